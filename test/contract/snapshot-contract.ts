@@ -7,7 +7,7 @@ import { FRESH_META } from "../../src/core/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/node/storage/snapshot.ts";
 import { AbsentState } from "../../src/node/storage/state/absent-state.ts";
-import type { Slice, StateStorage, Storage } from "../../src/node/storage/storage.ts";
+import type { MarkedBatch, StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import {
   acceptedOf,
   bal,
@@ -373,7 +373,7 @@ class Changes {
     this.watermark = slice.watermark;
   }
 
-  #slice(): Slice {
+  #slice(): MarkedBatch {
     const random = this.#random;
     const revision = this.watermark * 10;
     const rows: Row[] = [];

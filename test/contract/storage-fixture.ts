@@ -8,7 +8,7 @@ import type { Write } from "../../src/core/paxos/effects.ts";
 import type { LogEntry } from "../../src/core/paxos/log/log-reader.ts";
 import type { ValueKind } from "../../src/core/paxos/value.ts";
 import type { FoundingIdentity } from "../../src/node/storage/format/identity-record.ts";
-import type { LogWrite, Slice, StateStorage, Storage } from "../../src/node/storage/storage.ts";
+import type { LogWrite, MarkedBatch, StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 export const crypto = new SystemCrypto();
@@ -96,7 +96,7 @@ export function write(storage: Storage, ...writes: Write[]): Promise<void> {
   return new Promise((resolve) => storage.writeLog([group(...writes)], resolve));
 }
 
-export function flush(state: StateStorage, slice: Slice): Promise<void> {
+export function flush(state: StateStorage, slice: MarkedBatch): Promise<void> {
   return new Promise((resolve) => state.flush(slice, resolve));
 }
 
@@ -108,7 +108,7 @@ export function keyRow(key: Uint8Array, value: KeyRecord | undefined): Row {
   return { table: "keys", key, record: value };
 }
 
-export function sliceOf(from: number, to: number, rows: readonly Row[], keyCount: number): Slice {
+export function sliceOf(from: number, to: number, rows: readonly Row[], keyCount: number): MarkedBatch {
   const meta = { ...FRESH_META, revision: to * 10, timeMs: 1_700_000_000_000.25 + to, keyCount };
   const { genesis: membership } = IDENTITY;
   const hashes = { digest: to * 31, stateHash: to * 37 };

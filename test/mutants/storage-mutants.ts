@@ -10,9 +10,9 @@ import { LmdbSnapshots } from "../../src/node/storage/lmdb-snapshots.ts";
 import * as snapshotWriter from "../../src/node/storage/snapshots/snapshot-writer.ts";
 import * as builtRows from "../../src/node/storage/state/built-rows.ts";
 import { ChangeSearch } from "../../src/node/storage/state/change-search.ts";
+import { FlushPieces } from "../../src/node/storage/state/flush-pieces.ts";
 import { PieceWriter } from "../../src/node/storage/state/piece-writer.ts";
 import { PinnedState } from "../../src/node/storage/state/pinned-state.ts";
-import { SlicePieces } from "../../src/node/storage/state/slice-pieces.ts";
 import * as undoRows from "../../src/node/storage/state/undo-rows.ts";
 import * as valueReferences from "../../src/node/storage/state/value-references.ts";
 import { type Mutant, STORAGE_TRIAL, SWARM, testFile } from "./mutant.ts";
@@ -328,7 +328,7 @@ function overrideLastPiece(change: (deferred: Operations, own: Operations) => Op
   const early = new WeakSet<record.RowOperation>();
   let isLast = false;
   const isWriting = during(PieceWriter.prototype, "write");
-  override(SlicePieces.prototype, "take", (take) => (pagesMax) => {
+  override(FlushPieces.prototype, "take", (take) => (pagesMax) => {
     const piece = take(pagesMax);
     isLast = piece.isLast;
     if (!isLast) for (const operation of piece.operations) early.add(operation);

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
-import { isSamePlace, type MovedMember } from "../../node/runtime/members/roster.ts";
+import { isSameAddress, type MovedMember } from "../../node/runtime/members/roster.ts";
 import { formatMoved, parseMoved } from "../../node/settings/moved-text.ts";
 import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
 import { readMovedMembers, writeMovedMembers } from "../../node/storage/directory/text-files.ts";
@@ -61,7 +61,7 @@ function refuseTaken(moved: readonly MovedMember[], { members }: Membership): vo
     const neighbour = [
       ...staying.map((one) => ({ name: one.name, to: one.address })),
       ...moved.filter((one) => one.name !== name),
-    ].find((one) => isSamePlace(one.to, to));
+    ].find((one) => isSameAddress(one.to, to));
     if (neighbour === undefined) continue;
     throw usageError(`${name} cannot be at ${formatEndpoint(to)}: ${neighbour.name} is there`);
   }

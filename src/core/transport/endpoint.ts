@@ -6,7 +6,7 @@ import { Drops } from "./drops.ts";
 import { echoPacket, explainSilence, type Silence } from "./echo.ts";
 import { Fifo } from "./fifo.ts";
 import { Attempt } from "./handshake/attempt.ts";
-import { COOKIE_BYTES, CROWDED_COOKIE } from "./handshake/cookies.ts";
+import { COOKIE_BYTES, OVERLOAD_COOKIE } from "./handshake/cookies.ts";
 import { type Greeting, isRefusal, type Opening } from "./handshake/handshake.ts";
 import type { Credentials, Remote } from "./handshake/keyring.ts";
 import { openPlain } from "./handshake/plain-handshake.ts";
@@ -43,7 +43,10 @@ import type {
   Withdrawable,
 } from "./service.ts";
 
-/** Idle links get only this many ticks in an idle time-out. Ticking a thousand links every time took a fifteenth of a core. */
+/**
+ * Idle links get only this many ticks in an idle time-out. Ticking a thousand links every time took a fifteenth of a
+ * core.
+ */
 const SWEEPS_PER_TIMEOUT = 30;
 
 /** The memory that links share for each direction: eight full links. Beyond it new messages are refused. */
@@ -233,7 +236,7 @@ export class Endpoint implements TransportService {
     this.#reportSilences();
     for (const attempt of this.#attempts.values()) {
       if (attempt.takeEcho(nowMs)) {
-        // A node that asks for cookies is crowded, and echoes would add to its load.
+        // A node that asks for cookies is overloaded, and echoes would add to its load.
         if (attempt.hasCookie) this.#silences.set(attempt.id, "busy");
         else this.#explain(attempt.id, attempt.to);
       }
@@ -417,7 +420,7 @@ export class Endpoint implements TransportService {
     if (attempt?.opening.onCookie === undefined) return this.#drops.count("reply_unexpected");
     attempt.opening.onCookie(cookie);
     attempt.renew();
-    if (numberOf(datagram) !== CROWDED_COOKIE) return;
+    if (numberOf(datagram) !== OVERLOAD_COOKIE) return;
     attempt.slowDown();
     this.#services.handler.onCrowded?.(attempt.id);
   }

@@ -38,7 +38,10 @@ const PROBE_PACKETS = 2;
 /** A link ends after this many unanswered probes, but not before SILENCE_MS_MIN. */
 const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
-/** An idle link waits at least this long between probes. Faster probes from thousands of links would overload a slow node. */
+/**
+ * An idle link waits at least this long between probes. Faster probes from thousands of links would overload a slow
+ * node.
+ */
 const IDLE_PROBE_MS = 250;
 /** An idle probe counts as this many towards PROBES_UNTIL_SILENT, so a dead link ends as soon whether idle or busy. */
 const IDLE_PROBE_WEIGHT = 2;
@@ -343,7 +346,8 @@ export class Link {
 
   readonly #onAcked = (packet: SentPacket): void => {
     const { ackBlock, stalledUntilMs } = this.#context;
-    // The queue of a crowded peer is no part of the path. As a round trip, it would hide that peer's death for many seconds.
+    // The queue of an overloaded peer is no part of the path. As a round trip, it would hide that peer's death for many
+    // seconds.
     const isSample = packet.sentMs >= stalledUntilMs && !this.#rtt.isDelayed(packet.sentMs);
     if (packet.number === ackBlock.highs[0] && isSample) {
       this.#rtt.sample(this.#nowMs - packet.sentMs, ackBlock.delayMs, this.#nowMs);
@@ -419,7 +423,7 @@ export class Link {
       : Math.max(this.#heardMs, this.#probingSinceMs);
     const silenceMsMin = Math.max(SILENCE_MS_MIN, this.#context.silenceMsMin);
     if (this.#probes > PROBES_UNTIL_SILENT && nowMs - silentSinceMs >= silenceMsMin) return "silent";
-    // A crowded peer probably has the packets, and has not read them yet. A ping costs it less than their copies.
+    // An overloaded peer probably has the packets, and has not read them yet. A ping costs it less than their copies.
     const packets = this.#rtt.isDelayed(oldest.sentMs) ? 0 : PROBE_PACKETS;
     for (let count = 0; count < packets; count++) {
       const packet = this.#sent.oldestCarrier();

@@ -9,7 +9,7 @@ import { ACK_BLOCK_BYTES_MAX, ACK_BLOCK_BYTES_USUAL, writeEmptyAckBlock } from "
 import {
   DATAGRAM_OVERHEAD_BYTES,
   FRAGMENT_OVERHEAD_BYTES,
-  type Room,
+  type FrameCursor,
   WHOLE_OVERHEAD_BYTES,
   writeClose,
   writeDatagram,
@@ -28,7 +28,7 @@ import type { Urgency } from "./service.ts";
 const DATAGRAMS_QUEUED_MAX = 64;
 const MEASURING_PACKETS_MAX = 64;
 
-/** Every packet reserves room for a ping or close frame. */
+/** Every packet reserves bytes for a ping or close frame. */
 const SIGNAL_BYTES = 1;
 const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
 /** A header, an empty ack block, a ping and the tag. No packet with a frame is shorter. */
@@ -155,31 +155,31 @@ export class Packer {
     const isProbe = this.#probePackets > 0;
     const isOpen = this.#isPingDue || isProbe || windows.isOpen;
     const hasPrompt = isOpen && outbox.hasWork("prompt");
-    const isBackground = isOpen && this.#isBackgroundsTurn(hasPrompt) && outbox.hasWork("background");
+    const isBackground = isOpen && this.#isBackgroundNext(hasPrompt) && outbox.hasWork("background");
     const carries = hasPrompt || isBackground;
     const isMeasure = this.#measuring > 0;
     const isWanted = carries || isMeasure || this.#isPingDue || this.#datagrams.length > 0 || isLast;
     if (!isWanted && !acknowledger.isDue(this.#nowMs)) return false;
     const { buffer, spare } = this.#context;
     const record = spare.pop() ?? new SentPacket();
-    const room = this.#roomAfter(this.#writeAcks(record));
+    const cursor = this.#cursorAfter(this.#writeAcks(record));
     record.isProbe = isProbe;
     if (isProbe) this.#probePackets--;
     const isPing = this.#isPingDue || isMeasure;
-    if (isPing) room.offset = writePing(buffer, room.offset);
+    if (isPing) cursor.offset = writePing(buffer, cursor.offset);
     this.#isPingDue = false;
     const hasDatagrams = this.#datagrams.length > 0;
-    this.#packDatagrams(room);
-    if (carries) this.#pack(room, record, isBackground ? "background" : "prompt");
-    if (isMeasure) this.#fill(room);
-    if (isLast) room.offset = writeClose(buffer, room.offset);
-    const isFollowed = carries && !isLast && this.#padToJoin(room);
+    this.#packDatagrams(cursor);
+    if (carries) this.#pack(cursor, record, isBackground ? "background" : "prompt");
+    if (isMeasure) this.#fill(cursor);
+    if (isLast) cursor.offset = writeClose(buffer, cursor.offset);
+    const isFollowed = carries && !isLast && this.#padToJoin(cursor);
     const isEliciting = isPing || record.messages.length > 0;
     // Heartbeats and acknowledgements are never retransmitted, and a few lost in a row depose a leader.
     // The peer's replay window drops the second copy when both arrive.
     const isDoubled = tally.isLossy && (hasDatagrams || !isEliciting);
-    this.#number(room.offset, record, isEliciting);
-    this.#transmit(room.offset, isDoubled ? "twice" : isFollowed ? "followed" : "alone");
+    this.#number(cursor.offset, record, isEliciting);
+    this.#transmit(cursor.offset, isDoubled ? "twice" : isFollowed ? "followed" : "alone");
     return true;
   }
 
@@ -187,8 +187,11 @@ export class Packer {
     return this.#context.joiner !== undefined && this.#parts.size.bytes <= JOINED_PACKET_BYTES_MAX;
   }
 
-  /** Pieces leave room for the longest ack block. Packets that may be joined all do, so that they can be equally long. */
-  #roomAfter(offset: number): Room {
+  /**
+   * Pieces leave bytes free for the longest ack block. Packets that may be joined all do, so that they can be equally
+   * long.
+   */
+  #cursorAfter(offset: number): FrameCursor {
     const ackBytes = Math.max(offset - PACKET_OFFSET.payload, ACK_BLOCK_BYTES_USUAL);
     const unused = this.#joins() ? Math.max(0, ACK_BLOCK_BYTES_MAX - ackBytes - SIGNAL_BYTES) : 0;
     const end = this.#parts.size.bytes - TAG_BYTES - SIGNAL_BYTES - unused;
@@ -196,31 +199,31 @@ export class Packer {
   }
 
   /** Fills a nearly full packet with pings if more messages wait, and returns whether it did. */
-  #padToJoin(room: Room): boolean {
+  #padToJoin(cursor: FrameCursor): boolean {
     const { outbox } = this.#parts;
-    if (!this.#joins() || room.offset < room.end * PADDED_FROM_PART) return false;
+    if (!this.#joins() || cursor.offset < cursor.end * PADDED_FROM_PART) return false;
     if (!outbox.hasWork("prompt") && !outbox.hasWork("background")) return false;
-    while (room.offset < room.end) room.offset = writePing(room.bytes, room.offset);
+    while (cursor.offset < cursor.end) cursor.offset = writePing(cursor.bytes, cursor.offset);
     return true;
   }
 
-  #isBackgroundsTurn(hasPrompt: boolean): boolean {
-    return this.#probePackets > 0 ? !hasPrompt : this.#parts.windows.isBackgroundsTurn(hasPrompt);
+  #isBackgroundNext(hasPrompt: boolean): boolean {
+    return this.#probePackets > 0 ? !hasPrompt : this.#parts.windows.isBackgroundNext(hasPrompt);
   }
 
-  #pack(room: Room, record: SentPacket, urgency: Urgency): void {
+  #pack(cursor: FrameCursor, record: SentPacket, urgency: Urgency): void {
     const { windows, outbox } = this.#parts;
     windows.onPacked(urgency);
     record.isBackground = urgency === "background";
-    if (urgency === "prompt") outbox.pack(room, record);
-    else outbox.packBackground(room, record);
+    if (urgency === "prompt") outbox.pack(cursor, record);
+    else outbox.packBackground(cursor, record);
   }
 
   /** Pads the packet to the safe size. */
-  #fill(room: Room): void {
+  #fill(cursor: FrameCursor): void {
     this.#measuring--;
-    const end = Math.min(room.end, DATAGRAM_BYTES_SAFE - TAG_BYTES - SIGNAL_BYTES);
-    while (room.offset < end) room.offset = writePing(room.bytes, room.offset);
+    const end = Math.min(cursor.end, DATAGRAM_BYTES_SAFE - TAG_BYTES - SIGNAL_BYTES);
+    while (cursor.offset < end) cursor.offset = writePing(cursor.bytes, cursor.offset);
   }
 
   /** Sends an MTU probe: a packet of this size that holds only padding. */
@@ -243,10 +246,10 @@ export class Packer {
     return acknowledger.write(buffer, PACKET_OFFSET.payload, this.#nowMs);
   }
 
-  #packDatagrams(room: Room): void {
+  #packDatagrams(cursor: FrameCursor): void {
     for (let next = this.#datagrams.peek(); next !== undefined; next = this.#datagrams.peek()) {
-      if (room.offset + DATAGRAM_OVERHEAD_BYTES + next.length > room.end) return;
-      room.offset = writeDatagram(room.bytes, room.offset, next);
+      if (cursor.offset + DATAGRAM_OVERHEAD_BYTES + next.length > cursor.end) return;
+      cursor.offset = writeDatagram(cursor.bytes, cursor.offset, next);
       this.#datagrams.shift();
     }
   }

@@ -36,7 +36,7 @@ export type DownReason =
   | "hint"
   | "replaced"; // the handler accepted a newer hello in its place
 
-/** The room that a new link asks for. */
+/** The capacity that a new link asks for. */
 export interface LinkClaim {
   /** Links that this one replaces. */
   readonly replaces: readonly LinkId[];
@@ -151,13 +151,16 @@ export interface LinkStats {
 
 /**
  * Reliable messages and bare datagrams over links, without a clock or a socket: time is an argument.
- * Nothing leaves before `flush`: one turn's payloads for a link share packets.
+ * Nothing leaves before `flush`: one iteration's payloads for a link share packets.
  */
 export interface TransportService {
   /** Starts a handshake; `hello` is repeated until an answer or `no_answer`. */
   connect(to: Address, hello: Uint8Array, nowMs: number, credentials?: Credentials): LinkId;
   close(link: LinkId): void;
-  /** Never retransmitted; dropped when the link is not up or the payload does not fit one packet. Takes ownership of `payload`. */
+  /**
+   * Never retransmitted; dropped when the link is not up or the payload does not fit one packet. Takes ownership of
+   * `payload`.
+   */
   sendDatagram(link: LinkId, payload: Uint8Array): void;
   /**
    * Delivered once unless withdrawn or the link goes down; not ordered among messages. A peer also drops a fragmented
@@ -171,7 +174,10 @@ export interface TransportService {
   ping(link: LinkId): void;
   /** Sends one small datagram at once, which reaches the peer's `onNudge`. It needs no link. */
   nudge(to: Address): void;
-  /** The peer is crowded, and may read packets late. Until `untilMs`, the link waits at least `delayMs` before a probe. */
+  /**
+   * The peer is overloaded, and may read packets late. Until `untilMs`, the link waits at least `delayMs` before a
+   * probe.
+   */
   expectDelay(link: LinkId, delayMs: number, untilMs: number): void;
   /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */
   measure(link: LinkId, packets: number): void;

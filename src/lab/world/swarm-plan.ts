@@ -308,7 +308,7 @@ export function drawSizes(random: SeededRandom): Sizes {
     piecePagesMin,
     piecePagesMax: 2 * piecePagesMin,
     smallRowsMax: random.pick([16, SIZES.smallRowsMax]),
-    turnRows: random.pick([2, 16, SIZES.turnRows]),
+    stepRows: random.pick([2, 16, SIZES.stepRows]),
     trimRowsMin: random.pick([2, SIZES.trimRowsMin]),
     chunkBytes: random.pick([8192, 32_768, SIZES.chunkBytes]),
   };

@@ -16,7 +16,7 @@ import type { NodeContext } from "./node-context.ts";
 import type { Replies } from "./replies.ts";
 import { Queries } from "./requests/queries.ts";
 import { Writes } from "./requests/writes/writes.ts";
-import { flushTurn } from "./state/flusher.ts";
+import { flushRank } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
 
@@ -177,8 +177,8 @@ export class Group {
     this.#keepLog(nowMs);
     this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
-    const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
-    this.state.flush(nowMs, this.#onFlushed, turn, this.context.measures.stateCommits);
+    const rank = flushRank(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
+    this.state.flush(nowMs, this.#onFlushed, rank, this.context.measures.stateCommits);
     this.state.trim();
   }
 

@@ -15,7 +15,7 @@ import {
   isUnfinished,
   listDirectory,
 } from "./directory/directory-contents.ts";
-import { ROOMY_BYTES } from "./directory/files.ts";
+import { AMPLE_BYTES } from "./directory/files.ts";
 import { replaceFile, writeSecrets } from "./directory/text-files.ts";
 import type { Disk } from "./disk.ts";
 import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
@@ -180,7 +180,7 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
   const { crypto, disk = SYSTEM_DISK } = given;
   const deps = { ...given, disk, fatal: namingFullDisk(path, disk, given.fatal) };
   checkDataDirectory(path, "start", disk);
-  const lock = await freeRoom(path, disk)
+  const lock = await freeSpace(path, disk)
     .then(() => disk.lock(path, "written"))
     .catch((error: unknown) => {
       throw fileSystemError(path, error);
@@ -231,9 +231,9 @@ function namingFullDisk(path: string, disk: Disk, fatal: Fatal): Fatal {
     );
 }
 
-/** Makes room for the start's own commits, which come before the snapshots are opened. */
-async function freeRoom(path: string, disk: Disk): Promise<void> {
-  if (disk.freeBytes(path) >= ROOMY_BYTES) return;
+/** Frees space for the start's own commits, which come before the snapshots are opened. */
+async function freeSpace(path: string, disk: Disk): Promise<void> {
+  if (disk.freeBytes(path) >= AMPLE_BYTES) return;
   const lock = await disk.lock(path, "unwritten");
   try {
     for (const directory of groupPaths(path, disk)) removeUnfinishedSnapshots(directory, disk);

@@ -26,7 +26,7 @@ export interface Files {
   sync(path: string): void;
   syncInBackground(path: string): Promise<void>;
   read(path: string): Uint8Array;
-  /** Writes the blocks from the start of the file on, and makes the file if it is missing. Old bytes need no new room. */
+  /** Writes the blocks from the start of the file on, and makes the file if it is missing. Old bytes need no new space. */
   overwrite(path: string, blocks: Iterable<Uint8Array>): void;
   /** Opens an existing file. */
   openSectors(path: string, options: Pick<EnvironmentOptions, "unsafeNoSync">): SectorFile;
@@ -96,7 +96,10 @@ export interface Environment {
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;
-  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. It passes over the first `offset`. */
+  /**
+   * Rows in [start, end), ascending, each in new memory. Consume them before the next callback. It passes over the
+   * first `offset`.
+   */
   range(
     table: string,
     bounds: Partial<RangeBounds>,

@@ -2,7 +2,7 @@ import { dirname, join } from "node:path";
 import { assert, present } from "../../core/base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
 import { detached, type GroupDeps } from "./deps.ts";
-import { fenceOf, liftFence } from "./directory/directory-contents.ts";
+import { liftFence, quarantineOf } from "./directory/directory-contents.ts";
 import type { Files } from "./disk.ts";
 import { GROUPS_DIRECTORY, stateDirectoryName } from "./format/schema.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
@@ -24,7 +24,7 @@ interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
   /** Undefined when the state is lost or must not be used, so that another member has to provide one. */
   readonly state: StateDirectory | undefined;
   /** Why an existing state must not be used. */
-  readonly fence: string | undefined;
+  readonly quarantine: string | undefined;
   readonly snapshots: FoundSnapshots;
 }
 
@@ -58,7 +58,7 @@ export class GroupDirectory {
     this.#deps = deps;
     this.#state = found.state;
     this.#firstNumber = found.state?.number ?? found.stateNumber;
-    this.#absent = new AbsentState(found.genesis, found.fence);
+    this.#absent = new AbsentState(found.genesis, found.quarantine);
     const state = (): GroupState => present(this.#state, "I18: a snapshot needs an existing state").state;
     this.snapshots = new LmdbSnapshots(deps, found.snapshots, this.#firstNumber, state);
   }
@@ -74,13 +74,13 @@ export class GroupDirectory {
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
     // Only home changes its members.
     const genesis = group === GROUP_ZERO ? identity.genesis : log.membership.membership;
-    const fence = fenceOf(path, shared.disk);
+    const quarantine = quarantineOf(path, shared.disk);
     const found = await openSnapshots(deps, { clusterId: identity.clusterId, learned: log.learned });
-    const snapshots = fence === undefined ? found : await withoutOwnSnapshot(found);
+    const snapshots = quarantine === undefined ? found : await withoutOwnSnapshot(found);
     try {
       const source = { group, log, stateNumber, genesis, latest: snapshots.latest };
-      const state = fence === undefined ? await openUsableState(deps, source) : undefined;
-      return new GroupDirectory(deps, { state, fence, snapshots, stateNumber, genesis });
+      const state = quarantine === undefined ? await openUsableState(deps, source) : undefined;
+      return new GroupDirectory(deps, { state, quarantine, snapshots, stateNumber, genesis });
     } catch (error) {
       for (const one of [snapshots.latest, snapshots.receiving]) await one?.close();
       throw error;

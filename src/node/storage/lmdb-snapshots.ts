@@ -7,7 +7,7 @@ import type {
   SnapshotDraft,
   SnapshotManifest,
   SnapshotReceiver,
-  SnapshotRoom,
+  SnapshotSpace,
   SnapshotStorage,
 } from "./snapshot.ts";
 import { ReceivedSnapshot } from "./snapshots/received-snapshot.ts";
@@ -31,14 +31,14 @@ export class LmdbSnapshots implements SnapshotStorage {
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
   #received: ReceivedSnapshot | undefined;
   /** What the last caller of `receive` has given. */
-  #givenRoom: SnapshotRoom | undefined;
+  #givenSpace: SnapshotSpace | undefined;
   /** For the snapshot that is being received, and the state that is built from it. */
-  readonly #receivedRoom: SnapshotRoom = {
-    fits: (bytes) => this.#givenRoom?.fits(bytes) !== false,
+  readonly #receivedSpace: SnapshotSpace = {
+    fits: (bytes) => this.#givenSpace?.fits(bytes) !== false,
     onDropped: () => {
       this.#deps.onPath?.("snapshot-without-room");
       this.#received?.abandon();
-      this.#givenRoom?.onDropped();
+      this.#givenSpace?.onDropped();
     },
   };
   #newState: NewStateDirectory | undefined;
@@ -81,19 +81,19 @@ export class LmdbSnapshots implements SnapshotStorage {
     return { chunks, watermarkMin, readChunk: (index) => directory.chunk(index) };
   }
 
-  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
+  write(done: (manifest: SnapshotManifest) => void, space?: SnapshotSpace): void {
     assert(this.#writing === undefined, "one snapshot at a time");
     const { crypto, timers, log, disk } = this.#deps;
     const state = this.#state();
     const directory = this.#create();
     this.writtenBytes = 0;
-    directory.room = {
-      fits: (bytes) => room?.fits(bytes) !== false,
+    directory.space = {
+      fits: (bytes) => space?.fits(bytes) !== false,
       onDropped: () => {
         state.writer = undefined;
         this.#deps.onPath?.("snapshot-without-room");
         this.#dropWriting();
-        room?.onDropped();
+        space?.onDropped();
       },
     };
     const writer = new SnapshotWriter({
@@ -136,8 +136,8 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#received?.isOver === false ? this.#received : undefined;
   }
 
-  receive(manifest: SnapshotManifest | undefined, room?: SnapshotRoom): SnapshotReceiver {
-    this.#givenRoom = room;
+  receive(manifest: SnapshotManifest | undefined, space?: SnapshotSpace): SnapshotReceiver {
+    this.#givenSpace = space;
     const known = this.#received;
     if (known !== undefined && !known.isOver) {
       if (known.manifest && manifest && equalBytes(known.manifest.hash, manifest.hash)) return known;
@@ -160,7 +160,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     const { directory } = received;
     const manifest = present(received.manifest, "I19: an installed snapshot has a manifest");
     received.onInstalled();
-    directory.room = { fits: () => true, onDropped: () => this.#remove(directory) };
+    directory.space = { fits: () => true, onDropped: () => this.#remove(directory) };
     directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
     this.#received = undefined;
     this.#newState = undefined;
@@ -207,13 +207,13 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   #receiver(manifest: SnapshotManifest | undefined, directory: SnapshotDirectory): ReceivedSnapshot {
-    directory.room = this.#receivedRoom;
+    directory.space = this.#receivedSpace;
     return new ReceivedSnapshot(manifest, directory, {
       ...this.#deps,
       remove: (unwanted) => this.#remove(unwanted),
       newState: () => {
         this.#newState = new NewStateDirectory(++this.#lastState, this.#deps);
-        this.#newState.files.room = this.#receivedRoom;
+        this.#newState.files.space = this.#receivedSpace;
         return this.#newState;
       },
     });

@@ -14,8 +14,8 @@ export const SIZES = {
   /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
   smallRowsMax: 2048,
   /** Encoding or hashing this many rows, or as many KiB, takes about a millisecond. */
-  turnRows: 256,
-  /** A slice may remove this many rows of compacted changes, or as many pages, even if it adds nothing. */
+  stepRows: 256,
+  /** A flush may remove this many rows of compacted changes, or as many pages, even if it adds nothing. */
   trimRowsMin: 1024,
   /** Of the chunks that this node writes. At most CHUNK_BYTES. */
   chunkBytes: CHUNK_BYTES,

@@ -42,7 +42,7 @@ export interface SnapshotManifest extends StateMark {
 }
 
 /** Lets a snapshot give way to the log and the state when the disk fills. */
-export interface SnapshotRoom {
+export interface SnapshotSpace {
   /** Asked before each commit. */
   fits(bytes: number): boolean;
   /** The snapshot was dropped, because a commit did not fit or found the disk full. */
@@ -69,9 +69,9 @@ export interface SnapshotStorage {
   readonly writtenBytes?: number;
   /**
    * Writes a snapshot of the state as it is when the writing ends. One at a time, and not during an install.
-   * `done` runs in a turn of its own, once the snapshot is the latest.
+   * `done` runs in a later callback, once the snapshot is the latest.
    */
-  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void;
+  write(done: (manifest: SnapshotManifest) => void, space?: SnapshotSpace): void;
   /**
    * Chunk `index` of the latest snapshot, as it is to be sent. Undefined when it is damaged; then there is no
    * latest snapshot any more.
@@ -85,7 +85,7 @@ export interface SnapshotStorage {
    * Begins to receive a snapshot, or continues when it is the one being received. Drops any other. A draft has no manifest
    * yet, and is always a new one.
    */
-  receive(manifest: SnapshotManifest | undefined, room?: SnapshotRoom): SnapshotReceiver;
+  receive(manifest: SnapshotManifest | undefined, space?: SnapshotSpace): SnapshotReceiver;
 }
 
 /**
@@ -101,7 +101,7 @@ export interface SnapshotReceiver {
   nextMissing(from: number): number;
   /**
    * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`
-   * runs in a turn of its own once the chunk is on disk. Several may be under way.
+   * runs in a later callback once the chunk is on disk. Several may be under way.
    */
   add(index: number, chunk: Uint8Array, done: () => void): boolean;
   /**

@@ -51,8 +51,8 @@ export type LogWrite =
   | { readonly kind: "group"; readonly group: GroupId; readonly writes: readonly Write[] }
   | { readonly kind: "peer"; readonly peer: PeerRecord };
 
-/** A slice, with the further fields that the state's mark needs. */
-export interface Slice extends StateSlice {
+/** A flush batch, with the further fields that the state's mark needs. */
+export interface MarkedBatch extends StateSlice {
   /** The chain digest at the watermark. */
   readonly digest: number;
   /** The hash of the state at the watermark. */
@@ -89,14 +89,14 @@ export interface Scrub {
   readonly isHurrying: boolean;
 }
 
-export interface StateRoom {
+export interface StateSpace {
   /** Free bytes inside the state's file, which only this state can use. */
   readonly spareBytes: number;
-  /** The old pages that one slice may replace. Deletes need that much room too. */
+  /** The old pages that one flush may replace. Deletes need that much space too. */
   readonly rewrittenBytes: number;
 }
 
-/** Measures each commit of a state. A large slice takes several, with pauses between them. */
+/** Measures each commit of a state. A large flush takes several, with pauses between them. */
 export interface CommitTimer {
   nowMs(): number;
   onCommit(elapsedMs: number): void;
@@ -113,20 +113,20 @@ export interface StateStorage extends AppliedState {
    * Why an existing state counts as lost, because its content is wrong. Undefined when there is no such
    * reason.
    */
-  readonly fence: string | undefined;
+  readonly quarantine: string | undefined;
   readonly recovered: RecoveredState;
   /**
-   * Writes one slice at a time, durably and atomically. `slice.from` must continue the last slice. `done` runs in a turn
-   * of its own. From then on, and not earlier, reads of this object see the slice. The writing leaves most of the disk's
-   * time to the log, unless `isBehind` says that the next slice is waiting.
+   * Writes one batch at a time, durably and atomically. `batch.from` must continue the last batch. `done` runs in a later
+   * callback. From then on, and not earlier, reads of this object see the batch. The writing leaves most of the disk's
+   * time to the log, unless `isBehind` says that the next batch is waiting.
    */
-  flush(slice: Slice, done: () => void, isBehind?: () => boolean, timer?: CommitTimer): void;
+  flush(batch: MarkedBatch, done: () => void, isBehind?: () => boolean, timer?: CommitTimer): void;
   /**
-   * A slice removes only some of the compacted changes. This removes more of them, and counts as a flush until `done`.
+   * A flush removes only some of the compacted changes. This removes more of them, and counts as a flush until `done`.
    * False, and `done` never runs, when none are left.
    */
   trim?(done: () => void): boolean;
-  /** How much of the slice that is being flushed is on disk, from 0 to 1, if the storage can tell. */
+  /** How much of the present flush is on disk, from 0 to 1, if the storage can tell. */
   readonly flushedPart?: number;
   /**
    * A hint that these keys are about to be read, in this order. A state that has left the page cache then fetches
@@ -134,10 +134,10 @@ export interface StateStorage extends AppliedState {
    */
   prefetch?(keys: () => readonly Uint8Array[]): void;
   readonly scrub?: Scrub;
-  readonly room?: StateRoom;
+  readonly space?: StateSpace;
   /** Bytes in use, for people and quotas. */
   bytes(): number;
-  /** The room that a snapshot of this state may need. */
+  /** The space that a snapshot of this state may need. */
   snapshotBytesMax(): number;
 }
 
@@ -150,14 +150,14 @@ export interface Storage {
   readonly peers: readonly PeerRecord[];
   /** The groups on this disk besides home. The methods below take only these, and home. */
   readonly groups: readonly GroupId[];
-  /** Makes an empty log and state. `done` runs in a turn of its own once they are on disk. One at a time. */
+  /** Makes an empty log and state. `done` runs in a later callback once they are on disk. One at a time. */
   addGroup(group: GroupId, membership: Membership, done: () => void): void;
   /** Deletes all of a group. None of its log commits or flushes may be under way, and no `addGroup`. */
   removeGroup(group: GroupId, done: () => void): void;
   recoverLog(group: GroupId): RecoveredLog;
   logReader(group: GroupId): LogReader;
   /**
-   * Makes one durable atomic commit. `done` runs in a turn of its own once it is on disk. At most one is
+   * Makes one durable atomic commit. `done` runs in a later callback once it is on disk. At most one is
    * under way, and the caller collects writes while it waits (group commit). No flush may be under way during
    * a commit with an `install`.
    */

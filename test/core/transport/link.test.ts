@@ -57,7 +57,7 @@ t.test("a lost last packet is sent again by a probe", async (t) => {
   t.ok(world.runUntil(() => b.payloads.length === 1, 100));
 });
 
-t.test("a crowded peer is probed late and with a bare ping, whose answer shows the loss", async (t) => {
+t.test("an overloaded peer is probed late and with a bare ping, whose answer shows the loss", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(200);
@@ -74,7 +74,7 @@ t.test("a crowded peer is probed late and with a bare ping, whose answer shows t
   );
 });
 
-t.test("the wait at a crowded peer does not count as a round trip", async (t) => {
+t.test("the wait at an overloaded peer does not count as a round trip", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(200);

@@ -22,8 +22,9 @@ import { afterEachPiece, threadDeps } from "./disk-machine.ts";
 
 /**
  * A process of its own that commits one slot after another and prints each number once it is durable:
- * `commit-child.js DIRECTORY COUNT [nosync] [large|slices [pieces]]`. With `large` its commits are too large for the journal. With
- * `slices` it writes large slices of the state instead, each in one commit or in `pieces`. It is there to be killed and traced.
+ * `commit-child.js DIRECTORY COUNT [nosync] [large|slices [pieces]]`. With `large` its commits are too large for the
+ * journal. With `slices` it writes large flushes of the state instead, each in one commit or in `pieces`. It is there
+ * to be killed and traced.
  */
 const [directory = "", count = "1", ...modes] = process.argv.slice(2);
 const fatal: Fatal = (reason) => {
@@ -53,7 +54,7 @@ function next(at: number, last: number): void {
   });
 }
 
-/** Each slice gives all keys a new value. The log has to hold its slot first. */
+/** Each flush gives all keys a new value. The log has to hold its slot first. */
 async function flushSlices(last: number): Promise<void> {
   for (let at = 1; at <= last + 1; at++)
     await write(storage, promise(1), entryWrite(at, pattern(1, at)), learned(at + 1));

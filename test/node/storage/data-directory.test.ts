@@ -127,20 +127,20 @@ t.test("a retired directory is never opened again, and says why", async (t) => {
   await t.rejects(open(path), { code: "amnesia" });
 });
 
-t.test("a fenced state is neither read nor made again, start after start", async (t) => {
+t.test("a quarantined state is neither read nor made again, start after start", async (t) => {
   const path = await filled(t);
   markFenced(path, "it differs");
   for (let start = 0; start < 2; start++) {
     const storage = await open(path);
     const state = storage.state(GROUP_ZERO);
-    t.match(state, { isLost: true, fence: "it differs" });
+    t.match(state, { isLost: true, quarantine: "it differs" });
     t.same([...state.range(new Uint8Array(0), undefined)], []);
     t.equal(storage.snapshots(GROUP_ZERO).latest, undefined);
     await storage.close();
   }
   liftFence(path, SYSTEM_DISK);
   const storage = await open(path);
-  t.match(storage.state(GROUP_ZERO), { isLost: false, fence: undefined });
+  t.match(storage.state(GROUP_ZERO), { isLost: false, quarantine: undefined });
   await storage.close();
 });
 
@@ -404,7 +404,7 @@ t.test(
     const environment = { commit: () => Promise.reject(full) };
     t.equal(await codeOf(t, commitNew(environment, "/data", [])), "unreadable");
     await t.rejects(commitNew(environment, "/data", []), {
-      message: /^\/data cannot be written \(No space left on device\): make room/,
+      message: /^\/data cannot be written \(No space left on device\): make space/,
     });
     await t.rejects(commitNew({ commit: () => Promise.reject(new Error("broken")) }, "/data", []), {
       message: /cannot be written \(broken\)/,

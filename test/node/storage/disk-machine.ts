@@ -12,7 +12,7 @@ import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
 import type { AppliedState } from "../../../src/core/kv/state.ts";
 import { openStateThread } from "../../../src/node/daemon/state-thread.ts";
 import { initDataDirectory, openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import { REST_MS } from "../../../src/node/storage/state/disk-pace.ts";
+import { PAUSE_MS } from "../../../src/node/storage/state/disk-pace.ts";
 import type { WrittenPiece } from "../../../src/node/storage/state/piece-writer.ts";
 import { learn } from "../../contract/snapshot-contract.ts";
 import {
@@ -35,7 +35,7 @@ export function put(key: number, bytes: number, seed = key): Operation {
 /** For a storage with a thread. Its rests between pieces end at once, and no other timer fires. */
 export function threadDeps(open = openStateThread) {
   const after: Timers["after"] = (delayMs, action) => {
-    if (delayMs === REST_MS) setImmediate(action);
+    if (delayMs === PAUSE_MS) setImmediate(action);
     return stillTimers.after(delayMs, action);
   };
   return { ...deps, timers: { ...stillTimers, after }, openStateThread: open };
@@ -65,7 +65,7 @@ export async function newStorage(t: Test, open = openStateThread) {
   return { path, storage: await openDataDirectory(path, threadDeps(open)) };
 }
 
-/** A machine on a real disk, and a second one on tables in memory. Each call of `write` is a slot and a slice. */
+/** A machine on a real disk, and a second one on tables in memory. Each call of `write` is a slot and a flush. */
 export async function setUp(t: Test, open = openStateThread, clusterVersion: ClusterVersion = CLUSTER_0_2) {
   const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);

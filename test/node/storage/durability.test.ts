@@ -50,7 +50,7 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
   }
 });
 
-/** Checks that all keys are those of one slice, and returns its number. */
+/** Checks that all keys are those of one flush, and returns its number. */
 async function wholeSlice(t: Test, directory: string): Promise<number> {
   const storage = await openDataDirectory(directory, {
     ...deps,
@@ -64,7 +64,7 @@ async function wholeSlice(t: Test, directory: string): Promise<number> {
   return watermark - 1;
 }
 
-t.test("after kill -9 a large slice of the state is there whole or not at all", async (t) => {
+t.test("after kill -9 a large flush of the state is there whole or not at all", async (t) => {
   const directory = await initialised(t);
   const acknowledged = await commitAndKill(directory, 3, ["30", "slices", "pieces"]);
   t.ok(acknowledged >= 3 && (await wholeSlice(t, directory)) >= acknowledged);

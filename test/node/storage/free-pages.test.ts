@@ -17,7 +17,7 @@ const rowOf = (key: number, bytes = 1500): RowOperation => ({
   value: BYTES.subarray(0, bytes),
 });
 
-/** Commits scattered rows several times under one pinned reader, as the pieces of a slice do. */
+/** Commits scattered rows several times under one pinned reader, as the pieces of a flush do. */
 function writePieces(environment: LmdbEnvironment, random: SeededRandom): void {
   const pinned = environment.pin("keys", undoKey(0));
   for (let left = 1 + random.below(6); left > 0; left--) {

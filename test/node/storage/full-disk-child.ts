@@ -4,11 +4,11 @@ import { setTimeout } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
 import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import type { SnapshotRoom } from "../../../src/node/storage/snapshot.ts";
+import type { SnapshotSpace } from "../../../src/node/storage/snapshot.ts";
 import { deps } from "../../contract/storage-fixture.ts";
 
 /**
- * Lets snapshots run out of room on a small disk, and prints what became of each:
+ * Lets snapshots run out of space on a small disk, and prints what became of each:
  * `full-disk-child.js SOURCE TARGET DISK`. SOURCE has keys, and TARGET has none.
  */
 const [source = "", target = "", disk = ""] = process.argv.slice(2);
@@ -30,7 +30,7 @@ async function attempt(
   name: string,
   path: string,
   fits: boolean,
-  work: (room: SnapshotRoom, done: () => void) => void,
+  work: (space: SnapshotSpace, done: () => void) => void,
 ): Promise<void> {
   const before = readdirSync(path).length;
   const end = await new Promise((resolve) =>
@@ -46,22 +46,22 @@ cpSync(target, to, { recursive: true });
 const [maker, taker] = [await openDataDirectory(from, deps), await openDataDirectory(to, deps)];
 const made = maker.snapshots(GROUP_ZERO);
 
-function receive(room: SnapshotRoom, done: () => void): void {
-  const receiver = taker.snapshots(GROUP_ZERO).receive(present(made.latest, "a snapshot was made"), room);
+function receive(space: SnapshotSpace, done: () => void): void {
+  const receiver = taker.snapshots(GROUP_ZERO).receive(present(made.latest, "a snapshot was made"), space);
   const index = receiver.nextMissing(0);
   if (index === receiver.manifest?.chunks) done();
-  else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(room, done));
+  else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(space, done));
 }
 
-await attempt("made, told to stop", from, false, (room, done) => made.write(done, room));
+await attempt("made, told to stop", from, false, (space, done) => made.write(done, space));
 fill(LITTLE_BYTES);
-await attempt("made, disk full", from, true, (room, done) => made.write(done, room));
-await attempt("made", from, true, (room, done) => made.write(done, room));
+await attempt("made, disk full", from, true, (space, done) => made.write(done, space));
+await attempt("made", from, true, (space, done) => made.write(done, space));
 await attempt("received, told to stop", to, false, receive);
 fill(LITTLE_BYTES);
 await attempt("received, disk full", to, true, receive);
-await attempt("built, disk full", to, true, (room, done) =>
-  receive(room, () => {
+await attempt("built, disk full", to, true, (space, done) =>
+  receive(space, () => {
     fill(LITTLE_BYTES);
     taker.snapshots(GROUP_ZERO).receiving?.build(done);
   }),

@@ -4,52 +4,55 @@ import { Fifo } from "../fifo.ts";
 import {
   ABANDON_BYTES,
   FRAGMENT_OVERHEAD_BYTES,
-  type Room,
+  type FrameCursor,
   writeAbandon,
   writeFragment,
 } from "../packets/frame.ts";
 import type { Urgency } from "../service.ts";
 import {
-  BACKGROUND_PLACES_MAX,
+  BACKGROUND_SHARES_MAX,
   BULK_ACTIVE_MAX,
   FRAGMENTED_IDS_AHEAD_MAX,
   fragmentAt,
   fragmentCount,
   MEDIUM_ACTIVE_MAX,
   MEDIUM_BYTES_MAX,
-  PLACE_BYTES,
+  SHARE_BYTES,
 } from "./fragment.ts";
 import type { Outgoing, Pieces } from "./outgoing.ts";
 import { PART_ABANDON, type SentPacket } from "./retransmit.ts";
 import type { WithdrawMarks } from "./withdraw-marks.ts";
 
-/** More than BULK_ACTIVE_MAX bulk messages may be active within these bounds. The receiver has room for twice the bytes. */
+/**
+ * More than BULK_ACTIVE_MAX bulk messages may be active within these bounds. The receiver has memory for twice the
+ * bytes.
+ */
 const PIPELINED_MAX = 16;
 const PIPELINED_BYTES_MAX = MESSAGE_BYTES_MAX;
 
-/** Messages of one class, which share a bounded number of reassembly places at the receiver. */
+/** Messages of one class, which share a bounded number of reassembly shares at the receiver. */
 interface Lane {
   readonly waiting: Fifo<Outgoing>;
-  /** Places taken by the active messages. */
-  places: number;
+  /** Shares taken by the active messages. */
+  shares: number;
 }
 
 /**
  * Sends the messages of one link that do not fit a packet. A bounded number are active at once, which bounds
- * the receiver's memory. They take turns piece by piece, so a short one never waits for a long one.
+ * the receiver's memory. Their pieces go round-robin, so a short one never waits for a long one.
  */
 export class FragmentSender {
   #pieceBytes = 0;
   readonly #marks: WithdrawMarks;
   readonly #release: (message: Outgoing) => void;
-  readonly #medium: Lane = { waiting: new Fifo(), places: 0 };
-  readonly #bulk: Lane = { waiting: new Fifo(), places: 0 };
-  readonly #background: Lane = { waiting: new Fifo(), places: 0 };
+  readonly #medium: Lane = { waiting: new Fifo(), shares: 0 };
+  readonly #bulk: Lane = { waiting: new Fifo(), shares: 0 };
+  readonly #background: Lane = { waiting: new Fifo(), shares: 0 };
   /** Ascending by id; abandoned ones stay until the peer knows. */
   readonly #active: Outgoing[] = [];
   /** Messages whose abandon frame has yet to be sent, or was lost. */
   readonly #abandons = new Fifo<Outgoing>();
-  #turn = 0;
+  #nextAt = 0;
   #idNext = 0;
 
   /** `release` is called once for each message when its payload is no longer needed. */
@@ -94,39 +97,39 @@ export class FragmentSender {
     }
   }
 
-  packAbandons(room: Room, packet: SentPacket): void {
-    while (this.#abandons.length > 0 && room.offset + ABANDON_BYTES <= room.end) {
+  packAbandons(cursor: FrameCursor, packet: SentPacket): void {
+    while (this.#abandons.length > 0 && cursor.offset + ABANDON_BYTES <= cursor.end) {
       const message = this.#abandons.shift() as Outgoing;
-      room.offset = writeAbandon(room.bytes, room.offset, message.id);
+      cursor.offset = writeAbandon(cursor.bytes, cursor.offset, message.id);
       packet.carry(message, PART_ABANDON);
     }
   }
 
   /** Writes the next piece of this urgency, if one is due and fits. */
-  packOne(room: Room, packet: SentPacket, urgency: Urgency): boolean {
+  packOne(cursor: FrameCursor, packet: SentPacket, urgency: Urgency): boolean {
     if (this.#isEmpty()) return false;
     this.#activate();
     const active = this.#active;
     for (let step = 0; step < active.length; step++) {
       // Background messages go one after the other, since only a complete chunk is useful.
-      const at = urgency === "background" ? step : (this.#turn + step) % active.length;
+      const at = urgency === "background" ? step : (this.#nextAt + step) % active.length;
       const message = active[at] as Outgoing;
       const index = message.urgency === urgency ? nextPiece(message) : -1;
       if (index < 0) continue;
       const pieces = message.pieces as Pieces;
       const bodyBytes = Math.min(pieces.bytes, message.length - index * pieces.bytes);
-      if (room.offset + FRAGMENT_OVERHEAD_BYTES + bodyBytes > room.end) continue;
+      if (cursor.offset + FRAGMENT_OVERHEAD_BYTES + bodyBytes > cursor.end) continue;
       if (pieces.lost.length > 0) pieces.lost.pop();
       else pieces.next++;
       const place = { id: message.id, index, count: pieces.count };
-      room.offset = writeFragment(
-        room.bytes,
-        room.offset,
+      cursor.offset = writeFragment(
+        cursor.bytes,
+        cursor.offset,
         place,
         fragmentAt(message.payload, index, pieces.bytes),
       );
       packet.carry(message, index);
-      if (urgency === "prompt") this.#turn = at + 1;
+      if (urgency === "prompt") this.#nextAt = at + 1;
       return true;
     }
     return false;
@@ -167,19 +170,19 @@ export class FragmentSender {
 
   #activate(): void {
     const [medium, bulk, background] = [this.#medium, this.#bulk, this.#background];
-    const isShared = background.places > 0 || background.waiting.length > 0;
-    this.#start(medium, isShared ? MEDIUM_ACTIVE_MAX - BACKGROUND_PLACES_MAX : MEDIUM_ACTIVE_MAX);
+    const isShared = background.shares > 0 || background.waiting.length > 0;
+    this.#start(medium, isShared ? MEDIUM_ACTIVE_MAX - BACKGROUND_SHARES_MAX : MEDIUM_ACTIVE_MAX);
     this.#start(bulk, BULK_ACTIVE_MAX);
-    if (this.#hasRoomForBulk()) this.#start(bulk, bulk.places + 1);
-    if (isShared) this.#start(background, Math.min(BACKGROUND_PLACES_MAX, MEDIUM_ACTIVE_MAX - medium.places));
+    if (this.#hasCapacityForBulk()) this.#start(bulk, bulk.shares + 1);
+    if (isShared) this.#start(background, Math.min(BACKGROUND_SHARES_MAX, MEDIUM_ACTIVE_MAX - medium.shares));
   }
 
   /** While the bulk messages only wait for their acknowledgements, another may start, so that the path is not left idle. */
-  #hasRoomForBulk(): boolean {
-    const { waiting, places } = this.#bulk;
+  #hasCapacityForBulk(): boolean {
+    const { waiting, shares } = this.#bulk;
     while (waiting.length > 0 && this.#forgetWithdrawn(waiting.peek() as Outgoing)) waiting.shift();
     let bytes = waiting.peek()?.length;
-    if (bytes === undefined || places >= PIPELINED_MAX) return false;
+    if (bytes === undefined || shares >= PIPELINED_MAX) return false;
     for (const message of this.#active) {
       if (this.#laneOf(message) !== this.#bulk) continue;
       if (message.state !== "open" || nextPiece(message) >= 0) return false;
@@ -188,10 +191,10 @@ export class FragmentSender {
     return bytes <= PIPELINED_BYTES_MAX;
   }
 
-  /** Starts waiting messages while the lane has places and their ids fit the receiver's window. */
-  #start(lane: Lane, placesMax: number): void {
+  /** Starts waiting messages while the lane has shares and their ids fit the receiver's window. */
+  #start(lane: Lane, sharesMax: number): void {
     for (let next = lane.waiting.peek(); next !== undefined; next = lane.waiting.peek()) {
-      if (lane.places + placesOf(next, this.#pieceBytes) > placesMax) return;
+      if (lane.shares + sharesOf(next, this.#pieceBytes) > sharesMax) return;
       if (this.#active.length >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return;
       const oldest = this.#active[0];
       if (oldest !== undefined && this.#idNext - oldest.id >= FRAGMENTED_IDS_AHEAD_MAX) return;
@@ -203,8 +206,8 @@ export class FragmentSender {
   #begin(message: Outgoing, lane: Lane): void {
     message.id = this.#idNext++;
     message.startPieces(fragmentCount(message.payload.length, this.#pieceBytes), this.#pieceBytes);
-    message.places = placesOf(message, this.#pieceBytes);
-    lane.places += message.places;
+    message.shares = sharesOf(message, this.#pieceBytes);
+    lane.shares += message.shares;
     this.#active.push(message);
   }
 
@@ -215,10 +218,10 @@ export class FragmentSender {
     return true;
   }
 
-  /** Frees the message's places. The peer holds its pieces until it is complete or known to be abandoned. */
+  /** Frees the message's shares. The peer holds its pieces until it is complete or known to be abandoned. */
   #finish(message: Outgoing): void {
     message.end("done");
-    this.#laneOf(message).places -= message.places;
+    this.#laneOf(message).shares -= message.shares;
     const at = this.#active.indexOf(message);
     assert(at >= 0, "a fragmented message ends once");
     this.#active.splice(at, 1);
@@ -232,12 +235,12 @@ export class FragmentSender {
 
 /** A message too long for the background lane uses the bulk lane, but keeps its low priority. */
 function isOfBackground({ urgency, length }: Outgoing): boolean {
-  return urgency === "background" && length <= BACKGROUND_PLACES_MAX * MEDIUM_BYTES_MAX;
+  return urgency === "background" && length <= BACKGROUND_SHARES_MAX * MEDIUM_BYTES_MAX;
 }
 
-/** It need not be a whole number. PLACE_BYTES is a power of two, so sums of it are exact. */
-function placesOf(message: Outgoing, pieceBytes: number): number {
-  return isOfBackground(message) ? Math.max(1, (message.length + pieceBytes) / PLACE_BYTES) : 1;
+/** It need not be a whole number. SHARE_BYTES is a power of two, so sums of it are exact. */
+function sharesOf(message: Outgoing, pieceBytes: number): number {
+  return isOfBackground(message) ? Math.max(1, (message.length + pieceBytes) / SHARE_BYTES) : 1;
 }
 
 /** The piece to send next, lost ones first; -1 when all are in flight or arrived, or it is abandoned. */

@@ -11,10 +11,10 @@ export const BULK_ACTIVE_MAX = 2;
 export const MEDIUM_ACTIVE_MAX = 64;
 /** Up to this a fragmented message is medium, above it bulk. */
 export const MEDIUM_BYTES_MAX = 65_536;
-/** The memory that a receiver has for each medium message: its length, and room for a full last piece. */
-export const PLACE_BYTES = 2 * MEDIUM_BYTES_MAX;
-/** Places of medium messages that the background may take. A message takes as many as its memory needs. */
-export const BACKGROUND_PLACES_MAX = 36;
+/** The memory that a receiver has for each medium message: its length, and a full last piece. */
+export const SHARE_BYTES = 2 * MEDIUM_BYTES_MAX;
+/** Shares of medium messages that the background may take. A message takes as many as its memory needs. */
+export const BACKGROUND_SHARES_MAX = 36;
 /** Fragmented messages started after the oldest unfinished one; the receiver's filter is as wide. */
 export const FRAGMENTED_IDS_AHEAD_MAX = 1024;
 
@@ -27,9 +27,12 @@ export function fragmentAt(message: Uint8Array, index: number, pieceBytes: numbe
   return message.subarray(index * pieceBytes, (index + 1) * pieceBytes);
 }
 
-/** The most that the unfinished messages of one link may hold. Each has room for a full last piece, which at most doubles it. */
+/**
+ * The most that the unfinished messages of one link may hold. Each has memory for a full last piece, which at most
+ * doubles it.
+ */
 export function reassemblyBytesMax(messageBytesMax: number): number {
-  return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * PLACE_BYTES;
+  return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * SHARE_BYTES;
 }
 
 /** The smallest piece, except for a message's last. Tiny pieces would cost more memory than is counted. */
@@ -43,7 +46,7 @@ interface Partial {
   lastBytes: number;
   readonly arrived: Set<number>;
   /** Has each piece in its place. While only the last one is known, it has just that one. */
-  room: Uint8Array;
+  memory: Uint8Array;
 }
 
 /** The result of adding a piece. */
@@ -80,22 +83,22 @@ export class Reassembler {
     const open = this.#partials.get(place.id);
     if (open === undefined && this.#partials.size >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return FULL;
     const { id, index, count } = place;
-    const partial = open ?? { count, pieceBytes: 0, lastBytes: 0, arrived: new Set(), room: EMPTY_BYTES };
+    const partial = open ?? { count, pieceBytes: 0, lastBytes: 0, arrived: new Set(), memory: EMPTY_BYTES };
     if (partial.arrived.has(index)) return PARTIAL;
     if (!fits(partial, place, body.length)) return CONFLICT;
     const pieceBytes = index < count - 1 ? body.length : partial.pieceBytes;
     const lastBytes = index < count - 1 ? partial.lastBytes : body.length;
     const lastOffset = (count - 1) * pieceBytes;
     if (lastOffset + (lastBytes || 1) > this.#messageBytesMax) return FULL;
-    const roomBytes = Math.min(lastOffset + (lastBytes || pieceBytes), this.#messageBytesMax);
-    if (roomBytes > partial.room.length && !this.#grow(partial, roomBytes, lastOffset)) return FULL;
+    const neededBytes = Math.min(lastOffset + (lastBytes || pieceBytes), this.#messageBytesMax);
+    if (neededBytes > partial.memory.length && !this.#grow(partial, neededBytes, lastOffset)) return FULL;
     if (open === undefined) this.#partials.set(id, partial);
     partial.pieceBytes = pieceBytes;
     partial.lastBytes = lastBytes;
-    partial.room.set(body, index * pieceBytes);
+    partial.memory.set(body, index * pieceBytes);
     if (partial.arrived.add(index).size < count) return PARTIAL;
     this.drop(id);
-    return { kind: "complete", message: partial.room.subarray(0, lastOffset + lastBytes) };
+    return { kind: "complete", message: partial.memory.subarray(0, lastOffset + lastBytes) };
   }
 
   /** Forgets the pieces of a message; does nothing when there are none. */
@@ -103,8 +106,8 @@ export class Reassembler {
     const partial = this.#partials.get(id);
     if (partial === undefined) return;
     this.#partials.delete(id);
-    this.#bytes -= partial.room.length;
-    this.#memory.giveBack(partial.room.length);
+    this.#bytes -= partial.memory.length;
+    this.#memory.giveBack(partial.memory.length);
     assert(this.#bytes >= 0, "reassembly bytes never go below zero");
   }
 
@@ -113,14 +116,14 @@ export class Reassembler {
   }
 
   /** Takes memory for the whole message at once. Otherwise many messages could use it up, and none be completed. */
-  #grow(partial: Partial, roomBytes: number, lastOffset: number): boolean {
-    const bytes = roomBytes - partial.room.length;
+  #grow(partial: Partial, neededBytes: number, lastOffset: number): boolean {
+    const bytes = neededBytes - partial.memory.length;
     if (this.#bytes + bytes > reassemblyBytesMax(this.#messageBytesMax) || !this.#memory.take(bytes))
       return false;
     this.#bytes += bytes;
-    const room = new Uint8Array(roomBytes);
-    room.set(partial.room, lastOffset);
-    partial.room = room;
+    const memory = new Uint8Array(neededBytes);
+    memory.set(partial.memory, lastOffset);
+    partial.memory = memory;
     return true;
   }
 }

@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import { Fifo } from "../fifo.ts";
-import { type Room, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
+import { type FrameCursor, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
 import type { Urgency, Withdrawable } from "../service.ts";
 import { FragmentSender } from "./fragment-sender.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
@@ -32,7 +32,7 @@ export interface OutboxLimits {
 /**
  * Holds the reliable messages of one link until they are acknowledged or withdrawn. Messages that fit a
  * packet leave in order. Every second packet starts with a piece of a fragmented message, if there is one, so
- * a large message delays a small one by at most a packet. Background messages get the remaining room.
+ * a large message delays a small one by at most a packet. Background messages fill what is left.
  */
 export class Outbox {
   readonly #limits: OutboxLimits;
@@ -49,7 +49,7 @@ export class Outbox {
   #wholeIdNext = 0;
   #orderNext = 0;
   #heldBytes = 0;
-  #isFragmentTurn = false;
+  #isFragmentNext = false;
   #purgedAtMark = 0;
 
   constructor(cut: Cut, limits: OutboxLimits) {
@@ -115,23 +115,23 @@ export class Outbox {
     return this.#fragmented.hasWork(urgency);
   }
 
-  /** Fills `room` with a piece from the background. */
-  packBackground(room: Room, packet: SentPacket): void {
-    while (this.#fragmented.packOne(room, packet, "background"));
+  /** Fills `cursor` with a piece from the background. */
+  packBackground(cursor: FrameCursor, packet: SentPacket): void {
+    while (this.#fragmented.packOne(cursor, packet, "background"));
   }
 
-  /** Fills `room` with everything that is prompt, and notes it in `packet`. */
-  pack(room: Room, packet: SentPacket): void {
-    this.#fragmented.packAbandons(room, packet);
-    if (this.#isFragmentTurn) this.#fragmented.packOne(room, packet, "prompt");
-    this.#isFragmentTurn = !this.#isFragmentTurn;
+  /** Fills `cursor` with everything that is prompt, and notes it in `packet`. */
+  pack(cursor: FrameCursor, packet: SentPacket): void {
+    this.#fragmented.packAbandons(cursor, packet);
+    if (this.#isFragmentNext) this.#fragmented.packOne(cursor, packet, "prompt");
+    this.#isFragmentNext = !this.#isFragmentNext;
     for (let message = this.#nextWhole(); message !== undefined; message = this.#nextWhole()) {
-      if (room.offset + WHOLE_OVERHEAD_BYTES + message.payload.length > room.end) break;
+      if (cursor.offset + WHOLE_OVERHEAD_BYTES + message.payload.length > cursor.end) break;
       this.#takeWhole(message);
-      room.offset = writeWhole(room.bytes, room.offset, message.id, message.payload);
+      cursor.offset = writeWhole(cursor.bytes, cursor.offset, message.id, message.payload);
       packet.carry(message, PART_WHOLE);
     }
-    while (this.#fragmented.packOne(room, packet, "prompt"));
+    while (this.#fragmented.packOne(cursor, packet, "prompt"));
   }
 
   onAcked(packet: SentPacket): void {

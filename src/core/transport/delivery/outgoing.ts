@@ -37,7 +37,7 @@ export class Outgoing {
   /** Assigned at the first transmission; -1 before. */
   id = -1;
   /** What it takes of the receiver's memory, once it has begun in pieces. */
-  places = 0;
+  shares = 0;
   /** Undefined while it travels whole, or has not started. */
   pieces: Pieces | undefined = undefined;
 

@@ -49,7 +49,7 @@ export class RttEstimator {
   /** The longest recent wait for an acknowledgement that came after the time-out, and when that is forgotten. */
   #lateMs = 0;
   #lateUntilMs = 0;
-  /** The delay that a crowded peer has announced, and when that is forgotten. */
+  /** The delay that an overloaded peer has announced, and when that is forgotten. */
   #announcedMs = 0;
   #announcedUntilMs = 0;
 
@@ -123,7 +123,10 @@ export class RttEstimator {
     return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
   }
 
-  /** How long a packet that left at `sentMs` waits for its acknowledgement before the probe after `unanswered` earlier ones. */
+  /**
+   * How long a packet that left at `sentMs` waits for its acknowledgement before the probe after `unanswered` earlier
+   * ones.
+   */
   probeMs(unanswered: number, capMs = PROBE_MS_MAX, sentMs = 0): number {
     const lateMs = sentMs < this.#lateUntilMs ? this.#lateMs : 0;
     const timeoutMs = this.#timeoutMs();

@@ -4,8 +4,8 @@ import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 
 /** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
-/** The handshakes of a crowded responder take longer, and quick repeats would hold them up. */
-const CROWDED = { repeatMs: 500, timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS };
+/** The handshakes of an overloaded responder take longer, and quick repeats would hold them up. */
+const OVERLOADED = { repeatMs: 500, timeoutMs: 2 * HANDSHAKE_TIMEOUT_MS };
 /** After this long without an answer, a probe looks for the cause. */
 const SUSPECT_MS = 300;
 /** An overloaded process may read its socket only once in a second. If it gave up by the clock, it would never connect. */
@@ -18,7 +18,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   readonly to: Address;
   readonly opening: Opening;
   #isProbed = false;
-  #isCrowded = false;
+  #isOverloaded = false;
   readonly #startedMs: number;
   #dueMs: number;
   #repeatMs = HELLO_REPEAT_MS;
@@ -51,16 +51,16 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Call when the responder has said that it is crowded. */
+  /** Call when the responder has said that it is overloaded. */
   slowDown(): void {
-    this.#isCrowded = true;
-    this.#repeatMs = Math.max(this.#repeatMs, CROWDED.repeatMs);
+    this.#isOverloaded = true;
+    this.#repeatMs = Math.max(this.#repeatMs, OVERLOADED.repeatMs);
   }
 
   /** When a tick is needed next. */
   get tickDueMs(): number {
-    return this.#isCrowded
-      ? Math.min(this.#dueMs, this.#startedMs + CROWDED.timeoutMs)
+    return this.#isOverloaded
+      ? Math.min(this.#dueMs, this.#startedMs + OVERLOADED.timeoutMs)
       : Number.NEGATIVE_INFINITY;
   }
 
@@ -77,7 +77,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** Call once in each tick. */
   isExpired(nowMs: number): boolean {
-    const timeoutMs = this.#isCrowded ? CROWDED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
+    const timeoutMs = this.#isOverloaded ? OVERLOADED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
     return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= timeoutMs;
   }
 

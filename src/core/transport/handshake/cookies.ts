@@ -3,7 +3,7 @@ import { isSameSecret } from "./keyring.ts";
 
 export const COOKIE_BYTES = 16;
 /** The packet number of a cookie from a node at which many hellos wait. Other cookies have 0. */
-export const CROWDED_COOKIE = 1;
+export const OVERLOAD_COOKIE = 1;
 /** A cookie is good for at least this long, and twice that at most. */
 const SECRET_MS = 60_000;
 const SECRET_BYTES = 32;

@@ -3,7 +3,7 @@ import type { LinkPeer } from "../link.ts";
 import type { LinkClaim } from "../service.ts";
 import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 
-/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a crowd evict each other. */
+/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a burst evict each other. */
 export const HALF_OPEN_MAX = 2048;
 /** An overloaded initiator needs longer than its time-out. It would send on a link that this side has forgotten. */
 export const HALF_OPEN_MS = 3 * HANDSHAKE_TIMEOUT_MS;

@@ -92,18 +92,18 @@ export function isRefusal(greeting: Greeting): boolean {
   return greeting.sender === 0;
 }
 
-/** Fills `room`, whose bytes are zeros, with the greeting. */
-export function writeGreeting(room: Uint8Array, greeting: Greeting): void {
+/** Fills `target`, whose bytes are zeros, with the greeting. */
+export function writeGreeting(target: Uint8Array, greeting: Greeting): void {
   const { body } = greeting;
-  assert(OFFSET.body + body.length <= room.length, `a handshake body of ${body.length} bytes is too long`);
+  assert(OFFSET.body + body.length <= target.length, `a handshake body of ${body.length} bytes is too long`);
   assert(greeting.datagramBytesMax <= DATAGRAM_BYTES_MAX, "the datagram size fits 16 bits");
   assert(greeting.messageBytesMax <= MESSAGE_BYTES_MASK, "the message size fits 24 bits");
-  writeU32(room, OFFSET.sender, greeting.sender);
-  writeU32(room, OFFSET.window, Math.min(greeting.windowBytes, 0xffffffff));
-  writeU16(room, OFFSET.datagramBytes, greeting.datagramBytesMax);
-  writeU32(room, OFFSET.features, (greeting.knowsChaCha ? KNOWS_CHACHA : 0) | greeting.messageBytesMax);
-  writeU16(room, OFFSET.length, body.length);
-  room.set(body, OFFSET.body);
+  writeU32(target, OFFSET.sender, greeting.sender);
+  writeU32(target, OFFSET.window, Math.min(greeting.windowBytes, 0xffffffff));
+  writeU16(target, OFFSET.datagramBytes, greeting.datagramBytesMax);
+  writeU32(target, OFFSET.features, (greeting.knowsChaCha ? KNOWS_CHACHA : 0) | greeting.messageBytesMax);
+  writeU16(target, OFFSET.length, body.length);
+  target.set(body, OFFSET.body);
 }
 
 /** Reads a greeting; undefined when it is malformed. */

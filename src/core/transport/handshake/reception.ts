@@ -7,7 +7,7 @@ import type { LinkPeer } from "../link.ts";
 import { readU32 } from "../packets/octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "../packets/packet.ts";
 import type { LinkClaim, LinkHandler } from "../service.ts";
-import { COOKIE_BYTES, Cookies, CROWDED_COOKIE } from "./cookies.ts";
+import { COOKIE_BYTES, Cookies, OVERLOAD_COOKIE } from "./cookies.ts";
 import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
 import { HINT, type Hint, hintPayload } from "./hint.ts";
@@ -31,7 +31,7 @@ const PROVEN_SOURCE = { perSecond: 1000, burst: 2000 };
 /** Encrypted hellos beyond this rate are dropped unread, since each costs some tenths of a millisecond. */
 const HELLOS_MAX = { perSecond: 5000, burst: 2000 };
 const HINTS_MAX = { perSecond: 100, burst: 100 };
-/** Answers that wait for the end of a turn. */
+/** Answers that wait for the end of an iteration. */
 const ANSWERS_MAX = 1024;
 
 const HINT_FOR: Readonly<Record<HelloFault, Hint | undefined>> = {
@@ -105,7 +105,7 @@ export class Reception {
     if (sealing.keyring === undefined) return true;
     if (sealing.checksum.open(hello) === undefined) return refused(drops, "hello_malformed");
     if (!this.#screened.take(nowMs)) return refused(drops, "hello_flood");
-    return this.#hasCookie(hello, from, nowMs) || this.#askForCookie(hello, from, nowMs, CROWDED_COOKIE);
+    return this.#hasCookie(hello, from, nowMs) || this.#askForCookie(hello, from, nowMs, OVERLOAD_COOKIE);
   }
 
   /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */

@@ -163,9 +163,9 @@ export function readSealed(
     greeting,
     remote: isMember ? { kind: "node", key, clusterKey: psk } : { kind: "principal", id, secret: psk },
     answer: (own) => {
-      const room = new Uint8Array(GREETING_OVERHEAD_BYTES + own.body.length);
-      writeGreeting(room, own);
-      const message = handshake.write(room);
+      const target = new Uint8Array(GREETING_OVERHEAD_BYTES + own.body.length);
+      writeGreeting(target, own);
+      const message = handshake.write(target);
       if (message === undefined) return undefined;
       const reply = new Uint8Array(PACKET_OFFSET.payload + message.length);
       writeHeader(reply, { type: PACKET_TYPE.sealedReply, receiver: sender, number: 0 });

@@ -79,7 +79,7 @@ export class AckRanges {
     }
   }
 
-  /** Writes the block and returns the offset behind it; needs ACK_BLOCK_BYTES_MAX of room. */
+  /** Writes the block and returns the offset behind it; ACK_BLOCK_BYTES_MAX must fit. */
   write(bytes: Uint8Array, offset: number, delayMs: number): number {
     const first = this.#spanAt(0);
     if (first < 0) return writeEmptyAckBlock(bytes, offset);

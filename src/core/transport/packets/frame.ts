@@ -29,7 +29,7 @@ export const DATAGRAM_OFFSET = { length: 1, body: 3 } as const;
 export const ABANDON_OFFSET = { id: 1 } as const;
 
 /** Where the frames of a packet may go: `[offset, end)` of `bytes`. */
-export interface Room {
+export interface FrameCursor {
   readonly bytes: Uint8Array;
   offset: number;
   readonly end: number;
@@ -42,7 +42,7 @@ export interface FragmentPlace {
   readonly count: number;
 }
 
-/** Each writer returns the offset behind its frame; the caller has checked the room. */
+/** Each writer returns the offset behind its frame; the caller has checked that it fits. */
 export function writeWhole(bytes: Uint8Array, offset: number, id: number, body: Uint8Array): number {
   bytes[offset] = FRAME_TYPE.whole;
   writeU48(bytes, offset + WHOLE_OFFSET.id, id);
@@ -120,19 +120,19 @@ export function readFragmentPlace(bytes: Uint8Array, offset: number): FragmentPl
 
 /** 0 for an unknown type, a truncated header, or an invalid index, count or length. */
 function frameBytes(bytes: Uint8Array, offset: number): number {
-  const room = bytes.length - offset;
+  const leftBytes = bytes.length - offset;
   switch (bytes[offset]) {
     case FRAME_TYPE.whole:
-      if (room < WHOLE_OVERHEAD_BYTES) return 0;
+      if (leftBytes < WHOLE_OVERHEAD_BYTES) return 0;
       return WHOLE_OVERHEAD_BYTES + readU16(bytes, offset + WHOLE_OFFSET.length);
     case FRAME_TYPE.fragment: {
-      if (room < FRAGMENT_OVERHEAD_BYTES) return 0;
+      if (leftBytes < FRAGMENT_OVERHEAD_BYTES) return 0;
       const { index, count } = readFragmentPlace(bytes, offset);
       const length = readU16(bytes, offset + FRAGMENT_OFFSET.length);
       return count >= 2 && index < count && length > 0 ? FRAGMENT_OVERHEAD_BYTES + length : 0;
     }
     case FRAME_TYPE.datagram:
-      if (room < DATAGRAM_OVERHEAD_BYTES) return 0;
+      if (leftBytes < DATAGRAM_OVERHEAD_BYTES) return 0;
       return DATAGRAM_OVERHEAD_BYTES + readU16(bytes, offset + DATAGRAM_OFFSET.length);
     case FRAME_TYPE.abandon:
       return ABANDON_BYTES;

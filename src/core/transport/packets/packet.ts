@@ -36,7 +36,7 @@ export const PACKET_TYPE = {
 export const PHASE_BIT = 0x80;
 export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];
 
-/** Plain packets also have room for the tag of a cipher, so that all have one layout. */
+/** Plain packets also leave bytes free for the tag of a cipher, so that all have one layout. */
 export const PACKET_BYTES_MIN = PACKET_OFFSET.payload + TAG_BYTES;
 /** Every path must carry datagrams of this size. Source: RFC 9000, 14. */
 export const DATAGRAM_BYTES_SAFE = 1200;

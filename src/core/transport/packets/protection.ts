@@ -5,7 +5,7 @@ import { PACKET_OFFSET } from "./packet.ts";
 /** Seals and opens the packets of a link, with a cipher or a checksum. */
 export interface Protection {
   /**
-   * `buffer[0, length)` is a header and its payload in clear, with TAG_BYTES of room behind it. Returns the
+   * `buffer[0, length)` is a header and its payload in clear, with TAG_BYTES free behind it. Returns the
    * datagram, made in the buffer: `length + TAG_BYTES` bytes.
    */
   seal(buffer: Uint8Array, length: number): Uint8Array;

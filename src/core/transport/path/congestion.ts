@@ -7,7 +7,7 @@ const REDUCTION = 0.7;
  */
 const CHANCE_BYTES = 65_536;
 
-/** Without a queue there is more room: the window grows by this share in a round trip, instead of by a datagram. */
+/** Without a queue the path has more capacity: the window grows by this share in a round trip, instead of by a datagram. */
 const GROWTH_WITHOUT_QUEUE = 1 / 16;
 
 /** Signals of congestion other than loss. */

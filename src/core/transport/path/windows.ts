@@ -8,7 +8,7 @@ import { Pace } from "./pace.ts";
 import { BUSY_LINKS, chargeOf } from "./path.ts";
 import type { PathTally } from "./path-tally.ts";
 
-/** Background packets fill only this share of the congestion window, so that prompt ones find room. */
+/** Background packets fill only this share of the congestion window, so that prompt ones still fit. */
 const BACKGROUND_SHARE = 1 / 2;
 /** Paced packets reach the peer evenly. This many receive windows in a tick fill a quarter of its buffer. */
 const BACKGROUND_WINDOWS_PER_TICK = BUSY_LINKS / 2;
@@ -56,7 +56,7 @@ export class Windows {
     return this.#congestion.windowBytes;
   }
 
-  /** Whether there is room for a packet. */
+  /** Whether another packet fits. */
   get isOpen(): boolean {
     const { charge, backgroundCharge } = this.#sent;
     // On a long path most packets are on the wire, not in the peer's buffer, which is read at least every tick.
@@ -70,7 +70,7 @@ export class Windows {
   }
 
   /** Whether a packet from the background may leave now, beside or without prompt work. */
-  isBackgroundsTurn(hasPrompt: boolean): boolean {
+  isBackgroundNext(hasPrompt: boolean): boolean {
     if (hasPrompt) return this.#promptRun >= BACKGROUND_EVERY - 1;
     const windows = Math.max(
       BACKGROUND_SHARE,

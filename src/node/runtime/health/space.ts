@@ -1,12 +1,12 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
 import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
-import type { StateRoom } from "../../storage/storage.ts";
+import type { StateSpace } from "../../storage/storage.ts";
 import type { Alarms } from "./alarms.ts";
 import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
 
 const LOOK_MS = 1_000;
-/** A follower admits nothing, so it looks sooner when writes at this rate could use up its room before that. */
+/** A follower admits nothing, so it looks sooner when writes at this rate could use up its space before that. */
 const BYTES_PER_MS_MAX = 512 * 1024;
 const LOOK_MS_MIN = 50;
 /** A value takes up to twice its size in LMDB, since one just above half a page gets a whole page. */
@@ -32,7 +32,10 @@ const OVERSIZED_PART = 1 / 3;
 const EXHAUSTED_PART = 1 / 4;
 /** A node accepts entries again at this multiple of that part, so that it does not flap. */
 const CLEARANCE = 1.25;
-/** A snapshot costs about as much as a log of this many times the state's size: it has recent values twice, and both ends write it. */
+/**
+ * A snapshot costs about as much as a log of this many times the state's size: it has recent values twice, and both
+ * ends write it.
+ */
 const SNAPSHOT_COST = 2;
 /** Parts of the quota that raise an alarm. */
 const QUOTA_WARNINGS = [0.85, SHORT_PART];
@@ -54,14 +57,14 @@ const FREEING = failure(
 );
 
 export interface SpaceLimits {
-  /** Bytes of the disk to be kept free; undefined: a twentieth of the disk and room for a slice, at most 256 MiB. */
+  /** Bytes of the disk to be kept free; undefined: a twentieth of the disk and space for a flush, at most 256 MiB. */
   readonly reserveBytes: number | undefined;
   /** Bytes that log and state may use together; undefined: no limit. */
   readonly quotaBytes: number | undefined;
 }
 
 /** What one group has on the disk, and what it is about to write. */
-export interface GroupSpace extends StateRoom {
+export interface GroupSpace extends StateSpace {
   readonly group: GroupId;
   /** Admitted, and not applied yet. */
   readonly proposedBytes: number;
@@ -78,7 +81,7 @@ export interface UsedSpace {
   readonly stateBytes: number;
 }
 
-/** Room on the disk once all pending writes are done. Space that is free inside the files counts as free. */
+/** Space on the disk once all pending writes are done. Space that is free inside the files counts as free. */
 export interface SeenSpace {
   readonly freeBytes: number;
   readonly totalBytes: number;
@@ -87,15 +90,15 @@ export interface SeenSpace {
 }
 
 /**
- * Keeps room on the disk. Below the reserve, or above the quota, writes that need room are refused before they are
+ * Keeps space on the disk. Below the reserve, or above the quota, writes that need space are refused before they are
  * proposed, and deletes pass. Below a quarter of the reserve this node accepts no entry at all. It all ends by itself
- * when there is room again. Clients do not retry `no_space`, so they get `overloaded` while the node can still free space.
+ * when there is space again. Clients do not retry `no_space`, so they get `overloaded` while the node can still free space.
  */
 export class Space {
   readonly #limits: SpaceLimits;
   readonly #clock: Clock;
   readonly #alarms: Alarms;
-  /** The room on the disk with the data directory. */
+  /** The space on the disk with the data directory. */
   readonly #disk: () => DiskSpace;
   readonly #trail = new FreeSpaceTrail();
   #groups: () => readonly GroupSpace[] = () => [];
@@ -106,7 +109,7 @@ export class Space {
   /** Free inside the log's file, and inside that of each group's state. */
   #logSpareBytes = 0;
   #stateSpareBytes = new Map<GroupId, number>();
-  /** The room that was promised to writes since the last look. */
+  /** The space that was promised to writes since the last look. */
   #admittedBytes = 0;
   #isLow = false;
   #isExhausted = false;
@@ -152,11 +155,11 @@ export class Space {
     return this.#trail.within(ageMs, this.#clock.nowMs());
   }
 
-  /** Why a write to this group that needs room is refused; undefined while there is room. */
+  /** Why a write to this group that needs space is refused; undefined while there is space. */
   refusal(group: GroupId): Failure | undefined {
-    const isDiskFull = this.#isLow || this.#lacksRoom(group);
+    const isDiskFull = this.#isLow || this.#lacksSpace(group);
     if (!isDiskFull && this.#quotaLeftBytes() > 0)
-      return this.#lacksRoom(group, this.#admittedBytes) ? FREEING : undefined;
+      return this.#lacksSpace(group, this.#admittedBytes) ? FREEING : undefined;
     // A client may have compacted since the last look.
     if (this.#isFreeing || (!this.#hasStalled() && this.#canFreeHistory())) return FREEING;
     return isDiskFull ? DISK_FULL : QUOTA_USED_UP;
@@ -182,7 +185,7 @@ export class Space {
     return this.#isLogLarge;
   }
 
-  /** Whether the log may grow for a member that is behind: there is room, and replaying it is cheaper than a snapshot. */
+  /** Whether the log may grow for a member that is behind: there is space, and replaying it is cheaper than a snapshot. */
   get isLogCheap(): boolean {
     return this.#isLogCheap;
   }
@@ -201,12 +204,12 @@ export class Space {
    * Whether new files of so many bytes fit. Small ones may take a part of the reserve: files never shrink, so a disk that
    * was full once stays near its reserve.
    */
-  hasRoomFor(bytes: number): boolean {
+  hasSpaceFor(bytes: number): boolean {
     if (this.#seen === undefined) return true;
     return bytes <= Math.max(this.#unusedBytes - this.#reserveBytes(), this.#unusedBytes * EXHAUSTED_PART);
   }
 
-  /** Whether a snapshot may write so many bytes now, and still leave room for the pending writes. Asks the disk. */
+  /** Whether a snapshot may write so many bytes now, and still leave space for the pending writes. Asks the disk. */
   canSpare(bytes: number): boolean {
     const pendingBytes = sum(this.#groups(), ({ proposedBytes, unflushedBytes, spareBytes }) => {
       const stateBytes = PAGE_FACTOR * (proposedBytes + unflushedBytes) - spareBytes;
@@ -216,12 +219,12 @@ export class Space {
     return bytes <= Math.max(leftBytes - this.#reserveBytes() * EXHAUSTED_PART, leftBytes * EXHAUSTED_PART);
   }
 
-  /** Whether the log will soon have no room, unless it is truncated. */
+  /** Whether the log will soon have no space, unless it is truncated. */
   get isLogShort(): boolean {
     return this.#unusedBytes + this.#logSpareBytes < 2 * this.#reserveBytes() && this.#seen !== undefined;
   }
 
-  /** Whether only the log lacks room, so that truncating it lets the writes to this group go on. */
+  /** Whether only the log lacks space, so that truncating it lets the writes to this group go on. */
   isLogInTheWay(group: GroupId): boolean {
     return this.isLogShort && (this.#stateSpareBytes.get(group) ?? 0) > this.#reserveBytes();
   }
@@ -249,9 +252,9 @@ export class Space {
     this.#reportQuota();
   }
 
-  /** The free pages of another group may be all the room there is. This group may then use half of the reserve. */
-  #lacksRoom(group: GroupId, admittedBytes = 0): boolean {
-    return this.#seen !== undefined && this.#roomOf(group) - admittedBytes < this.#reserveBytes() / 2;
+  /** The free pages of another group may be all the space there is. This group may then use half of the reserve. */
+  #lacksSpace(group: GroupId, admittedBytes = 0): boolean {
+    return this.#seen !== undefined && this.#spaceOf(group) - admittedBytes < this.#reserveBytes() / 2;
   }
 
   #canFreeHistory(): boolean {
@@ -275,8 +278,8 @@ export class Space {
     return (this.#limits.quotaBytes ?? Number.POSITIVE_INFINITY) - this.#usedBytes;
   }
 
-  /** A write needs room in the log too. The log is truncated as it grows, so it needs only half as much. */
-  #roomOf(group: GroupId): number {
+  /** A write needs space in the log too. The log is truncated as it grows, so it needs only half as much. */
+  #spaceOf(group: GroupId): number {
     const logBytes = 2 * this.#logSpareBytes + Math.max(0, this.#unusedBytes);
     return this.#unusedBytes + Math.min(this.#stateSpareBytes.get(group) ?? 0, logBytes);
   }
@@ -309,7 +312,7 @@ export class Space {
     const { totalBytes } = space;
     const groups = this.#groups();
     this.#subtractPending(space, used.logBytes, groups);
-    const freeBytes = Math.max(0, ...groups.map(({ group }) => this.#roomOf(group)));
+    const freeBytes = Math.max(0, ...groups.map(({ group }) => this.#spaceOf(group)));
     const rewritten = sum(groups, ({ rewrittenBytes }) => rewrittenBytes);
     const reserve =
       this.#limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + rewritten);
@@ -328,7 +331,7 @@ export class Space {
     this.#isAtLimit =
       this.#isLow ||
       leftBytes <= 0 ||
-      [...this.#stateSpareBytes.keys()].some((group) => this.#lacksRoom(group));
+      [...this.#stateSpareBytes.keys()].some((group) => this.#lacksSpace(group));
     this.#isShort = this.#isAtLimit || usedBytes >= SHORT_PART * (usedBytes + this.#marginBytes());
     this.#isLogLarge =
       logBytes > Math.max(leftBytes, (this.#limits.quotaBytes ?? 0) * LARGE_LOG_PART, FREED_BYTES_MIN);
@@ -348,7 +351,10 @@ export class Space {
     this.#isFreeing = isWaiting && !this.#hasStalled();
   }
 
-  /** Pending writes count with more than they will take, a new snapshot replaces the old one, and the log can be truncated. */
+  /**
+   * Pending writes count with more than they will take, a new snapshot replaces the old one, and the log can be
+   * truncated.
+   */
   #canFreeFiles(logBytes: number): boolean {
     if (this.#quotaLeftBytes() <= 0) return this.#isLogLarge;
     return this.#groups().some(({ group, proposedBytes, unflushedBytes, snapshotBytes }) => {

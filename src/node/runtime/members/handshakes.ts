@@ -37,7 +37,7 @@ export class Handshakes {
       this.#context.counters.add("hello_malformed");
       return { kind: "ignore" };
     }
-    return hello.kind === "peer" ? this.#admitPeer(hello, remote) : this.#admitClient(hello.clusterId);
+    return hello.kind === "peer" ? this.#judgePeer(hello, remote) : this.#judgeClient(hello.clusterId);
   }
 
   onUp(link: LinkId, body: Uint8Array, initiator: boolean): void {
@@ -76,7 +76,7 @@ export class Handshakes {
     else log("info", "peer_unreachable", { peer, cause, text });
   }
 
-  #admitClient(clusterId: Uint8Array): Admission {
+  #judgeClient(clusterId: Uint8Array): Admission {
     if (clusterId.length > 0 && !equalBytes(clusterId, this.#context.identity.clusterId)) {
       return refuse({ kind: "refused", code: "foreign", message: "this node belongs to another cluster" });
     }
@@ -91,7 +91,7 @@ export class Handshakes {
     return { kind: "accept", reply, replaces: [] };
   }
 
-  #admitPeer(hello: PeerHello, remote: Remote): Admission {
+  #judgePeer(hello: PeerHello, remote: Remote): Admission {
     const verdict = this.#peers.judge(hello, remote);
     switch (verdict.kind) {
       case "welcome":

@@ -5,7 +5,7 @@ import { Fifo } from "../../../core/transport/fifo.ts";
 
 /** An Accept stays on its way for this long after it was sent, even if its slot is chosen. */
 export const GRACE_MS = 500;
-/** Only the newest Accepts within this size get the grace. A link must also have room for all the slots in flight. */
+/** Only the newest Accepts within this size get the grace. A link must also have capacity for all the slots in flight. */
 export const GRACE_BYTES_MAX = IN_FLIGHT_BYTES_MAX / 2;
 
 /**

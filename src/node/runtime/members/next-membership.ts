@@ -13,7 +13,7 @@ import {
   withVote,
 } from "../../../core/paxos/membership/membership-step.ts";
 import type { MemberStep } from "../../../core/wire/member-messages.ts";
-import { isSamePlace } from "./roster.ts";
+import { isSameAddress } from "./roster.ts";
 
 type AddStep = Extract<MemberStep, { kind: "add" }>;
 type UpdateStep = Extract<MemberStep, { kind: "update" }>;
@@ -23,14 +23,14 @@ export function isAsWanted(current: Membership, step: MemberStep): boolean {
   const member = memberNamed(current, step.name);
   switch (step.kind) {
     case "add":
-      return member !== undefined && isSamePlace(member.address, step.address);
+      return member !== undefined && isSameAddress(member.address, step.address);
     case "promote":
       return member?.role === "voter";
     case "remove":
       return member === undefined;
     case "update": {
       const isThere =
-        member !== undefined && (step.address === undefined || isSamePlace(member.address, step.address));
+        member !== undefined && (step.address === undefined || isSameAddress(member.address, step.address));
       return isThere && (step.key === undefined || equalBytes(step.key, member.key ?? EMPTY_BYTES));
     }
     default:
@@ -67,7 +67,7 @@ function added(current: Membership, { name, address, vote, key }: AddStep): Memb
       `a member called ${name} already exists at ${textOf(namesake.address)}: choose another name`,
     );
   }
-  const neighbour = current.members.find((member) => isSamePlace(member.address, address));
+  const neighbour = current.members.find((member) => isSameAddress(member.address, address));
   if (neighbour !== undefined) return taken(neighbour);
   if (current.members.length >= MEMBERS_MAX) {
     return refused(`a cluster has at most ${MEMBERS_MAX} members: remove one first`);
@@ -79,7 +79,7 @@ function added(current: Membership, { name, address, vote, key }: AddStep): Memb
 
 function updated(current: Membership, member: Member, { address, key }: UpdateStep): Membership | Failure {
   const neighbour =
-    address && current.members.find((one) => one !== member && isSamePlace(one.address, address));
+    address && current.members.find((one) => one !== member && isSameAddress(one.address, address));
   if (neighbour !== undefined) return taken(neighbour);
   return withAddress(current, member.id, address ?? member.address, key);
 }

@@ -28,9 +28,9 @@ const REMOVED_ADVICE =
   "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
   "node: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
 
-/** An old copy lacks the latest votes, so those of a few groups reveal it. A hello has no room for all groups. */
+/** An old copy lacks the latest votes, so those of a few groups reveal it. Not all groups fit in a hello. */
 const WITNESSED_GROUPS_MAX = 8;
-/** The room in a hello for the URLs of doors, and what each takes besides its text. */
+/** The bytes of a hello for the URLs of doors, and what each takes besides its text. */
 const DOORS_BYTES_MAX = 400;
 const DOOR_FIXED_BYTES = 10;
 /** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
@@ -117,7 +117,10 @@ export class PeerDisks {
     return this.#clusterVersion();
   }
 
-  /** The latest version that every member is known to run. None goes back, since an earlier release refuses its directory. */
+  /**
+   * The latest version that every member is known to run. None goes back, since an earlier release refuses its
+   * directory.
+   */
   get commonVersion(): ClusterVersion {
     if (this.clusterVersion === CLUSTER_LATEST) return CLUSTER_LATEST;
     const { roster, identity } = this.#context;

@@ -158,10 +158,10 @@ export class PeerLinks {
     const { transport } = this.#context;
     const disks = this.#disks;
     if (disks.isOfEarlierStart(hello)) return { kind: "wait" };
-    // Since the peer was admitted, the log may have named the members' disks.
+    // Since the peer was accepted, the log may have named the members' disks.
     const refusal = initiator ? disks.judge(hello, transport.remoteOf(link)) : disks.foreignReason(hello);
     if (refusal !== undefined && refusal.kind !== "wait") return refusal;
-    // Two hellos of one peer may both have been admitted before either link was proven.
+    // Two hellos of one peer may both have been accepted before either link was proven.
     for (const stale of this.#staleLinks(peer, hello, initiator))
       if (stale !== link) this.#close(stale, peer);
     if (peer.retiring !== undefined) this.#close(peer.retiring.link, peer);

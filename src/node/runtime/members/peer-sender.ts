@@ -19,7 +19,7 @@ import { LateAccepts } from "./late-accepts.ts";
 import type { EncodedMessage } from "./spare-followers.ts";
 import { SpareFollowers } from "./spare-followers.ts";
 
-/** The messages that rest on no promise of their sender. */
+/** The messages that depend on no promise of their sender. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
 /** Sends the messages of one group to its members. A member without a link misses them, and asks for what it lacks. */
@@ -106,7 +106,10 @@ export class PeerSender {
     return transport.isOnItsWay(link, { channel: group, epoch: ballot, position: wanted });
   }
 
-  /** Stops retransmitting messages about old ballots, and about chosen slots after their grace. A member that lacks a slot fetches it. */
+  /**
+   * Stops retransmitting messages about old ballots, and about chosen slots after their grace. A member that lacks a
+   * slot fetches it.
+   */
   withdraw({ promised, chosen }: Pick<ReplicaView, "promised" | "chosen">): void {
     const { transport, groupRoster, peers, group, clock } = this.#context;
     this.#late?.expire(clock.nowMs());

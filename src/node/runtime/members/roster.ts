@@ -27,7 +27,7 @@ export class Roster {
   ) {
     this.#moved = moved;
     this.#membership = newer(joined, recovered);
-    this.#members = this.#placed();
+    this.#members = this.#located();
     this.#hints = this.#members.map(hintOf);
     this.#isSettled = false;
   }
@@ -67,7 +67,7 @@ export class Roster {
     // This node's log has not yet reached the membership that the node was given when it was made.
     if (membership.epoch < this.#membership.epoch) return false;
     this.#membership = membership;
-    this.#members = this.#placed();
+    this.#members = this.#located();
     this.#hints = this.#members.map(hintOf);
     this.#isSettled = isSettled;
     this.#changes++;
@@ -106,13 +106,13 @@ export class Roster {
     return this.#members.find(({ id }) => id === node);
   }
 
-  #placed(): readonly Member[] {
+  #located(): readonly Member[] {
     const { members } = this.#membership;
-    const placed = members.map((member) => {
+    const located = members.map((member) => {
       const address = placeOf(member, this.#moved);
       return address === member.address ? member : { ...member, address };
     });
-    return placed.every((member, index) => member === members[index]) ? members : placed;
+    return located.every((member, index) => member === members[index]) ? members : located;
   }
 }
 
@@ -144,10 +144,10 @@ export interface MovedMember {
  * address in the membership is newer.
  */
 export function placeOf({ name, address }: Member, moved: readonly MovedMember[]): Address {
-  const move = moved.find((one) => one.name === name && isSamePlace(one.from, address));
+  const move = moved.find((one) => one.name === name && isSameAddress(one.from, address));
   return move === undefined ? address : move.to;
 }
 
-export function isSamePlace(left: Address, right: Address): boolean {
+export function isSameAddress(left: Address, right: Address): boolean {
   return left.host === right.host && left.port === right.port;
 }

@@ -4,7 +4,7 @@ import { withVote } from "../../../core/paxos/membership/membership-step.ts";
 import type { Consensus } from "../consensus.ts";
 import type { NodeContext } from "../node-context.ts";
 import { nextMembership } from "./next-membership.ts";
-import { isSamePlace } from "./roster.ts";
+import { isSameAddress } from "./roster.ts";
 
 /** A member that has kept up for this long has caught up, and was not only seen at a good moment. */
 const KEPT_UP_MS = 1_000;
@@ -60,7 +60,7 @@ export class MembershipUpkeep {
     if (!roster.hasMoved || this.#consensus.view.role !== "leader") return undefined;
     for (const { id, name, address } of roster.members) {
       const known = roster.membership.members.find((member) => member.id === id);
-      if (known === undefined || isSamePlace(known.address, address)) continue;
+      if (known === undefined || isSameAddress(known.address, address)) continue;
       const next = nextMembership(roster.membership, { kind: "update", name, address });
       if (!("code" in next) && this.#consensus.changeRefusal(next) === undefined) return next;
     }

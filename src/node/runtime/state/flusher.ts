@@ -3,27 +3,27 @@ import { OVERLAY_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Overlay } from "../../../core/kv/memtable/overlay.ts";
 import type { StateSlice } from "../../../core/kv/memtable/slice.ts";
 
-/** Applied effects stay in memory this long, unless a slice is full before. */
+/** Applied effects stay in memory this long, unless a batch is full before. */
 const FLUSH_AGE_MS = 5000;
-/** A larger slice competes with the log for the disk and the processors. */
-const SMALL_SLICE_BYTES_MAX = 1024 * 1024;
-/** The last member delays a large slice for this long, or until newer effects reach this part of its size. */
+/** A larger flush competes with the log for the disk and the processors. */
+const SMALL_FLUSH_BYTES_MAX = 1024 * 1024;
+/** The last member delays a large flush for this long, or until newer effects reach this part of its size. */
 const DELAY_MS_MAX = 800;
 const DELAY_PART_MAX = 2 / 3;
 
 /**
- * A member's place in the order of writing large slices, from 0 to 1. All members fill their slices at the same slot,
- * so they take turns, and the others form a quorum meanwhile. The leader is last: its followers have then just reported
- * slow writes too, which keeps it from handing over.
+ * A member's rank in the order of large flushes, from 0 to 1. All members fill their batches at the same slot,
+ * so they flush one after the other, and the others form a quorum meanwhile. The leader is last: its followers have
+ * then just reported slow writes too, which keeps it from handing over.
  */
-export function flushTurn(members: readonly { readonly id: NodeId }[], self: NodeId, leader: NodeId): number {
+export function flushRank(members: readonly { readonly id: NodeId }[], self: NodeId, leader: NodeId): number {
   let before = 0;
   for (const { id } of members) if (id !== leader && (id < self || self === leader)) before++;
   return before / Math.max(1, before, members.length - 1);
 }
 
 /**
- * Decides when applied effects go to the state on disk: one slice at a time, each of whole slots. It waits on
+ * Decides when applied effects go to the state on disk: one flush at a time, each of whole slots. It waits on
  * purpose, so that a row that is overwritten meanwhile is written once.
  */
 export class Flusher {
@@ -40,22 +40,22 @@ export class Flusher {
     return this.#isFlushing;
   }
 
-  /** The slice to be written now, if one is due. None reaches past `learnedDurable`. `turn`: see `flushTurn`. */
-  next(nowMs: number, learnedDurable: Slot, turn = 0): StateSlice | undefined {
+  /** The batch to be written now, if one is due. None reaches past `learnedDurable`. `rank`: see `flushRank`. */
+  next(nowMs: number, learnedDurable: Slot, rank = 0): StateSlice | undefined {
     if (this.#overlay.bytes === 0) {
       this.#dirtySinceMs = undefined;
       return undefined;
     }
     this.#dirtySinceMs ??= nowMs;
-    // Behind a slow flush the next slice keeps growing, so that more of its rows share a page.
+    // Behind a slow flush the next batch keeps growing, so that more of its rows share a page.
     if (nowMs - this.#dirtySinceMs >= FLUSH_AGE_MS && !this.#isFlushing) {
       this.#dirtySinceMs = nowMs;
       this.#overlay.seal();
     }
-    if (this.#isFlushing || this.#isEarly(nowMs, turn)) return undefined;
-    const slice = this.#overlay.nextSlice(learnedDurable);
-    this.#isFlushing = slice !== undefined;
-    return slice;
+    if (this.#isFlushing || this.#isEarly(nowMs, rank)) return undefined;
+    const flushBatch = this.#overlay.nextSlice(learnedDurable);
+    this.#isFlushing = flushBatch !== undefined;
+    return flushBatch;
   }
 
   /** Ends the wait of the effects that are applied by now. */
@@ -63,29 +63,29 @@ export class Flusher {
     this.#dirtySinceMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** The slice up to this watermark is on disk. */
+  /** The flush up to this watermark is on disk. */
   flushed(watermark: Slot): void {
     this.#isFlushing = false;
     this.#sealedSinceMs = undefined;
     this.#overlay.flushed(watermark);
   }
 
-  /** Runs `trim` in place of a flush, unless one is under way or a large slice will soon do that work. */
+  /** Runs `trim` in place of a flush, unless one is under way or a large flush will soon do that work. */
   trimWith(trim: (done: () => void) => boolean): void {
-    if (this.#isFlushing || this.#overlay.bytes > SMALL_SLICE_BYTES_MAX) return;
+    if (this.#isFlushing || this.#overlay.bytes > SMALL_FLUSH_BYTES_MAX) return;
     this.#isFlushing = trim(() => {
       this.#isFlushing = false;
     });
   }
 
-  #isEarly(nowMs: number, turn: number): boolean {
+  #isEarly(nowMs: number, rank: number): boolean {
     const { bytes, sealedBytes } = this.#overlay;
     // Waiting must not use up the memory that new writes need.
-    if (sealedBytes <= SMALL_SLICE_BYTES_MAX || bytes > OVERLAY_BYTES_MAX / 2) return false;
+    if (sealedBytes <= SMALL_FLUSH_BYTES_MAX || bytes > OVERLAY_BYTES_MAX / 2) return false;
     this.#sealedSinceMs ??= nowMs;
     return (
-      nowMs - this.#sealedSinceMs < turn * DELAY_MS_MAX &&
-      bytes - sealedBytes < turn * DELAY_PART_MAX * sealedBytes
+      nowMs - this.#sealedSinceMs < rank * DELAY_MS_MAX &&
+      bytes - sealedBytes < rank * DELAY_PART_MAX * sealedBytes
     );
   }
 }

@@ -4,8 +4,8 @@ import type { Value } from "../../../core/paxos/value.ts";
 import type { StateStorage } from "../../storage/storage.ts";
 import { State } from "./state.ts";
 
-/** Slots applied before the loop gets its turn. */
-const SLOTS_PER_TURN_MAX = 64;
+/** Slots applied before other work gets to run. */
+const SLOTS_PER_STEP_MAX = 64;
 /** Longer than effects may stay in memory: all of them are due. */
 const STEP_MS = 60_000;
 
@@ -28,9 +28,9 @@ export interface ReplayJob {
 export class Replay {
   readonly #job: ReplayJob;
   readonly #state: State;
-  /** A virtual clock. It advances only while there is nothing to apply, so that slices are full. */
+  /** A virtual clock. It advances only while there is nothing to apply, so that flush batches are full. */
   #nowMs = 0;
-  #isTurnDue = false;
+  #isStepDue = false;
   #isOver = false;
 
   constructor(job: ReplayJob) {
@@ -44,12 +44,12 @@ export class Replay {
   }
 
   #soon(): void {
-    if (this.#isTurnDue || this.#isOver) return;
-    this.#isTurnDue = true;
+    if (this.#isStepDue || this.#isOver) return;
+    this.#isStepDue = true;
     this.#job.timers.soon(() => {
-      this.#isTurnDue = false;
+      this.#isStepDue = false;
       try {
-        this.#turn();
+        this.#step();
       } catch (error) {
         this.#isOver = true;
         this.#job.onEnd(error);
@@ -57,7 +57,7 @@ export class Replay {
     });
   }
 
-  #turn(): void {
+  #step(): void {
     const state = this.#state;
     if (state.durable === this.#job.end) {
       this.#isOver = true;
@@ -67,12 +67,12 @@ export class Replay {
     this.#apply();
     if (!state.isBehind) this.#nowMs += STEP_MS;
     state.flush(this.#nowMs, () => this.#soon());
-    // Otherwise the end of the flush brings the next turn.
+    // Otherwise the end of the flush brings the next step.
     if (state.isBehind || !state.isFlushing) this.#soon();
   }
 
   #apply(): void {
-    for (let count = 0; count < SLOTS_PER_TURN_MAX; count++) {
+    for (let count = 0; count < SLOTS_PER_STEP_MAX; count++) {
       const value = this.#state.next();
       if (value === undefined) return;
       const slot = this.#state.applied;

@@ -21,8 +21,8 @@ import { scanFastPuts } from "../../../core/wire/fast-path/fast-commands.ts";
 import type { CommitTimer, Scrub, StateStorage, Storage } from "../../storage/storage.ts";
 import type { GroupSpace } from "../health/space.ts";
 import { Backlog } from "./backlog.ts";
+import { FlushMarks } from "./flush-marks.ts";
 import { Flusher } from "./flusher.ts";
-import { SliceMarks } from "./slice-marks.ts";
 import { StateHashes } from "./state-hashes.ts";
 
 export interface StateSources {
@@ -43,7 +43,7 @@ interface Loaded {
   readonly events: EventReader;
   readonly backlog: Backlog;
   readonly flusher: Flusher;
-  readonly marks: SliceMarks;
+  readonly marks: FlushMarks;
   /** The slot that is applied in part. */
   paused?:
     | {
@@ -56,7 +56,7 @@ interface Loaded {
 
 /**
  * The replicated state of one group at this node: applies chosen slots in order, each exactly once, and writes what
- * they changed to disk in slices. Reads see the last applied slot.
+ * they changed to disk in flushes. Reads see the last applied slot.
  */
 export class State {
   readonly #group: GroupId;
@@ -123,7 +123,7 @@ export class State {
   /** The state's part in what its group needs of the disk. */
   get space(): Omit<GroupSpace, "group" | "proposedBytes" | "snapshotBytes" | "reclaimer"> {
     const { disk, overlay } = this.#loaded;
-    return { unflushedBytes: overlay.bytes, ...(disk.room ?? { spareBytes: 0, rewrittenBytes: 0 }) };
+    return { unflushedBytes: overlay.bytes, ...(disk.space ?? { spareBytes: 0, rewrittenBytes: 0 }) };
   }
 
   /** Undefined for a state that is not on a disk. */
@@ -145,16 +145,16 @@ export class State {
     return this.#loaded.disk.isLost;
   }
 
-  /** Why the state is fenced; undefined when it is not. */
-  get fence(): string | undefined {
-    return this.#loaded.disk.fence;
+  /** Why the state is quarantined; undefined when it is not. */
+  get quarantine(): string | undefined {
+    return this.#loaded.disk.quarantine;
   }
 
   /** Why nothing is read here; undefined while reads are answered. */
   get refusal(): Failure | undefined {
     if (!this.isLost) return undefined;
     const message =
-      this.fence === undefined
+      this.quarantine === undefined
         ? "this replica has lost its state and fetches it from others; ask another node"
         : "this replica's state is wrong, and it is fenced; ask another node";
     return failure("behind", "not_applied", message);
@@ -165,10 +165,10 @@ export class State {
     return this.isLost || this.totals.hasBegun;
   }
 
-  /** Whether memory has room for the effects of more slots; a leader without it admits nothing. */
+  /** Whether the effects of more slots fit in memory. If not, a leader admits nothing. */
   get hasRoom(): boolean {
     const { overlay, disk } = this.#loaded;
-    // A slice frees its memory only at its end. Counting its progress turns a stop of seconds into many short ones.
+    // A flush frees its memory only at its end. Counting its progress turns a stop of seconds into many short ones.
     return overlay.bytes - (disk.flushedPart ?? 0) * overlay.sealedBytes < OVERLAY_BYTES_MAX;
   }
 
@@ -182,7 +182,7 @@ export class State {
     if (!this.#isIdle()) this.#loaded.backlog.add(chosen);
   }
 
-  /** The value that is to be applied next, if it is known and there is room for its effects. */
+  /** The value that is to be applied next, if it is known and its effects fit in memory. */
   next(): Value | undefined {
     if (this.#isIdle() || !this.hasRoom) return undefined;
     return this.#loaded.paused?.value ?? this.#loaded.backlog.first(this.#learnedDurable);
@@ -222,14 +222,14 @@ export class State {
     if (watermark > this.#learnedDurable) this.#learnedDurable = watermark;
   }
 
-  /** Begins to write the next slice, if one is due. `done` gets its watermark once it is durable. */
-  flush(nowMs: number, done: (watermark: Slot) => void, turn = 0, timer?: CommitTimer): void {
+  /** Begins the next flush, if one is due. `done` gets its watermark once it is durable. */
+  flush(nowMs: number, done: (watermark: Slot) => void, rank = 0, timer?: CommitTimer): void {
     if (this.#isReplaced || this.#isHeld) return;
     const { disk, flusher, marks, overlay } = this.#loaded;
-    const slice = flusher.next(nowMs, this.#learnedDurable, turn);
-    if (slice === undefined) return;
-    const { watermark } = slice;
-    const stateHash = present(this.hashes.at(watermark), "I18: the hash at the end of a slice is known").hash;
+    const flushBatch = flusher.next(nowMs, this.#learnedDurable, rank);
+    if (flushBatch === undefined) return;
+    const { watermark } = flushBatch;
+    const stateHash = present(this.hashes.at(watermark), "I18: the hash at the end of a flush is known").hash;
     const onFlushed = (): void => {
       flusher.flushed(watermark);
       this.#durable = watermark;
@@ -237,7 +237,12 @@ export class State {
       this.hashes.drop(watermark);
       done(watermark);
     };
-    disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp, timer);
+    disk.flush(
+      { ...flushBatch, ...marks.at(watermark), stateHash },
+      onFlushed,
+      () => overlay.isPilingUp,
+      timer,
+    );
   }
 
   /** Makes the next flush due, unless the state on disk has reached this watermark. */
@@ -245,7 +250,10 @@ export class State {
     if (this.#durable < watermark) this.#loaded.flusher.hurry();
   }
 
-  /** Begins to remove forgotten changes that slices have left. A store that is full gets no slices, but needs their room. */
+  /**
+   * Begins to remove forgotten changes that flushes have left. A store that is full gets no flushes, but needs their
+   * space.
+   */
   trim(): void {
     const { disk, flusher } = this.#loaded;
     if (!this.#isReplaced && !this.#isHeld) flusher.trimWith((done) => disk.trim?.(done) ?? false);
@@ -255,7 +263,7 @@ export class State {
     return this.#loaded.flusher.isFlushing;
   }
 
-  /** While it is held no new slice is written. */
+  /** While it is held no new flush begins. */
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld;
   }
@@ -326,7 +334,7 @@ export class State {
       events: new EventHistory(overlay, machine),
       backlog: new Backlog(log, watermark, learned),
       flusher: new Flusher(overlay),
-      marks: new SliceMarks(crypto, recovered),
+      marks: new FlushMarks(crypto, recovered),
     };
   }
 }

@@ -56,7 +56,7 @@ export function fileSystemError(path: string, error: unknown): unknown {
       cause: error,
     });
   }
-  if (isOutOfRoom(error)) return diskFull(path, error);
+  if (isOutOfSpace(error)) return diskFull(path, error);
   if (code === "ENOTDIR") {
     return notADirectory(path, error);
   }
@@ -81,12 +81,12 @@ export function diskFull(path: string, cause: unknown): DataDirectoryError {
   );
 }
 
-export function isOutOfRoom(error: unknown): boolean {
+export function isOutOfSpace(error: unknown): boolean {
   return hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT");
 }
 
 export function unwritable(path: string, cause: unknown): DataDirectoryError {
-  if (isOutOfRoom(cause)) return diskFull(path, cause);
+  if (isOutOfSpace(cause)) return diskFull(path, cause);
   const reason = cause instanceof Error ? cause.message : String(cause);
   const advice = hasCode(cause, "EACCES")
     ? "check its owner and its permissions"

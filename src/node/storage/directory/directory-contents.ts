@@ -22,7 +22,7 @@ import { replaceFile, unfinished } from "./text-files.ts";
 /** Number of the state directory that `init` makes. */
 export const FIRST_STATE = 1;
 const RETIRED_FILE = "retired";
-const FENCED_FILE = "fenced";
+const QUARANTINE_FILE = "fenced";
 /** Holds the inode number and the birth time of the log's file. A copy has other ones, a renamed directory the same. */
 const INODE_FILE = "inode";
 /** The group's number follows. */
@@ -110,7 +110,7 @@ export function markRetired(path: string, reason: string): void {
  * member has replaced it. On disk when this returns. `reason` is one line.
  */
 export function markFenced(path: string, reason: string): void {
-  mark(path, FENCED_FILE, reason);
+  mark(path, QUARANTINE_FILE, reason);
 }
 
 /** Why no node may start from this directory again; undefined when one may. */
@@ -119,8 +119,8 @@ export function retirementOf(path: string): string | undefined {
 }
 
 /** Why the state in this directory must not be used; undefined when it may. */
-export function fenceOf(path: string, files = SYSTEM_FILES): string | undefined {
-  return readReason(path, FENCED_FILE, files);
+export function quarantineOf(path: string, files = SYSTEM_FILES): string | undefined {
+  return readReason(path, QUARANTINE_FILE, files);
 }
 
 /** Reads the marks of a directory that this process has opened. One that has no record of its inode is the original. */
@@ -152,9 +152,9 @@ export function readReason(path: string, name: string, files = SYSTEM_FILES): st
   return files.exists(file) ? new TextDecoder().decode(files.read(file)).trim() : undefined;
 }
 
-/** Call when another state has replaced the fenced one. */
+/** Call when another state has replaced the quarantined one. */
 export function liftFence(path: string, files: Files): void {
-  files.remove(join(path, FENCED_FILE));
+  files.remove(join(path, QUARANTINE_FILE));
 }
 
 function mark(path: string, name: string, reason: string): void {

@@ -2,13 +2,13 @@ import * as fs from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Files, SectorFile } from "../disk.ts";
-import { isOutOfRoom } from "./data-directory-error.ts";
+import { isOutOfSpace } from "./data-directory-error.ts";
 
 /** A disk that does not take a file of this size counts as full. */
 const PROBE_BYTES = 256 * 1024;
 const PROBE_FILE = "room-probe";
-/** With this much room the probe is skipped. */
-export const ROOMY_BYTES = 64 * 1024 * 1024;
+/** With this much space the probe is skipped. */
+export const AMPLE_BYTES = 64 * 1024 * 1024;
 
 const { O_CREAT, O_DSYNC, O_RDONLY, O_WRONLY } = fs.constants;
 
@@ -60,11 +60,11 @@ function freeBytes(path: string): number {
   return bavail * bsize;
 }
 
-/** Tries a write, because some users may write to a disk that reports no room. */
+/** Tries a write, because some users may write to a disk that reports no space. */
 function isFull(path: string): boolean {
   const probe = join(path, PROBE_FILE);
   try {
-    if (freeBytes(path) >= ROOMY_BYTES) return false;
+    if (freeBytes(path) >= AMPLE_BYTES) return false;
     try {
       fs.writeFileSync(probe, new Uint8Array(PROBE_BYTES));
     } finally {
@@ -72,7 +72,7 @@ function isFull(path: string): boolean {
     }
     return false;
   } catch (error) {
-    return isOutOfRoom(error);
+    return isOutOfSpace(error);
   }
 }
 

@@ -6,7 +6,7 @@ import { decodeKeyRecord } from "../../../core/kv/row-bodies.ts";
 import { RECORD_HEADER_BYTES, RECORD_TYPE, typeOf, unsealedRecord } from "./record.ts";
 import { readChunk, readRevision } from "./schema.ts";
 
-// A reference is six varints, because the more rows share a page, the fewer pages a slice dirties:
+// A reference is six varints, because the more rows share a page, the fewer pages a flush dirties:
 //   create revision, mod revision, version, revision of the change's row less the mod revision, its part, offset
 
 /** What a put needs of its key, and where the change with the whole record lies. */

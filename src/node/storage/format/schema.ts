@@ -27,7 +27,10 @@ export function isKnownFormat(version: number): boolean {
   return version >= FORMAT_VERSION_OLDEST && version <= FORMAT_VERSION;
 }
 
-/** The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in this order. */
+/**
+ * The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in
+ * this order.
+ */
 export const LOG_TABLES = ["meta", "groups", "entries"] as const;
 /**
  * The tables with a state's rows. A snapshot names a table by its index here, so the order is part of its format:

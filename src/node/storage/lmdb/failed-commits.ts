@@ -1,5 +1,5 @@
 import type { Fatal } from "../../../core/base/seams.ts";
-import { isOutOfRoom, unwritable } from "../directory/data-directory-error.ts";
+import { isOutOfSpace, unwritable } from "../directory/data-directory-error.ts";
 import type { Environment } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 
@@ -14,9 +14,9 @@ export function failStop(what: string, fatal: Fatal, error: unknown): never {
   return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
 }
 
-/** Whether work failed for lack of room. If so, handles both promises of the commit. */
-export function failedForRoom(isFull: boolean, error: unknown): boolean {
-  if (!isOutOfRoom(error) && !isFull) return false;
+/** Whether work failed for lack of space. If so, handles both promises of the commit. */
+export function failedForSpace(isFull: boolean, error: unknown): boolean {
+  if (!isOutOfSpace(error) && !isFull) return false;
   commitErrorOf(error)?.catch(() => undefined);
   return true;
 }

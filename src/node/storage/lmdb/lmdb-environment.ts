@@ -24,7 +24,7 @@ import { CUT_TABLE, headBytes, joinTail, mayHaveTail } from "./row-tails.ts";
  * - With `overlappingSync: false` a batch's promise resolves after the fdatasync of its pages and the
  *   synchronous write of the meta page, so the batch is durable then. With the default setting a device that
  *   detaches may lose it. An environment must never change between the two.
- * - lmdb hands a batch to its thread in the next turn of the event loop, unless `eventTurnBatching` is off and
+ * - lmdb hands a batch to its thread in the next pass of the event loop, unless `eventTurnBatching` is off and
  *   a further instruction passes `txnStartThreshold`.
  * - A read without a transaction starts a timer, which wakes the process a millisecond later.
  * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
@@ -205,7 +205,7 @@ export class LmdbEnvironment implements Environment {
   }
 
   pin(table: string, key: Uint8Array): ReadTransaction {
-    // The transaction that this turn's reads use may hold an older snapshot.
+    // The transaction that unpinned reads use may hold an older snapshot.
     this.#root.resetReadTxn();
     const transaction = this.#root.useReadTransaction();
     // LMDB takes the snapshot only at the first read.

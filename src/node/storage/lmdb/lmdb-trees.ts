@@ -227,10 +227,10 @@ class TreeWalk {
     const { view } = page;
     const bytes = view.getUint32(node, true);
     const data = dataOf(page, node);
-    const room = page.bytes.length - data;
+    const leftBytes = page.bytes.length - data;
     switch (view.getUint16(node + NODE_FLAGS, true)) {
       case 0:
-        check(page, bytes <= room, "has a value that runs past its end");
+        check(page, bytes <= leftBytes, "has a value that runs past its end");
         if (
           found.isSound?.(
             page.bytes.subarray(node + NODE_HEADER_BYTES, data),
@@ -240,11 +240,11 @@ class TreeWalk {
           check(page, false, "has a record with a wrong checksum");
         return;
       case NODE_IS_LARGE:
-        check(page, LARGE_RECORD_BYTES <= room, "has a value that runs past its end");
+        check(page, LARGE_RECORD_BYTES <= leftBytes, "has a value that runs past its end");
         found.largeValues.push({ number: readNumber(view, data), bytes });
         return;
       case NODE_IS_TREE:
-        check(page, bytes === TREE_RECORD_BYTES && bytes <= room, "has a table that runs past its end");
+        check(page, bytes === TREE_RECORD_BYTES && bytes <= leftBytes, "has a table that runs past its end");
         // Any flag would make LMDB compare the keys in another way.
         check(page, view.getUint16(data + TREE_FLAGS, true) === 0, "has a table of an unknown type");
         this.visitTree(readTreeRecord(view, data), true, this.#checkOfRows(boundOf(page, node)));

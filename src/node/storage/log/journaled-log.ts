@@ -14,7 +14,7 @@ import { RecentRows, type RowReader } from "./recent-rows.ts";
 /** A checkpoint begins when this part of the ring is new. It then takes the main thread about a millisecond. */
 const CHECKPOINT_PART = 1 / 8;
 const CHECKPOINT_ROWS = 1024;
-/** A checkpoint also begins after this long, so that a node at rest has everything in LMDB. */
+/** A checkpoint also begins after this long, so that an idle node has everything in LMDB. */
 const CHECKPOINT_MS = 250;
 
 export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
@@ -55,7 +55,7 @@ export class JournaledLog {
     return this.#recent;
   }
 
-  /** Makes one atomic commit at a time, through the journal if it has room. `done` runs when it is durable. */
+  /** Makes one atomic commit at a time, through the journal if it has space. `done` runs when it is durable. */
   append(operations: readonly RowOperation[], done: () => void): void {
     const sectors = commitSectors(operations);
     const { sizes, onPath } = this.#parts;

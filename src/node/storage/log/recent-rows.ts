@@ -4,7 +4,7 @@ import { firstAtLeast } from "../../../core/base/lists.ts";
 import type { RangeBounds, Row } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 
-/** The reads of an environment. Callers must not change the bytes, and must consume ranges within the turn. */
+/** The reads of an environment. Callers must not change the bytes, and must consume ranges before the next callback. */
 export interface RowReader {
   get(table: string, key: Uint8Array): Uint8Array | undefined;
   range(table: string, bounds: RangeBounds): Iterable<Row>;

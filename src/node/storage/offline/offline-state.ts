@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import type { Crypto } from "../../../core/base/seams.ts";
-import { fenceOf, readReason } from "../directory/directory-contents.ts";
+import { quarantineOf, readReason } from "../directory/directory-contents.ts";
 import type { Environment } from "../disk.ts";
 import {
   SNAPSHOT_TABLES,
@@ -37,8 +37,8 @@ export async function readStateOffline(
   const directory = stateDirectoryName(number);
   const path = join(resolve(dataDirectory), directory);
   try {
-    const fence = fenceOf(resolve(dataDirectory));
-    if (fence !== undefined) throw new Error(`fenced: ${fence}`);
+    const quarantine = quarantineOf(resolve(dataDirectory));
+    if (quarantine !== undefined) throw new Error(`fenced: ${quarantine}`);
     const condemned = readReason(path, CONDEMNED_FILE);
     if (condemned !== undefined) throw new Error(condemned);
     return await whileOpen(path, STATE_TABLES, (environment) => ({

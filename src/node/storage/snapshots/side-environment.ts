@@ -1,8 +1,8 @@
 import { dirname } from "node:path";
 import { detached, type GroupDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
-import { failedForRoom, failStop } from "../lmdb/failed-commits.ts";
-import type { SnapshotRoom } from "../snapshot.ts";
+import { failedForSpace, failStop } from "../lmdb/failed-commits.ts";
+import type { SnapshotSpace } from "../snapshot.ts";
 
 /** The environment of a snapshot, or of a state that is being built. The node can do without it when the disk is full. */
 export class SideEnvironment {
@@ -16,7 +16,7 @@ export class SideEnvironment {
   /** Undefined until it is made, and once it is closed. */
   opened: Environment | undefined;
   /** Once it is dropped, the environment can only be removed. Without it, a full disk ends the process. */
-  room: SnapshotRoom | undefined;
+  space: SnapshotSpace | undefined;
 
   constructor(deps: GroupDeps, what: "snapshot" | "state", path: string, opening: Promise<Environment>) {
     this.path = path;
@@ -31,7 +31,7 @@ export class SideEnvironment {
     );
   }
 
-  /** One at a time. `done` runs in a turn of its own, unless the environment is closed by then. */
+  /** One at a time. `done` runs in a later callback, unless the environment is closed by then. */
   run<Result>(work: (environment: Environment) => Promise<Result>, done: (result: Result) => void): void {
     const { guard } = this.#deps;
     guard.begin();
@@ -42,9 +42,9 @@ export class SideEnvironment {
   }
 
   /** Whether so many more bytes fit. If not, the environment is dropped. */
-  admits(bytes: number): boolean {
-    if (this.room === undefined || this.room.fits(bytes)) return true;
-    this.room.onDropped();
+  fits(bytes: number): boolean {
+    if (this.space === undefined || this.space.fits(bytes)) return true;
+    this.space.onDropped();
     return false;
   }
 
@@ -82,9 +82,9 @@ export class SideEnvironment {
         if (!this.#isClosed) done(result);
       },
       (error: unknown) => {
-        if (this.room === undefined || !failedForRoom(disk.isFull(dataDirectory), error))
+        if (this.space === undefined || !failedForSpace(disk.isFull(dataDirectory), error))
           failStop(this.#what, fatal, error);
-        if (!this.#isClosed) this.room.onDropped();
+        if (!this.#isClosed) this.space.onDropped();
       },
     );
     this.#ended = detached(this.#deps, ended);

@@ -86,7 +86,7 @@ export class SnapshotDirectory extends SideEnvironment {
       ({ index, chunk }): RowOperation => ({ table: "chunks", key: chunkKey(index), value: chunk }),
     );
     if (wanted !== undefined) rows.unshift(this.#manifestOperation("wanted", wanted));
-    if (this.admits(bytes)) this.run((environment) => environment.commit(rows).then(() => bytes), done);
+    if (this.fits(bytes)) this.run((environment) => environment.commit(rows).then(() => bytes), done);
   }
 
   /** Marks the snapshot as complete. */

@@ -15,7 +15,7 @@ import {
 } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { takeForTurn } from "../turn-rows.ts";
+import { takeStep } from "../step-rows.ts";
 
 /**
  * Keys follow the changes, so that a receiver can turn them into references as they arrive. The added tables stay last,
@@ -59,7 +59,7 @@ export interface WalkStep {
 
 /** Takes up to `rowsMax` rows, and closes the generator. */
 export function walkStep(rows: Generator<WalkedRow>, rowsMax: number): WalkStep {
-  const { taken, hasEnded } = takeForTurn(rows, rowsMax);
+  const { taken, hasEnded } = takeStep(rows, rowsMax);
   rows.return(undefined);
   const last = hasEnded ? undefined : taken.at(-1)?.key;
   const omittedBytes = taken.reduce((sum, row) => sum + (row.isOmitted ? (row.value?.length ?? 0) : 0), 0);
@@ -82,7 +82,7 @@ export interface SnapshotWriterParts {
   readonly clusterId: Uint8Array;
   readonly chunkBytes: number;
   readonly state: WalkedState;
-  /** Makes one durable commit at a time. `done` runs in a turn of its own. */
+  /** Makes one durable commit at a time. `done` runs in a later callback. */
   readonly write: (chunks: readonly SealedChunk[], done: () => void) => void;
   /** Called when all chunks are on disk. */
   readonly onEnd: (manifest: SnapshotManifest) => void;
@@ -98,7 +98,7 @@ export interface Walking extends Omit<WalkStart, "table"> {
 
 /**
  * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the
- * order of their keys, some rows a turn. A row that is written behind the walk follows later in the stream
+ * order of their keys, some rows a step. A row that is written behind the walk follows later in the stream
  * ("fuzzy walk and redo"). At every moment the stream, applied in order to an empty state, gives the present
  * state up to the position of the walk. So at the end of the walk it gives the whole state as of that moment,
  * and the manifest takes that state's mark.
@@ -120,7 +120,7 @@ export class SnapshotWriter {
   #owedBytes = 0;
   #isStepping = false;
   #isWriting = false;
-  #isTurnDue = false;
+  #isStepDue = false;
   #isDropped = false;
 
   constructor(parts: SnapshotWriterParts) {
@@ -158,7 +158,7 @@ export class SnapshotWriter {
     if (passed === undefined) return;
     const rows = rowsOf(passed).values();
     this.#redo = () => {
-      const { taken, hasEnded } = takeForTurn(rows);
+      const { taken, hasEnded } = takeStep(rows);
       return { stream: redoStream(taken, passed), hasEnded };
     };
   }
@@ -179,22 +179,22 @@ export class SnapshotWriter {
   }
 
   #continue(): void {
-    if (this.#isTurnDue) return;
-    this.#isTurnDue = true;
+    if (this.#isStepDue) return;
+    this.#isStepDue = true;
     this.#parts.timers.soon(() => {
-      this.#isTurnDue = false;
-      if (!this.#isDropped && !this.#isStepping) this.#turn();
+      this.#isStepDue = false;
+      if (!this.#isDropped && !this.#isStepping) this.#step();
     });
   }
 
-  #turn(): void {
+  #step(): void {
     this.#addRedo();
     // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the same place.
     if (this.#redo === undefined) this.#walk();
-    else this.#endTurn();
+    else this.#endStep();
   }
 
-  #endTurn(): void {
+  #endStep(): void {
     if (this.#mayFlush()) this.#releaseFlush();
     this.#write();
     if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * this.#parts.chunkBytes)
@@ -225,13 +225,13 @@ export class SnapshotWriter {
 
   #walk(): void {
     const position = this.#position;
-    if (position.kind === "ended") return this.#endTurn();
+    if (position.kind === "ended") return this.#endStep();
     const table = WALKED_TABLES[position.table];
     const { mark } = this.#parts.state;
     // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
     if (table === undefined || (ADDED_TABLES.has(table) && mark.machine.clusterVersion === undefined)) {
       this.#position = { kind: "ended", mark };
-      return this.#endTurn();
+      return this.#endStep();
     }
     this.#isStepping = true;
     this.#parts.state.walk({ ...position, table }, ({ stream, last, omittedBytes }) => {
@@ -240,7 +240,7 @@ export class SnapshotWriter {
       this.#add(stream);
       this.#owedBytes -= stream.length + omittedBytes;
       this.#position = { ...position, table: position.table + (last === undefined ? 1 : 0), after: last };
-      this.#endTurn();
+      this.#endStep();
     });
   }
 

@@ -45,7 +45,7 @@ export interface NewState {
   remove(): Promise<void>;
   /** The number of chunks that the next step should have. */
   stepChunks(): number;
-  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
+  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a later callback. */
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
   /**
    * Writes the mark in the manifest and brings everything to disk. `isSound` is false when the number of rows

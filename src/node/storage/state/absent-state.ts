@@ -9,12 +9,12 @@ import { emptyState } from "./founding-state.ts";
  */
 export class AbsentState implements StateStorage {
   readonly isLost = true;
-  readonly fence: string | undefined;
+  readonly quarantine: string | undefined;
   readonly recovered: RecoveredState;
 
-  /** `fence` says why an existing state is not used. */
-  constructor(genesis: Membership, fence?: string) {
-    this.fence = fence;
+  /** `quarantine` says why an existing state is not used. */
+  constructor(genesis: Membership, quarantine?: string) {
+    this.quarantine = quarantine;
     const { mark } = emptyState(genesis);
     this.recovered = {
       ...mark,

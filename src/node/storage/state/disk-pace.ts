@@ -1,23 +1,23 @@
 import type { Sizes } from "../sizes.ts";
 
-/** A commit of the log waits about this long behind a piece of a slice. */
+/** A commit of the log waits about this long behind a piece of a flush. */
 const PIECE_MS = 20;
 /**
  * The state pauses this long after each piece, and leaves the disk to the log. A throttled disk regains some quota
  * meanwhile.
  */
-export const REST_MS = 30;
+export const PAUSE_MS = 30;
 /** A state that falls behind writes larger pieces, with which a disk gets more done. */
 const HURRY = 4;
 
 /**
- * Learns how many pages a piece of a slice may have. The number falls at once but rises only between slices, because a
+ * Learns how many pages a piece of a flush may have. The number falls at once but rises only between flushes, because a
  * disk seems fast while the pages lie side by side, or until it has used up a burst.
  */
 export class DiskPace {
   readonly #sizes: Sizes;
   #pages: number;
-  /** What the slowest piece of this slice would have written in PIECE_MS. */
+  /** What the slowest piece of this flush would have written in PIECE_MS. */
   #slowest: number | undefined;
 
   constructor(sizes: Sizes) {
@@ -36,7 +36,7 @@ export class DiskPace {
     this.#pages = Math.max(this.#sizes.piecePagesMin, Math.min(this.#pages, this.#slowest));
   }
 
-  onSliceEnd(): void {
+  onFlushEnd(): void {
     if (this.#slowest !== undefined && this.#slowest > this.#pages)
       this.#pages = Math.min(2 * this.#pages, this.#slowest);
     this.#slowest = undefined;

@@ -17,15 +17,15 @@ import {
   type WalkStep,
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
-import type { CommitTimer, RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
-import { mapInTurns, type Turns } from "../turn-rows.ts";
-import { DiskPace, REST_MS } from "./disk-pace.ts";
+import { mapIncrementally, type Turns } from "../step-rows.ts";
+import type { CommitTimer, MarkedBatch, RecoveredState, StateSpace, StateStorage } from "../storage.ts";
+import { DiskPace, PAUSE_MS } from "./disk-pace.ts";
+import { FlushCommit } from "./flush-commit.ts";
+import { QUEUES } from "./flush-pieces.ts";
 import { trimsMoreThan } from "./history-trim.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
-import { packSlice, withOwnBlocks } from "./packed-slice.ts";
+import { packBatch, withOwnBlocks } from "./packed-batch.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
-import { SliceCommit } from "./slice-commit.ts";
-import { QUEUES } from "./slice-pieces.ts";
 import { type FlushEnd, StateDamage } from "./state-jobs.ts";
 import { StateScrub } from "./state-scrub.ts";
 
@@ -40,18 +40,18 @@ export interface GroupStateParts
   readonly damaged: OnDamage;
 }
 
-/** The part of the free space that the replaced records of one slice may take. */
+/** The part of the free space that the replaced records of one flush may take. */
 const COPIED_PART_MAX = 1 / 4;
 
-/** The applied state of one group in LMDB. Readers see a slice from the turn in which its flush is done. */
+/** The applied state of one group in LMDB. Readers see a flush only once it is done. */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
   readonly isLost = false;
-  readonly fence = undefined;
+  readonly quarantine = undefined;
   readonly recovered: RecoveredState;
   readonly scrub: StateScrub;
   readonly #parts: GroupStateParts;
   readonly #pace: DiskPace;
-  /** As of the last whole slice. */
+  /** As of the last whole flush. */
   #size: { readonly bytes: number; readonly rewrittenBytes: number };
   #isFlushing = false;
   #flushedPart = 0;
@@ -96,7 +96,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return this.#size.bytes;
   }
 
-  get room(): StateRoom {
+  get space(): StateSpace {
     const { bytes, rewrittenBytes } = this.#size;
     return { spareBytes: this.#parts.environment.fileBytes() - bytes, rewrittenBytes };
   }
@@ -112,12 +112,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     );
   }
 
-  flush(slice: Slice, done: () => void, isBehind = (): boolean => false, timer?: CommitTimer): void {
+  flush(batch: MarkedBatch, done: () => void, isBehind = (): boolean => false, timer?: CommitTimer): void {
     const { watermark } = this.mark;
-    assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
-    assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
+    assert(batch.from === watermark, `I14: a flush from ${batch.from} cannot follow ${watermark}`);
+    assert(batch.watermark > batch.from, "I14: a flush holds at least one slot");
     this.#timer = timer;
-    this.#write(slice, done, isBehind);
+    this.#write(batch, done, isBehind);
   }
 
   trim(done: () => void): boolean {
@@ -130,14 +130,14 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return true;
   }
 
-  #write(slice: Slice, done: () => void, isBehind: () => boolean): void {
+  #write(batch: MarkedBatch, done: () => void, isBehind: () => boolean): void {
     assert(!this.#isFlushing, "one flush at a time");
     this.#isFlushing = true;
     // Small commits of several groups overlap, while the thread would sync them one after the other.
-    const opening = this.#isLarge(slice) ? this.#parts.thread.open(true) : undefined;
+    const opening = this.#isLarge(batch) ? this.#parts.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
       this.#inTurns(
-        thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
+        thread === undefined ? this.#flushHere(batch, done) : this.#flushIn(thread, batch, done, isBehind),
       );
     if (opening === undefined) begin();
     // The start of a thread is work for the processor, so the guard does not count it.
@@ -148,7 +148,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { machine, counts } = this.mark;
     const { thread, disk, onPath } = this.#parts;
     const opening = thread.open(machine.keyCount + counts.eventRows > disk.sizes.smallRowsMax);
-    const walkHere = (): WalkStep => walkStep(this.snapshotRows(start), disk.sizes.turnRows);
+    const walkHere = (): WalkStep => walkStep(this.snapshotRows(start), disk.sizes.stepRows);
     if (opening === undefined) return done(walkHere());
     onPath?.("walk-in-thread");
     // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
@@ -169,20 +169,23 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     else void detached(this.#parts, this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done));
   }
 
-  /** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
-  #isLarge({ rows, changes, meta }: Slice): boolean {
+  /** Whether the flush is work for the state's thread: it has many rows, or it may need more than one piece. */
+  #isLarge({ rows, changes, meta }: MarkedBatch): boolean {
     const { piecePagesMin, smallRowsMax } = this.#parts.disk.sizes;
     const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
     const spare = piecePagesMin - scattered - bytesOf(changes.blocks) / PAGE_BYTES;
     return rows.length > smallRowsMax || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
   }
 
-  *#flushHere(slice: Slice, done: () => void): Turns<void> {
+  *#flushHere(batch: MarkedBatch, done: () => void): Turns<void> {
     const { environment, crypto, disk, onPath } = this.#parts;
     onPath?.("small-slice");
-    const commit = new SliceCommit(this, yield* packSlice(slice), crypto, disk.sizes);
+    const commit = new FlushCommit(this, yield* packBatch(batch), crypto, disk.sizes);
     while (commit.trim()) yield;
-    const operations = (yield* mapInTurns(commit.operations(this.#roomForCopies()), (taken) => taken)).flat();
+    const operations = (yield* mapIncrementally(
+      commit.operations(this.#spaceForCopies()),
+      (taken) => taken,
+    )).flat();
     this.#whenRedone(() => {
       const startMs = this.#timer?.nowMs() ?? 0;
       return this.#guarded(environment.commit(operations)).then(() => {
@@ -195,13 +198,13 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     });
   }
 
-  *#flushIn(thread: StateThread, slice: Slice, done: () => void, isBehind: () => boolean): Turns<void> {
-    const packed = yield* withOwnBlocks(yield* packSlice(slice));
+  *#flushIn(thread: StateThread, batch: MarkedBatch, done: () => void, isBehind: () => boolean): Turns<void> {
+    const packed = yield* withOwnBlocks(yield* packBatch(batch));
     this.#whenRedone(async () => {
-      // Only the present snapshot writer needs the slice's rows. One that begins during the flush has not read any row
+      // Only the present snapshot writer needs the flush's rows. One that begins during the flush has not read any row
       // yet.
       const { writer, mark: before } = this;
-      const job = { before, slice: packed, passed: writer?.passed, roomBytes: this.#roomForCopies() };
+      const job = { before, batch: packed, passed: writer?.passed, spaceBytes: this.#spaceForCopies() };
       const parts = [...packed.rows, ...packed.changes.blocks];
       const flushedBytes = bytesOf(parts);
       await this.#guarded(thread.run("flush", job, parts));
@@ -220,17 +223,17 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       this.#timer?.onCommit(tookMs);
       this.#pace.onPiece(pages, tookMs);
       if (end !== undefined) {
-        this.#pace.onSliceEnd();
+        this.#pace.onFlushEnd();
         return end;
       }
       this.#flushedPart = part;
       // No pause while a snapshot is being written: its walk waits for each flush, and might never end.
       if (!isBehind() && this.writer === undefined)
-        await new Promise<void>((resolve) => this.#parts.timers.after(REST_MS, resolve));
+        await new Promise<void>((resolve) => this.#parts.timers.after(PAUSE_MS, resolve));
     }
   }
 
-  #onCommitted({ mark, paths }: Pick<SliceCommit, "mark" | "paths">, done: () => void): void {
+  #onCommitted({ mark, paths }: Pick<FlushCommit, "mark" | "paths">, done: () => void): void {
     for (const path of paths) this.#parts.onPath?.(path);
     if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
     this.advance(mark);
@@ -241,10 +244,10 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     done();
   }
 
-  /** A replaced record is on the disk twice until its slice ends. The slice's own rows and the log need room too. */
-  #roomForCopies(): number {
+  /** A replaced record is on the disk twice until its flush ends. The flush's own rows and the log need space too. */
+  #spaceForCopies(): number {
     const { disk, environment } = this.#parts;
-    return (disk.freeBytes(environment.options.path) + this.room.spareBytes) * COPIED_PART_MAX;
+    return (disk.freeBytes(environment.options.path) + this.space.spareBytes) * COPIED_PART_MAX;
   }
 
   #measure() {
@@ -265,8 +268,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     else this.writer.whenRedone(begin);
   }
 
-  #inTurns(turns: Turns<void>): void {
-    if (turns.next().done !== true) this.#parts.timers.soon(() => this.#inTurns(turns));
+  #inTurns(work: Turns<void>): void {
+    if (work.next().done !== true) this.#parts.timers.soon(() => this.#inTurns(work));
   }
 
   /** Ends the process when the work fails or hangs. */

@@ -14,32 +14,32 @@ import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import type { ReplacedRecords } from "./replaced-records.ts";
 import { isReferred } from "./value-references.ts";
 
-/** Reading much more in one turn would hold up everything else. */
+/** Reading much more in one step would hold up everything else. */
 const ROWS_PER_STEP_MAX = 256;
 const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 
 /** The changes in a page, on average. */
 const PAGE_CONTENT_BYTES = 3200;
 
-/** The facts about a slice that decide what its commit may trim. */
-export interface TrimmingSlice {
+/** The facts about a flush that decide what its commit may trim. */
+export interface TrimmingFlush {
   readonly compacted: number;
-  /** The length of each row of changes that the slice adds. */
+  /** The length of each row of changes that the flush adds. */
   readonly changeBytes: readonly number[];
   /** Learns of each change that is removed. */
   readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written">;
 }
 
 /**
- * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a slice. Moves each
+ * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a flush. Moves each
  * value that a key still refers to into that key's row, and counts the rows that are there afterwards.
  */
 export class HistoryTrim {
   readonly #stored: PinnedState;
-  readonly #slice: TrimmingSlice;
-  /** What the slice may still remove: about twice what it adds, so that a backlog shrinks and no slice is slow. */
+  readonly #batch: TrimmingFlush;
+  /** What the flush may still remove: about twice what it adds, so that a backlog shrinks and no flush is slow. */
   readonly #allowance: { rows: number; bytes: number };
-  /** Unsealed. These come before the slice's own rows, because the slice may write the same keys again. */
+  /** Unsealed. These come before the flush's own rows, because the flush may write the same keys again. */
   readonly operations: RowOperation[] = [];
   /** Keys of the removed tombstones, as text. */
   readonly #removed = new Set<string>();
@@ -50,33 +50,33 @@ export class HistoryTrim {
   #eventRows: number;
   #tombstones: number;
 
-  constructor(stored: PinnedState, slice: TrimmingSlice, { trimRowsMin }: Sizes) {
+  constructor(stored: PinnedState, batch: TrimmingFlush, { trimRowsMin }: Sizes) {
     const { machine, counts } = stored.mark;
     this.#stored = stored;
-    this.#slice = slice;
+    this.#batch = batch;
     this.#allowance = {
-      rows: trimRowsMin + 2 * slice.changeBytes.length,
-      bytes: slice.changeBytes.reduce((sum, bytes) => sum + 2 * bytes, trimRowsMin * PAGE_BYTES),
+      rows: trimRowsMin + 2 * batch.changeBytes.length,
+      bytes: batch.changeBytes.reduce((sum, bytes) => sum + 2 * bytes, trimRowsMin * PAGE_BYTES),
     };
     this.#revision = machine.revision;
     this.#eventRows = counts.eventRows;
     this.#tombstones = counts.tombstones;
   }
 
-  /** The row counts once the slice is written. */
+  /** The row counts once the flush is written. */
   get counts(): ChangeCounts {
     return { eventRows: this.#eventRows, tombstones: this.#tombstones };
   }
 
   /** The rows that the steps will read, roughly. */
   get wanted(): FirstRows {
-    const { end } = forgottenRows(undefined, this.#slice.compacted);
+    const { end } = forgottenRows(undefined, this.#batch.compacted);
     return { table: "events", end, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
   /** Removes a bounded number of rows. True when there may be more to remove. */
   step(): boolean {
-    const { compacted } = this.#slice;
+    const { compacted } = this.#batch;
     if (this.#eventRows === 0 || compacted === 0) return false;
     let rows = 0;
     let bytes = 0;
@@ -90,7 +90,7 @@ export class HistoryTrim {
     return false;
   }
 
-  /** Counts a row of the slice. Call after all steps, with the rows of changes in their order. */
+  /** Counts a row of the flush. Call after all steps, with the rows of changes in their order. */
   count(row: RowOperation): void {
     if (row.table === "events") this.countChanges(readRevision(row.key), readChunk(row.key));
     if (row.table !== "tombstones") return;
@@ -118,7 +118,7 @@ export class HistoryTrim {
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
     const [revision, part] = [readRevision(key), readChunk(key)];
-    const { replaced } = this.#slice;
+    const { replaced } = this.#batch;
     for (const [offset, event] of placedEvents(body)) {
       const text = keyText(event.key);
       replaced.onTrimmed(event, text);

@@ -42,7 +42,7 @@ export class NewStateDirectory implements NewState {
 
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {
     const { crypto, disk, openStateThread, onPath } = this.#deps;
-    if (!this.files.admits(step.chunks.reduce((sum, { length }) => sum + BUILT_FACTOR * length, 0))) return;
+    if (!this.files.fits(step.chunks.reduce((sum, { length }) => sum + BUILT_FACTOR * length, 0))) return;
     this.files.run(async (environment) => {
       this.#thread ??= new LazyThread(environment.options, openStateThread);
       const thread = await this.#thread.open(

@@ -3,8 +3,8 @@ import type { Clock } from "../../../core/base/seams.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { PAGE_BYTES } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
+import { FlushPieces, type Piece } from "./flush-pieces.ts";
 import type { StateFiles } from "./pinned-state.ts";
-import { type Piece, SlicePieces } from "./slice-pieces.ts";
 import { undoOperations, undoRemovals } from "./undo-rows.ts";
 
 /** The copies of large rows may take this many times the pages of their piece. */
@@ -16,13 +16,13 @@ export interface WrittenPiece extends Omit<Piece, "operations"> {
 }
 
 /**
- * Writes a slice in several commits, each of which blocks the thread. After a crash, the next start rolls an unfinished
- * slice back.
+ * Writes a flush in several commits, each of which blocks the thread. After a crash, the next start rolls an unfinished
+ * flush back.
  */
 export class PieceWriter {
   readonly #files: StateFiles;
   readonly #clock: Pick<Clock, "nowMs">;
-  readonly #pieces: SlicePieces;
+  readonly #pieces: FlushPieces;
   /** The last operation on each row that waits for the last piece. */
   readonly #deferred = new Map<string, RowOperation>();
   #undoRows = 0;
@@ -31,7 +31,7 @@ export class PieceWriter {
   constructor(files: StateFiles, clock: Pick<Clock, "nowMs">, operations: Iterable<RowOperation>) {
     this.#files = files;
     this.#clock = clock;
-    this.#pieces = new SlicePieces(operations, files.environment);
+    this.#pieces = new FlushPieces(operations, files.environment);
   }
 
   get hasDeferred(): boolean {

@@ -36,14 +36,14 @@ export class ReplacedRecords {
   readonly #leaving = new Map<string, ChangeRecord>();
   #written: ReadonlyMap<string, ChangeRecord> | undefined;
 
-  /** `stored` is the state before the commit. The other two are those of its slice. */
+  /** `stored` is the state before the commit. The other two are those of its flush. */
   constructor(stored: StoredKeys, changes: ChangeBlocks, meta: MachineMeta) {
     this.#stored = stored;
     this.#changes = changes;
     this.#meta = meta;
   }
 
-  /** The slice's last change of each key that it writes or removes, by the key's text. */
+  /** The flush's last change of each key that it writes or removes, by the key's text. */
   get written(): ReadonlyMap<string, ChangeRecord> {
     this.#written ??= changesAt(this.#changes, this.#changes.keys);
     return this.#written;
@@ -56,7 +56,7 @@ export class ReplacedRecords {
 
   /** Call once, after the trim. The records are views of the changes. */
   writes(): ReplacedWrite[] {
-    const replacing = this.#readSlice();
+    const replacing = this.#readBatch();
     if (replacing.length === 0 && this.#leaving.size === 0) return [];
     const writes = new Map<string, ReplacedWrite>();
     for (const [text, change] of this.#leaving) {
@@ -79,7 +79,7 @@ export class ReplacedRecords {
   }
 
   /** Notes the changes that never reach the disk. Returns those that replace a record from outside the history. */
-  #readSlice(): ChangeRecord[] {
+  #readBatch(): ChangeRecord[] {
     const { compacted, sharding } = this.#meta;
     if (compacted === 0 && sharding === undefined) return [];
     const shards = new OwnedShards(GROUP_ZERO, sharding);
@@ -100,11 +100,11 @@ export class ReplacedRecords {
     return replacing;
   }
 
-  /** `newest` is the revision of the key's last change, as of the end of the slice. */
+  /** `newest` is the revision of the key's last change, as of the end of the flush. */
   #afterLeaving({ key, revision, record }: ChangeRecord, newest: number): ReplacedWrite | undefined {
     const [kept] = this.#stored.replaced(key);
     const hasRetainedChange = newest > this.#meta.compacted;
-    // The trim may lag behind the slices, which have then kept a later record already.
+    // The trim may lag behind the flushes, which have then kept a later record already.
     if (hasRetainedChange && kept !== undefined && kept.modRevision >= revision) return undefined;
     if (hasRetainedChange && record !== undefined) return { key, record };
     return kept && { key, record: undefined };

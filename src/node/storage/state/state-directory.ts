@@ -58,7 +58,7 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the state, takes back a slice that a crash has cut short, and checks the state against the log of its group.
+   * Opens the state, takes back a flush that a crash has cut short, and checks the state against the log of its group.
    * Rejects with an Error that says why it is not usable.
    */
   static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
@@ -73,7 +73,7 @@ export class StateDirectory {
     const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write" });
     try {
       const mark = readMark(environment, deps);
-      for (const operations of rollBack(environment, deps.crypto, disk.sizes.turnRows)) {
+      for (const operations of rollBack(environment, deps.crypto, disk.sizes.stepRows)) {
         deps.onPath?.("rollback");
         await commitOrFail({ environment }, deps, operations, "state");
       }

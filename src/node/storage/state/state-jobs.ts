@@ -18,41 +18,41 @@ import {
 } from "../snapshots/snapshot-writer.ts";
 import type { BuildStep } from "../snapshots/state-build.ts";
 import { writeChunks } from "./built-rows.ts";
-import type { PackedSlice } from "./packed-slice.ts";
+import { FlushCommit } from "./flush-commit.ts";
+import type { PackedBatch } from "./packed-batch.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
 import { PinnedState, type StateFiles } from "./pinned-state.ts";
-import { SliceCommit } from "./slice-commit.ts";
 
-/** A step in a thread holds up only the commits of states, so it may be longer than a turn. */
-const THREAD_TURNS = 16;
+/** A step in a thread holds up only the commits of states, so it may be longer than one in the main thread. */
+const THREAD_STEPS = 16;
 
 /** A job has found its state damaged. */
 export class StateDamage extends Error {
   override readonly name = "StateDamage";
 }
 
-/** The result of a slice's last piece. */
-export interface FlushEnd extends Pick<SliceCommit, "mark" | "paths"> {
-  /** The slice's rows that a snapshot's walk has passed. */
+/** The result of a flush's last piece. */
+export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths"> {
+  /** The flush's rows that a snapshot's walk has passed. */
   readonly redo: Uint8Array;
-  /** The slice's blocks, to be used again. */
+  /** The flush's blocks, to be used again. */
   readonly blocks: readonly Uint8Array[];
 }
 
 /** The long-running jobs on a state, with their inputs and outputs. Both can be sent between threads. */
 export interface StateJobs {
-  /** Prepares a slice for `piece`. Until its last piece, no other job may read this state. */
+  /** Prepares a flush for `piece`. Until its last piece, no other job may read this state. */
   readonly flush: {
     readonly input: {
       readonly before: StateMark;
-      readonly slice: PackedSlice;
+      readonly batch: PackedBatch;
       readonly passed: Walking | undefined;
-      /** See `SliceCommit.operations`. */
-      readonly roomBytes?: number;
+      /** See `FlushCommit.operations`. */
+      readonly spaceBytes?: number;
     };
     readonly output: undefined;
   };
-  /** Writes the next piece of that slice, in one durable commit. */
+  /** Writes the next piece of that flush, in one durable commit. */
   readonly piece: {
     readonly input: { readonly pagesMax: number };
     readonly output: WrittenPiece & { readonly end: FlushEnd | undefined };
@@ -74,11 +74,11 @@ export interface JobFiles extends StateFiles {
   readonly clock: Pick<Clock, "nowMs">;
   /** Whether the process has had to read from the disk since the last call. */
   hasReadDisk(): boolean;
-  /** The slice that is being written. */
+  /** The flush that is under way. */
   flushing?:
     | (StateJobs["flush"]["input"] & {
         readonly state: PinnedState;
-        readonly commit: SliceCommit;
+        readonly commit: FlushCommit;
         readonly writer: PieceWriter;
       })
     | undefined;
@@ -97,19 +97,19 @@ type Job<Kind extends JobKind> = (
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
     const state = new PinnedState(files, input.before, throwDamage);
-    const commit = new SliceCommit(state, input.slice, files.crypto, files.sizes);
+    const commit = new FlushCommit(state, input.batch, files.crypto, files.sizes);
     // While all pages are in the cache, reading ahead would only copy them.
-    if (input.slice.mark.machine.compacted > 0 && files.hasReadDisk())
+    if (input.batch.mark.machine.compacted > 0 && files.hasReadDisk())
       files.environment.readAhead?.(commit.trimmed);
     while (commit.trim());
-    const writer = new PieceWriter(files, files.clock, commit.operations(input.roomBytes));
+    const writer = new PieceWriter(files, files.clock, commit.operations(input.spaceBytes));
     files.flushing = { ...input, state, commit, writer };
     return { output: undefined, moved: [] };
   },
   async piece(files, { pagesMax }) {
-    const { slice, passed, state, commit, writer } = present(
+    const { batch, passed, state, commit, writer } = present(
       files.flushing,
-      "a slice is prepared before its pieces",
+      "a flush is prepared before its pieces",
     );
     const piece = writer.write(pagesMax);
     if (!piece.isLast) return { output: { ...piece, end: undefined }, moved: [] };
@@ -118,16 +118,16 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.snapshotRows(passed)], passed);
     state.release();
     if (writer.hasDeferred) commit.paths.add("large-row-deferred");
-    const { blocks } = slice.changes;
+    const { blocks } = batch.changes;
     return {
       output: { ...piece, end: { mark: commit.mark, paths: commit.paths, redo, blocks } },
-      moved: [redo, ...blocks, ...slice.rows],
+      moved: [redo, ...blocks, ...batch.rows],
     };
   },
   async walk(files, { mark, start }) {
     const state = new PinnedState(files, mark, throwDamage);
     try {
-      const output = walkStep(state.snapshotRows(start), THREAD_TURNS * files.sizes.turnRows);
+      const output = walkStep(state.snapshotRows(start), THREAD_STEPS * files.sizes.stepRows);
       return { output, moved: [output.stream] };
     } finally {
       state.release();

@@ -9,7 +9,7 @@ import type { OnDamage, PinnedState } from "./pinned-state.ts";
 const STEP_BYTES = 64 * 1024;
 /** In the background this makes about 5 GB a day. */
 const STEP_MS = 1000;
-const REST_MS = 60_000;
+const PAUSE_MS = 60_000;
 
 /** How far a pass has come in one table. */
 interface Progress {
@@ -43,7 +43,7 @@ export class StateScrub implements Scrub {
   tick(nowMs: number): void {
     this.#dueMs ??= nowMs + STEP_MS;
     if (this.#pace === "slow" && nowMs >= this.#dueMs)
-      this.#dueMs = nowMs + (this.#step() ? STEP_MS : REST_MS);
+      this.#dueMs = nowMs + (this.#step() ? STEP_MS : PAUSE_MS);
   }
 
   hurry(): void {

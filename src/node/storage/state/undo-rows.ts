@@ -13,9 +13,9 @@ import { UNDO_KEYS, undoKey } from "../format/schema.ts";
 import { RowJoiner, type StoredRow, streamOf } from "../format/snapshot-chunks.ts";
 import { RecentRows, type RowReader } from "../log/recent-rows.ts";
 import { SIZES } from "../sizes.ts";
-import { takeForTurn } from "../turn-rows.ts";
+import { takeStep } from "../step-rows.ts";
 
-// Each piece of a slice, except the last, stores the rows that it replaces: as a stream of `streamOf`, cut into undo rows.
+// Each piece of a flush, except the last, stores the rows that it replaces: as a stream of `streamOf`, cut into undo rows.
 // The last piece moves the mark and removes those. So undo rows always lead back to the state that the mark describes.
 
 const BODY_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
@@ -44,18 +44,18 @@ export function undoRemovals(count: number): RowOperation[] {
 }
 
 /**
- * The commits that take an unfinished slice back; none for a whole state. After a crash among them the next start finds
+ * The commits that take an unfinished flush back; none for a whole state. After a crash among them the next start finds
  * the same undo rows. Throws when those are damaged.
  */
 export function* rollBack(
   environment: Environment,
   crypto: Crypto,
-  rowsMax = SIZES.turnRows,
+  rowsMax = SIZES.stepRows,
 ): Generator<readonly RowOperation[]> {
   const { rows, count } = readUndo(environment, crypto);
   // In small commits, so that a slow disk does not count as hung.
   const rest = rows.values();
-  const next = () => takeForTurn(rest, rowsMax).taken;
+  const next = () => takeStep(rest, rowsMax).taken;
   for (let taken = next(); taken.length > 0; taken = next()) yield taken;
   if (count > 0) yield undoRemovals(count);
 }

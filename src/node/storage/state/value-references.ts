@@ -21,9 +21,9 @@ import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
 
 /**
- * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The slice or trim that
- * removes the change moves the value into the key's row. References never leave a state: the readers of a snapshot get
- * whole records.
+ * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The flush or
+ * trim that removes the change moves the value into the key's row. References never leave a state: the readers of a
+ * snapshot get whole records.
  */
 
 /** A shorter value is about as long as the rest of its row, so a second lookup would cost more than the copy. */
@@ -127,7 +127,7 @@ export class ValueReferences {
   }
 }
 
-/** The unsealed row of a key that a slice has changed. It is a reference if the slice also writes its value as a change. */
+/** The unsealed row of a key that a flush has changed. It is a reference if the flush also writes its value as a change. */
 export function keyOperation(row: PackedKeyRow, rows: RowPlaces, compacted: number): RowOperation {
   const { key, record } = row.inPlace();
   if (isReferred(record)) {

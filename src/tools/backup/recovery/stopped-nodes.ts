@@ -8,7 +8,7 @@ import { DataDirectoryError } from "../../../node/storage/directory/data-directo
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import {
   checkDataDirectory,
-  fenceOf,
+  quarantineOf,
   retirementOf,
 } from "../../../node/storage/directory/directory-contents.ts";
 import { DirectoryLock } from "../../../node/storage/directory/directory-lock.ts";
@@ -116,7 +116,7 @@ async function basesOf(
     }
   }
   // A quarantined node's snapshots come from its wrong state.
-  const snapshots = fenceOf(path) === undefined ? await readSnapshotsOffline(path, crypto) : [];
+  const snapshots = quarantineOf(path) === undefined ? await readSnapshotsOffline(path, crypto) : [];
   for (const snapshot of snapshots) {
     const { clusterId, chunks, watermark } = snapshot.manifest;
     const isOurs = equalBytes(clusterId, log.identity.clusterId) && watermark <= learned;

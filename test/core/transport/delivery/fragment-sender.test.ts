@@ -1,6 +1,6 @@
 import t from "tap";
 import {
-  BACKGROUND_PLACES_MAX,
+  BACKGROUND_SHARES_MAX,
   BULK_ACTIVE_MAX,
   MEDIUM_ACTIVE_MAX,
   MEDIUM_BYTES_MAX,
@@ -29,9 +29,9 @@ class Bench {
   /** The order of the message whose piece is sent next, and the piece; undefined when there is none. */
   next(urgency: Urgency = "prompt"): { order: number; part: number; packet: SentPacket } | undefined {
     const packet = new SentPacket();
-    const room = { bytes: new Uint8Array(1100), offset: 0, end: 1100 };
-    this.sender.packAbandons(room, packet);
-    if (packet.messages.length === 0) this.sender.packOne(room, packet, urgency);
+    const cursor = { bytes: new Uint8Array(1100), offset: 0, end: 1100 };
+    this.sender.packAbandons(cursor, packet);
+    if (packet.messages.length === 0) this.sender.packOne(cursor, packet, urgency);
     const message = packet.messages[0];
     return message === undefined
       ? undefined
@@ -129,6 +129,6 @@ t.test("background messages leave room for others, and get their share", async (
   const drain = (urgency: Urgency) => new Set(Array.from({ length: 6000 }, () => bench.next(urgency)?.order));
   const prompt = drain("prompt");
   const background = drain("background");
-  t.equal(prompt.size - 1, MEDIUM_ACTIVE_MAX - BACKGROUND_PLACES_MAX + 1, "medium ones and the bulk one");
-  t.equal(background.size - 1, BACKGROUND_PLACES_MAX / 2 - 1, "a chunk takes a little more than two places");
+  t.equal(prompt.size - 1, MEDIUM_ACTIVE_MAX - BACKGROUND_SHARES_MAX + 1, "medium ones and the bulk one");
+  t.equal(background.size - 1, BACKGROUND_SHARES_MAX / 2 - 1, "a chunk takes a little more than two shares");
 });

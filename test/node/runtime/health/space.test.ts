@@ -117,7 +117,7 @@ t.test("a full node goes on refusing while it writes snapshots, until a client c
   t.equal(space.refusal(GROUP_ZERO)?.code, "overloaded", "even before the next look");
 });
 
-t.test("free pages in both files count as room", async (t) => {
+t.test("free pages in both files count as space", async (t) => {
   const { look } = watched({ reserveBytes: 100 * MIB });
   const files = { logFileBytes: 500 * MIB, stateFileBytes: 700 * MIB };
   t.equal(look({ freeBytes: MIB, usedBytes: 804 * MIB, ...files }).code, "no_space", "97 MiB in the state");
@@ -134,7 +134,7 @@ t.test("free pages in both files count as room", async (t) => {
   );
 });
 
-t.test("writes that are still on their way to the disk take their room at once", async (t) => {
+t.test("writes that are still on their way to the disk take their space at once", async (t) => {
   for (const pending of ["proposedBytes", "unflushedBytes", "snapshotBytes"] as const) {
     const { look, home } = watched({}, 200 * MIB);
     t.equal(look({ freeBytes: 30 * MIB }).code, undefined);
@@ -157,11 +157,11 @@ t.test(
     home.spareBytes = 90 * MIB;
     t.equal(look({}).code, undefined);
     t.ok(space.isLogInTheWay(GROUP_ZERO));
-    t.same([space.hasRoomFor(MIB), space.hasRoomFor(5 * MIB)], [true, false]);
+    t.same([space.hasSpaceFor(MIB), space.hasSpaceFor(5 * MIB)], [true, false]);
   },
 );
 
-t.test("the free pages of one group are no room for another", async (t) => {
+t.test("the free pages of one group are no space for another", async (t) => {
   const { look, space, others } = watched({ reserveBytes: 100 * MIB });
   const group = 1 as GroupId;
   others.push({ group, spareBytes: 900 * MIB });

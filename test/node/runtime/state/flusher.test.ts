@@ -5,7 +5,7 @@ import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import type { StateSlice } from "../../../../src/core/kv/memtable/slice.ts";
 import type { AppliedState } from "../../../../src/core/kv/state.ts";
 import { FRESH_META } from "../../../../src/core/kv/state.ts";
-import { Flusher, flushTurn } from "../../../../src/node/runtime/state/flusher.ts";
+import { Flusher, flushRank } from "../../../../src/node/runtime/state/flusher.ts";
 
 const META = FRESH_META;
 
@@ -28,7 +28,7 @@ function harness() {
     const slice = flusher.next(nowMs, learnedDurable);
     if (slice !== undefined) slices.push(slice);
   };
-  /** The slice that is under way is on disk. */
+  /** The flush that is under way is on disk. */
   const finish = (): void => flusher.flushed((slices.at(-1) as StateSlice).watermark);
   return { overlay, slices, apply, flusher, poll, finish };
 }
@@ -72,13 +72,13 @@ function put(overlay: Overlay, revision: number, valueBytes: number): void {
 t.test("members take turns, and the leader is last", async (t) => {
   const members = [1, 4, 7].map((id) => ({ id: nodeId(id) }));
   t.same(
-    members.map(({ id }) => flushTurn(members, id, nodeId(4))),
+    members.map(({ id }) => flushRank(members, id, nodeId(4))),
     [0, 1, 0.5],
   );
-  t.equal(flushTurn(members.slice(0, 1), nodeId(1), nodeId(1)), 0);
+  t.equal(flushRank(members.slice(0, 1), nodeId(1), nodeId(1)), 0);
 });
 
-t.test("a large slice waits for the member's turn, unless newer effects pile up", async (t) => {
+t.test("a large flush waits by the member's rank, unless newer effects pile up", async (t) => {
   const { flusher, overlay } = harness();
   const next = (nowMs: number) => flusher.next(nowMs, slot(9), 0.5)?.watermark;
   put(overlay, 1, SLICE_BYTES_MAX);
@@ -90,14 +90,14 @@ t.test("a large slice waits for the member's turn, unless newer effects pile up"
   t.equal(next(501), 3);
 });
 
-t.test("a full slice does not wait", async (t) => {
+t.test("a full batch does not wait", async (t) => {
   const { poll, slices, overlay } = harness();
   put(overlay, 1, SLICE_BYTES_MAX);
   poll(0, slot(2));
   t.equal(slices[0]?.watermark, 2);
 });
 
-t.test("a slice never passes what the log holds as learned on disk", async (t) => {
+t.test("a flush never passes what the log holds as learned on disk", async (t) => {
   const { poll, finish, slices, overlay, apply } = harness();
   for (const at of [1, 2, 3]) apply(at);
   poll(0, slot(1));
@@ -111,7 +111,7 @@ t.test("a slice never passes what the log holds as learned on disk", async (t) =
   t.equal(overlay.slots, 1, "slot 4 is left");
 });
 
-t.test("one slice is under way at a time", async (t) => {
+t.test("one flush is under way at a time", async (t) => {
   const { flusher, poll, finish, slices, apply } = harness();
   apply(1);
   poll(0, slot(2));
@@ -127,7 +127,7 @@ t.test("one slice is under way at a time", async (t) => {
   t.equal(slices[1]?.watermark, 3);
 });
 
-t.test("effects that come during a slow flush form one slice, whatever their age", async (t) => {
+t.test("effects that come during a slow flush form one batch, whatever their age", async (t) => {
   const { poll, finish, slices, apply, overlay } = harness();
   for (const at of [1, 2, 3, 4]) {
     apply(at);
@@ -159,7 +159,7 @@ t.test("after a flush the next effects wait as long again", async (t) => {
   t.equal(slices[1]?.watermark, 3);
 });
 
-t.test("a trim and a slice wait for each other", async (t) => {
+t.test("a trim and a flush wait for each other", async (t) => {
   const { flusher, poll, slices, apply, finish } = harness();
   const trims: (() => void)[] = [];
   const trim = () => flusher.trimWith((done) => trims.push(done) > 0);

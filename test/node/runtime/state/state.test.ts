@@ -25,7 +25,7 @@ function diskAt(applied: number): StateStorage {
   const recovered = { ...disk.recovered(), ...marks, membership };
   const fields = {
     isLost: false,
-    fence: undefined,
+    quarantine: undefined,
     recovered,
     flush: () => undefined,
     snapshotBytesMax: () => 0,

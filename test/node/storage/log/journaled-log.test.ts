@@ -189,17 +189,20 @@ t.test("a log at rest has everything in LMDB, and no timeout", async (t) => {
   t.same([rig.stored.keys("entries", EVERY_KEY).length, rig.timeouts.size, rig.log.bytes()], [1, 0, 0]);
 });
 
-t.test("garbage takes no room in the journal, and leaves with the commit that made it garbage", async (t) => {
-  const rig = new Rig();
-  rig.log.append([rowOf("entries", 0, 10), rowOf("groups", 0, 10)], () => undefined);
-  rig.endWrite();
-  rig.log.discard([rowOf("entries", 0)]);
-  t.equal(rig.write, undefined);
-  void rig.log.checkpoint();
-  await nextTurn();
-  rig.advanceCommit();
-  t.same([contentOf(rig.stored), rig.stored.keys("groups", EVERY_KEY).length], ["", 1]);
-});
+t.test(
+  "garbage takes no space in the journal, and leaves with the commit that made it garbage",
+  async (t) => {
+    const rig = new Rig();
+    rig.log.append([rowOf("entries", 0, 10), rowOf("groups", 0, 10)], () => undefined);
+    rig.endWrite();
+    rig.log.discard([rowOf("entries", 0)]);
+    t.equal(rig.write, undefined);
+    void rig.log.checkpoint();
+    await nextTurn();
+    rig.advanceCommit();
+    t.same([contentOf(rig.stored), rig.stored.keys("groups", EVERY_KEY).length], ["", 1]);
+  },
+);
 
 t.test("a failed write is fatal, and is neither done nor shown", async (t) => {
   const rig = new Rig();

@@ -2,14 +2,14 @@ import t from "tap";
 import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { DiskPace } from "../../../../src/node/storage/state/disk-pace.ts";
 
-/** Writes one slice, each piece at the given pages per millisecond, and returns the sizes of its pieces. */
+/** Writes one flush, each piece at the given pages per millisecond, and returns the sizes of its pieces. */
 function writeSlice(pace: DiskPace, ...speeds: number[]): number[] {
   const sizes = speeds.map((speed) => {
     const pages = pace.pages(false);
     pace.onPiece(pages, pages / speed);
     return pages;
   });
-  pace.onSliceEnd();
+  pace.onFlushEnd();
   return sizes;
 }
 
@@ -19,7 +19,7 @@ function learned(speed: number): DiskPace {
   return pace;
 }
 
-t.test("pieces begin small, and double with each slice that a fast disk takes", async (t) => {
+t.test("pieces begin small, and double with each flush that a fast disk takes", async (t) => {
   const pace = new DiskPace(SIZES);
   t.same(writeSlice(pace, 500, 500, 500), [64, 64, 64]);
   t.same(writeSlice(pace, 500, 500), [128, 128]);
@@ -44,7 +44,7 @@ t.test("a small commit says nothing about the disk", async (t) => {
   const pace = learned(10);
   for (const tookMs of [0.01, 500]) {
     pace.onPiece(5, tookMs);
-    pace.onSliceEnd();
+    pace.onFlushEnd();
     t.equal(pace.pages(false), 200);
   }
 });

@@ -23,7 +23,7 @@ async function withOldKeysReplaced({ storage }: Awaited<ReturnType<typeof newSto
   return store;
 }
 
-t.test("a slice of many pieces keeps the old values that its earlier pieces overwrite", async (t) => {
+t.test("a flush of many pieces keeps the old values that its earlier pieces overwrite", async (t) => {
   let pieces = 0;
   const opened = await newStorage(
     t,
@@ -35,12 +35,12 @@ t.test("a slice of many pieces keeps the old values that its earlier pieces over
   await opened.storage.close();
 });
 
-t.test("a disk without room for the copies takes the deletes, and reads of them are refused", async (t) => {
+t.test("a disk without space for the copies takes the deletes, and reads of them are refused", async (t) => {
   const opened = await newStorage(t, async (options) => {
     const thread = present(await openStateThread(options), "it starts");
     return {
       close: () => thread.close(),
-      run: (kind, input, moved) => thread.run(kind, { ...input, roomBytes: 0 }, moved),
+      run: (kind, input, moved) => thread.run(kind, { ...input, spaceBytes: 0 }, moved),
     };
   });
   const store = await withOldKeysReplaced(opened);

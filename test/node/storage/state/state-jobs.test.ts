@@ -14,7 +14,7 @@ import { streamOf } from "../../../../src/node/storage/format/snapshot-chunks.ts
 import { checkLmdbFile } from "../../../../src/node/storage/lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { SIZES } from "../../../../src/node/storage/sizes.ts";
-import { REST_MS } from "../../../../src/node/storage/state/disk-pace.ts";
+import { PAUSE_MS } from "../../../../src/node/storage/state/disk-pace.ts";
 import type { GroupState } from "../../../../src/node/storage/state/group-state.ts";
 import { installFrom, snapshotOf } from "../../../contract/snapshot-contract.ts";
 import { crypto, deps, keyRow, pattern, record, sliceOf } from "../../../contract/storage-fixture.ts";
@@ -37,7 +37,7 @@ t.test(
         ? del(`k${random.below(4000)}`)
         : put(random.below(4000), random.isLucky(0.05) ? 5000 : 200, random.below(99));
     for (const [round, length] of [10, 5000, 10, 5000, 10].entries()) {
-      // A small slice that trims many changes would go to the thread too.
+      // A small flush that trims many changes would go to the thread too.
       const revision = length > 10 ? model.meta.revision >> 1 : model.meta.compacted + 5;
       const compact = { kind: "compact", revision } as const;
       const before = state.get(text("k-1"));
@@ -73,7 +73,7 @@ t.test(
       }),
     );
     const after: Timers["after"] = (delayMs, action) => {
-      if (delayMs === REST_MS) rests.push(delayMs);
+      if (delayMs === PAUSE_MS) rests.push(delayMs);
       return base.timers.after(delayMs, action);
     };
     const storage = await openDataDirectory(path, { ...base, timers: { ...base.timers, after } });
@@ -126,8 +126,8 @@ t.test("a commit that fails late leaves nothing, and damage is told from other f
     ),
   ];
   const flush = async (compacted: number) => {
-    const slice = { mark: { ...mark, machine: { ...mark.machine, compacted } }, rows, changes: NO_CHANGES };
-    await thread.run("flush", { before: mark, slice, passed: undefined });
+    const batch = { mark: { ...mark, machine: { ...mark.machine, compacted } }, rows, changes: NO_CHANGES };
+    await thread.run("flush", { before: mark, batch, passed: undefined });
     await thread.run("piece", { pagesMax: 100 });
   };
   await t.rejects(flush(0), { name: "Error", message: /key size/ });

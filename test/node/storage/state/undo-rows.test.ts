@@ -58,7 +58,7 @@ async function restart(directory: string): Promise<string | undefined> {
 }
 
 /**
- * Copies of a data directory before a slice, and after each of its pieces but the last. The slice overwrites, adds and
+ * Copies of a data directory before a flush, and after each of its pieces but the last. The flush overwrites, adds and
  * deletes keys, revives deleted ones, and compacts changes that hold large values.
  */
 async function crashes(t: Test) {
@@ -81,7 +81,7 @@ async function crashes(t: Test) {
   return { path, whole, halves, mark, latest: halves.at(-1) as string };
 }
 
-t.test("a start after a crash between any two pieces finds exactly the state before the slice", async (t) => {
+t.test("a start after a crash between any two pieces finds exactly the state before the flush", async (t) => {
   const { path, whole, halves } = await crashes(t);
   const before = await storedRows(whole);
   for (const half of halves) {
@@ -92,7 +92,7 @@ t.test("a start after a crash between any two pieces finds exactly the state bef
   t.equal(await withState(path, (state) => state.rows("meta")), 2, "the last piece leaves no undo row");
 });
 
-t.test("so does one after a second crash, while the slice was taken back", async (t) => {
+t.test("so does one after a second crash, while the flush was taken back", async (t) => {
   const { whole, latest } = await crashes(t);
   await withState(latest, (state) => {
     const commits = [...rollBack(state, crypto)];
@@ -103,7 +103,7 @@ t.test("so does one after a second crash, while the slice was taken back", async
   deepStrictEqual(await storedRows(latest), await storedRows(whole));
 });
 
-t.test("a recovery reads the state before the slice, and leaves the files as they are", async (t) => {
+t.test("a recovery reads the state before the flush, and leaves the files as they are", async (t) => {
   const { whole, halves, mark, latest } = await crashes(t);
   const read = async (directory: string) => {
     const rows = [];
@@ -115,7 +115,7 @@ t.test("a recovery reads the state before the slice, and leaves the files as the
   deepStrictEqual(await storedRows(latest), stored);
 });
 
-t.test("large values that a slice deletes are not copied, and survive a crash all the same", async (t) => {
+t.test("large values that a flush deletes are not copied, and survive a crash all the same", async (t) => {
   const halves: string[] = [];
   let isDeleting = false;
   const { path, storage, state, model, write } = await setUp(

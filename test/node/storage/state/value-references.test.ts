@@ -17,7 +17,7 @@ import { crypto, deps, flush, pattern, sliceOf } from "../../../contract/storage
 import { del, TestState, text, txn } from "../../../core/kv/test-state.ts";
 import { afterEachPiece, contentOf, newStorage, put, setUp } from "../disk-machine.ts";
 
-t.test("a large value takes its room once: when written, installed, and compacted", async (t) => {
+t.test("a large value takes its space once: when written, installed, and compacted", async (t) => {
   const { storage, state, model, write } = await setUp(t);
   const copies = (bytes: number) => Math.round(bytes / (100 * 16_000));
   await write(...Array.from({ length: 100 }, (_, key) => put(key, 16_000)));
@@ -34,7 +34,7 @@ t.test("a large value takes its room once: when written, installed, and compacte
   await Promise.all([storage.close(), other.close()]);
 });
 
-t.test("a small value takes its room once too, and a snapshot has room for it twice", async (t) => {
+t.test("a small value takes its space once too, and a snapshot has space for it twice", async (t) => {
   const { storage, state, model, write } = await setUp(t);
   await write(...Array.from({ length: 1000 }, (_, key) => put(key, 800)));
   t.ok(state.bytes() < 2 * 800_000, `${state.bytes()} bytes`);
@@ -63,7 +63,7 @@ t.test("a state that is built from a snapshot is no larger than its source", asy
   await Promise.all([storage.close(), other.close()]);
 });
 
-t.test("without a further slice, trims remove what a compaction has left", async (t) => {
+t.test("without a further flush, trims remove what a compaction has left", async (t) => {
   const { storage, state, model, write } = await setUp(t);
   await write(...Array.from({ length: 4000 }, (_, key) => put(key, 1000)));
   await write(...Array.from({ length: 2000 }, (_, key) => del(`k${2000 + key}`)));
@@ -77,7 +77,7 @@ t.test("without a further slice, trims remove what a compaction has left", async
   await storage.close();
 });
 
-t.test("a small slice that moves many values into their keys is written in pieces", async (t) => {
+t.test("a small flush that moves many values into their keys is written in pieces", async (t) => {
   let pieces = 0;
   const { storage, state, model, write } = await setUp(
     t,
@@ -153,7 +153,7 @@ t.test(
   },
 );
 
-t.test("a large value that one slice compacts and overwrites gives its room back", async (t) => {
+t.test("a large value that one flush compacts and overwrites gives its space back", async (t) => {
   const { path, storage, state, model, write } = await setUp(t);
   await write(put(1, 30_000), put(2, 30_000));
   await write(put(1, 9), put(2, 5000), { kind: "compact", revision: 4 });

@@ -28,10 +28,10 @@ const REMIND_MS = 5000;
 const PROGRESS_MS = 5000;
 /** An operator is told when no member has given or begun to make a snapshot for this long. */
 const VAIN_MS = 10_000;
-/** The room that is needed, in sizes of the snapshot: the chunks, the state built from them, and its pages. */
-const ROOM_FACTOR = 3;
-/** Pause before members are asked again after the disk had no room. */
-const NO_ROOM_MS = 1000;
+/** The space that is needed, in sizes of the snapshot: the chunks, the state built from them, and its pages. */
+const SPACE_FACTOR = 3;
+/** Pause before members are asked again after the disk had no space. */
+const NO_SPACE_MS = 1000;
 /** After this many bad chunks the node asks another member. */
 const WRONG_CHUNKS_MAX = 3;
 
@@ -119,7 +119,7 @@ export class SnapshotFetch {
   /** When a member last made or gave a snapshot, or none was needed. */
   #hopeMs: number | undefined;
   /** The snapshot that was offered last does not fit on the disk. */
-  lacksRoom = false;
+  lacksSpace = false;
 
   constructor(
     context: GroupContext,
@@ -150,7 +150,7 @@ export class SnapshotFetch {
       this.#notices.add({ kind: "snapshot-needed", least });
     const isOver = this.#least !== undefined && least === undefined;
     this.#least = least;
-    if (least === undefined) this.lacksRoom = false;
+    if (least === undefined) this.lacksSpace = false;
     const state = this.#state;
     const isHoping = state.kind === "asking" ? state.isMaking : state.kind !== "idle";
     if (this.#hopeMs === undefined || isHoping || least === undefined) this.#hopeMs = nowMs;
@@ -188,7 +188,7 @@ export class SnapshotFetch {
     else {
       // The remains of another snapshot may be all that is in the way.
       this.#context.snapshotStorage.receiving?.abandon();
-      this.#waitForRoom(nowMs);
+      this.#waitForSpace(nowMs);
     }
   }
 
@@ -233,7 +233,7 @@ export class SnapshotFetch {
     return { name: offer.draftId ?? hash, manifest, chunks, bytes };
   }
 
-  /** A snapshot that is received in part has got its room already. */
+  /** A snapshot that is received in part has got its space already. */
   #fits({ name, manifest, bytes }: Offered): boolean {
     const { space, snapshotStorage } = this.#context;
     const { receiving } = snapshotStorage;
@@ -242,12 +242,12 @@ export class SnapshotFetch {
     const isBegun =
       receiving !== undefined &&
       (isSame(this.#draftId, name) || isSame(receiving.manifest?.hash, manifest?.hash));
-    return isBegun || space.hasRoomFor(ROOM_FACTOR * bytes);
+    return isBegun || space.hasSpaceFor(SPACE_FACTOR * bytes);
   }
 
   #begin(source: NodeId, offered: Offered, nowMs: number): void {
     const { snapshotStorage, space, clock } = this.#context;
-    this.lacksRoom = false;
+    this.lacksSpace = false;
     this.#asksForSame = undefined;
     const { receiving } = snapshotStorage;
     const isSameDraft =
@@ -256,7 +256,7 @@ export class SnapshotFetch {
       ? receiving
       : snapshotStorage.receive(offered.manifest, {
           fits: (bytes) => space.canSpare(bytes),
-          onDropped: () => this.#waitForRoom(clock.nowMs()),
+          onDropped: () => this.#waitForSpace(clock.nowMs()),
         });
     const state: Receiving = {
       kind: "receiving",
@@ -317,9 +317,9 @@ export class SnapshotFetch {
     this.#state = IDLE;
   }
 
-  #waitForRoom(nowMs: number): void {
-    this.lacksRoom = true;
-    this.#state = { kind: "idle", untilMs: nowMs + NO_ROOM_MS };
+  #waitForSpace(nowMs: number): void {
+    this.lacksSpace = true;
+    this.#state = { kind: "idle", untilMs: nowMs + NO_SPACE_MS };
   }
 
   #isTooShort(state: State): boolean {
@@ -352,14 +352,14 @@ export class SnapshotFetch {
 
   #askNext(nowMs: number): void {
     const sources = this.#sources();
-    const place = this.#asked === undefined ? -1 : sources.indexOf(this.#asked);
-    const source = sources[(place + 1) % sources.length];
+    const at = this.#asked === undefined ? -1 : sources.indexOf(this.#asked);
+    const source = sources[(at + 1) % sources.length];
     if (source === undefined) {
       this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };
       return;
     }
     // Every member was asked. One of them may still be writing its snapshot.
-    const isRound = place + 1 >= sources.length && this.#state.kind === "asking";
+    const isRound = at + 1 >= sources.length && this.#state.kind === "asking";
     if (isRound) {
       this.#asked = undefined;
       this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };

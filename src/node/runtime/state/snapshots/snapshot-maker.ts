@@ -15,8 +15,8 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
 
 /** The average rate at which a member writes periodic snapshots that its log will not continue: 1 MiB a second. */
 const BYTES_PER_MS = (1024 * 1024) / 1000;
-/** Pause after a snapshot was dropped for lack of room. */
-const NO_ROOM_MS = 10_000;
+/** Pause after a snapshot was dropped for lack of space. */
+const NO_SPACE_MS = 10_000;
 
 /**
  * Makes snapshots of this node's state: from time to time, so that a restart finds one, and when a member or an
@@ -32,12 +32,12 @@ export class SnapshotMaker {
   #beganMs: number | undefined;
   /** The snapshot that is due waits until then. */
   #pausedUntilMs: number | undefined;
-  /** When the last snapshot was dropped for lack of room, until the pause after it is over. */
+  /** When the last snapshot was dropped for lack of space, until the pause after it is over. */
   #droppedMs: number | undefined;
   /** The snapshot that was begun last. Members name it by this id until it has a manifest. */
   begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
-  /** A snapshot is due, and the disk has no room for it. */
-  lacksRoom = false;
+  /** A snapshot is due, and the disk has no space for it. */
+  lacksSpace = false;
   /** The last snapshot is old, and the next one waits on purpose. */
   isPaused = false;
 
@@ -62,14 +62,14 @@ export class SnapshotMaker {
     return state.snapshotBytesMax + state.snapshotGrowthBytes;
   }
 
-  /** Whether the disk has room for one more. */
-  get hasRoom(): boolean {
-    return this.#droppedMs === undefined && this.#context.space.hasRoomFor(this.bytesMax);
+  /** Whether the disk has space for one more. */
+  get hasSpace(): boolean {
+    return this.#droppedMs === undefined && this.#context.space.hasSpaceFor(this.bytesMax);
   }
 
   /** Whether much more was applied since the last snapshot than a new one takes, and as much again would fill the disk. */
-  get savesRoom(): boolean {
-    return !this.#context.space.hasRoomFor(this.#bytes) && this.#bytes > 2 * this.bytesMax;
+  get savesSpace(): boolean {
+    return !this.#context.space.hasSpaceFor(this.#bytes) && this.#bytes > 2 * this.bytesMax;
   }
 
   /** Whether the last snapshot is much larger than a new one would be, as it is after many deletes. */
@@ -81,12 +81,12 @@ export class SnapshotMaker {
   tick(nowMs: number, firstKept: Slot): void {
     const { snapshotStorage, space, clock, random } = this.#context;
     this.#beganMs ??= nowMs;
-    if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_ROOM_MS) this.#droppedMs = undefined;
+    if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_SPACE_MS) this.#droppedMs = undefined;
     const isOld = !snapshotStorage.isWriting && this.#isOld();
     this.isPaused = isOld && nowMs < this.#endOfPause(this.#beganMs, firstKept);
     const isDue = (isOld && !this.isPaused) || (!snapshotStorage.isWriting && this.#isWanted());
-    this.lacksRoom = isDue && !this.hasRoom;
-    if (!isDue || this.lacksRoom) return;
+    this.lacksSpace = isDue && !this.hasSpace;
+    if (!isDue || this.lacksSpace) return;
     const bytes = this.#bytes;
     this.#bytes = 0;
     this.#beganMs = nowMs;

@@ -26,11 +26,11 @@ export interface SaverMoment {
  */
 export class SnapshotSavers {
   readonly #context: GroupContext;
-  readonly #maker: Pick<SnapshotMaker, "want" | "hasRoom">;
+  readonly #maker: Pick<SnapshotMaker, "want" | "hasSpace">;
   /** When an operator asked last over each link. */
   readonly #asked = new Map<LinkId, number>();
 
-  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasRoom">) {
+  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasSpace">) {
     this.#context = context;
     this.#maker = maker;
   }
@@ -65,7 +65,7 @@ export class SnapshotSavers {
       );
       return { kind: "failure", failure: reason };
     }
-    if (!this.#maker.hasRoom) {
+    if (!this.#maker.hasSpace) {
       const message =
         "the disk of this node has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };

@@ -21,7 +21,7 @@ export class Snapshots {
   readonly #fetch: SnapshotFetch;
   /** The state that was ready is taking the place of the present one. */
   #isInstalling = false;
-  /** An operator wants the state of the others in the place of the fenced one. */
+  /** An operator wants the state of the others in the place of the quarantined one. */
   #isRefetching = false;
 
   constructor(context: GroupContext, peerSender: PeerSender, notices: FetchNotices) {
@@ -42,7 +42,7 @@ export class Snapshots {
     return this.#context.snapshotStorage.isWriting;
   }
 
-  /** The room that the snapshot being written may still take. It is 0 only if none is being written. */
+  /** The space that the snapshot being written may still take. It is 0 only if none is being written. */
   get unwrittenBytes(): number {
     const { snapshotStorage } = this.#context;
     return snapshotStorage.isWriting
@@ -55,7 +55,10 @@ export class Snapshots {
     return this.#maker.isPaused;
   }
 
-  /** Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it short. */
+  /**
+   * Whether the log may outgrow its tail to spare a member a snapshot. An operator who has lowered the tail wants it
+   * short.
+   */
   get isLogCheap(): boolean {
     const { space, options } = this.#context;
     return space.isLogCheap && options.tail.slots >= LOG_TAIL.slots && options.tail.bytes >= LOG_TAIL.bytes;
@@ -67,8 +70,8 @@ export class Snapshots {
     if (!this.#isAlone()) return asked;
     const { snapshotStorage, consensus, space } = this.#context;
     const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
-    // Without room for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
-    if (this.#maker.lacksRoom && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
+    // Without space for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
+    if (this.#maker.lacksSpace && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
       return asked;
     return asked !== undefined && asked < own ? asked : own;
   }
@@ -100,15 +103,15 @@ export class Snapshots {
     // The state that is being installed must stay until it is in place.
     if (this.#isInstalling) return;
     const { consensus, state, space } = this.#context;
-    this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
+    this.#fetch.tick(this.#isQuarantined() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
-    if (space.isLogShort || space.isLogLarge || this.#maker.savesRoom) this.#freeLog();
+    if (space.isLogShort || space.isLogLarge || this.#maker.savesSpace) this.#freeLog();
     if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
     if (this.ready === undefined && !isServed && !state.isLost)
       this.#maker.tick(nowMs, consensus.view.firstKept);
-    this.#reportRoom();
+    this.#reportSpace();
   }
 
   /** Call when the install of the ready state begins. */
@@ -124,9 +127,9 @@ export class Snapshots {
     this.#context.alarms.clear("state");
   }
 
-  /** Fetches a state from another member in the place of one that is fenced; false: it is not fenced. */
+  /** Fetches a state from another member in the place of one that is quarantined; false: it is not quarantined. */
   refetch(): boolean {
-    if (this.#context.state.fence === undefined) return false;
+    if (this.#context.state.quarantine === undefined) return false;
     this.#isRefetching = true;
     return true;
   }
@@ -142,18 +145,18 @@ export class Snapshots {
     return isOnlyVoter(this.#context.consensus.membership, this.#context.self);
   }
 
-  /** A fenced node stays so until an operator has seen it. */
-  #isFenced(): boolean {
-    return this.#context.state.fence !== undefined && !this.#isRefetching;
+  /** A quarantined node stays so until an operator has seen it. */
+  #isQuarantined(): boolean {
+    return this.#context.state.quarantine !== undefined && !this.#isRefetching;
   }
 
   /** Tells an operator of a lost state, and whether waiting helps. */
   #reportLost(nowMs: number): void {
     const { state, alarms } = this.#context;
-    if (state.fence !== undefined && this.#isFenced()) {
+    if (state.quarantine !== undefined && this.#isQuarantined()) {
       const how =
         "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
-      return alarms.raise("state", `fenced: ${state.fence}; ${how}`);
+      return alarms.raise("state", `fenced: ${state.quarantine}; ${how}`);
     }
     const what = "the state is lost: this node votes, but answers no reads";
     const outlook = this.#fetch.isInVain(nowMs)
@@ -162,11 +165,11 @@ export class Snapshots {
     alarms.raise("state", `${what}; ${outlook}`);
   }
 
-  #reportRoom(): void {
+  #reportSpace(): void {
     const { alarms } = this.#context;
-    if (this.#fetch.lacksRoom)
+    if (this.#fetch.lacksSpace)
       alarms.raise("snapshot", "the disk has no room for the snapshot that this node needs: make room on it");
-    else if (this.#maker.lacksRoom)
+    else if (this.#maker.lacksSpace)
       alarms.raise("snapshot", "the disk has no room for a new snapshot of the state: make room on it");
     else alarms.clear("snapshot");
   }

@@ -6,7 +6,7 @@ import type {
   SnapshotDraft,
   SnapshotManifest,
   SnapshotReceiver,
-  SnapshotRoom,
+  SnapshotSpace,
   SnapshotStorage,
 } from "../../../../../src/node/storage/snapshot.ts";
 
@@ -87,7 +87,7 @@ export class FakeSnapshots implements SnapshotStorage {
   isWriting = false;
   draft: SnapshotDraft | undefined;
   writes = 0;
-  room: SnapshotRoom | undefined;
+  space: SnapshotSpace | undefined;
   receiver: FakeReceiver | undefined;
   #onWritten: ((manifest: SnapshotManifest) => void) | undefined;
 
@@ -95,8 +95,8 @@ export class FakeSnapshots implements SnapshotStorage {
     return this.receiver?.isAbandoned === false ? this.receiver : undefined;
   }
 
-  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
-    this.room = room;
+  write(done: (manifest: SnapshotManifest) => void, space?: SnapshotSpace): void {
+    this.space = space;
     this.isWriting = true;
     this.writes++;
     this.#onWritten = done;

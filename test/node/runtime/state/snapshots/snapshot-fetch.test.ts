@@ -31,7 +31,7 @@ class Bench {
       fakeContext({
         clock: { nowMs: () => this.nowMs },
         consensus: { view: { leader: NOBODY } },
-        space: { hasRoomFor: (bytes) => bytes <= this.roomBytes },
+        space: { hasSpaceFor: (bytes) => bytes <= this.roomBytes },
         snapshotStorage: snapshots,
       }),
       { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
@@ -315,14 +315,14 @@ t.test("a snapshot that does not fit on the disk is not begun, and asked for aga
   bench.offer(N2, manifest);
   bench.run(900);
   t.same(bench.take(), []);
-  t.ok(bench.fetch.lacksRoom);
+  t.ok(bench.fetch.lacksSpace);
   bench.roomBytes += 1;
   bench.run(300);
   const [asked] = bench.take();
   t.match(asked?.message, { kind: "snapshot-ask" });
   bench.offer(asked?.to ?? N2, manifest);
   t.match(bench.take()[0]?.message, { kind: "chunk-ask" });
-  t.notOk(bench.fetch.lacksRoom);
+  t.notOk(bench.fetch.lacksSpace);
 });
 
 t.test("a path on which a chunk takes long is given ever more time, and late chunks count", async (t) => {

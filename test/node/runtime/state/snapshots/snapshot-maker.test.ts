@@ -8,10 +8,10 @@ import { FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 const at = (value: number): Slot => value as Slot;
 
 /** `tick` runs the maker while every slot below a watermark is in the state on disk. */
-function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
+function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasSpace: true }) {
   const state = { durable: at(1), snapshotBytesMax: 1, snapshotGrowthBytes: 0 };
   const maker = new SnapshotMaker(
-    fakeContext({ state, space: { hasRoomFor: () => disk.hasRoom }, snapshotStorage: snapshots }),
+    fakeContext({ state, space: { hasSpaceFor: () => disk.hasSpace }, snapshotStorage: snapshots }),
     period,
   );
   const tick = (durable: Slot, nowMs = 0, firstKept = at(1)): void => {
@@ -114,37 +114,37 @@ t.test("a requested snapshot is made if none exists, however small", async (t) =
   t.equal(snapshots.writes, 1);
 });
 
-t.test("none is begun without room for it, and it is made once there is", async (t) => {
+t.test("none is begun without space for it, and it is made once there is", async (t) => {
   const snapshots = new FakeSnapshots();
-  const disk = { hasRoom: false };
+  const disk = { hasSpace: false };
   const { maker, tick } = setUp(snapshots, { slots: 1e9, bytes: 1e9 }, disk);
   tick(at(7));
-  t.notOk(maker.lacksRoom, "none is due");
+  t.notOk(maker.lacksSpace, "none is due");
   maker.want(at(5));
   tick(at(7));
   t.equal(snapshots.writes, 0);
-  t.ok(maker.lacksRoom);
-  disk.hasRoom = true;
+  t.ok(maker.lacksSpace);
+  disk.hasSpace = true;
   tick(at(7));
   t.equal(snapshots.writes, 1);
-  t.notOk(maker.lacksRoom);
+  t.notOk(maker.lacksSpace);
 });
 
 t.test("unflushed slots count as part of a snapshot, and a dropped one is tried again later", async (t) => {
   const snapshots = new FakeSnapshots();
   const state = { durable: at(200), snapshotBytesMax: 1, snapshotGrowthBytes: 1000 };
-  const space = { hasRoomFor: (bytes: number) => bytes <= 1000 };
+  const space = { hasSpaceFor: (bytes: number) => bytes <= 1000 };
   const context = fakeContext({ state, space, clock: { nowMs: () => 0 }, snapshotStorage: snapshots });
   const maker = new SnapshotMaker(context, { slots: 100, bytes: 5000 });
   const tick = (nowMs: number) => {
     maker.tick(nowMs, at(1));
-    return [snapshots.writes, maker.lacksRoom];
+    return [snapshots.writes, maker.lacksSpace];
   };
   t.same(tick(0), [0, true]);
   state.snapshotGrowthBytes = 0;
   t.same(tick(0), [1, false]);
   snapshots.isWriting = false;
-  snapshots.room?.onDropped();
+  snapshots.space?.onDropped();
   t.same(tick(9999), [1, true]);
   t.same(tick(10_000), [2, false]);
 });

@@ -10,7 +10,7 @@ const at = (value: number): Slot => value as Slot;
 const [ANNA, BORIS] = [1 as LinkId, 2 as LinkId];
 const NOW = { nowMs: 0, timeMs: 100_000 };
 
-function setUp(hasRoom = true) {
+function setUp(hasSpace = true) {
   const snapshots = new FakeSnapshots();
   const wanted: number[] = [];
   const want = (least: number): void => {
@@ -25,7 +25,7 @@ function setUp(hasRoom = true) {
       consensus: { view: { chosen: at(100) } },
       snapshotStorage: snapshots,
     }),
-    { want, hasRoom },
+    { want, hasSpace },
   );
   const ask = (least: number, maxAgeMs = 0): ReplyBody =>
     savers.answer(ANNA, { kind: "snapshot", id: 1, timeoutMs: 1, least: at(least), maxAgeMs }, NOW);
@@ -97,7 +97,7 @@ t.test("chunks are of the snapshot that was offered, or none", async (t) => {
   t.notOk(savers.isSaving(0), "a question for what is gone keeps nothing");
 });
 
-t.test("without room for a new one it is refused, and one that is there is offered", async (t) => {
+t.test("without space for a new one it is refused, and one that is there is offered", async (t) => {
   const { snapshots, ask, wanted } = setUp(false);
   t.match(ask(40), { kind: "failure", failure: { code: "no_space", outcome: "not_applied" } });
   t.same(wanted, []);

@@ -21,42 +21,45 @@ import type { Sizes, StoragePath } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { WalkStart } from "../snapshots/snapshot-writer.ts";
 import { HistoryTrim } from "./history-trim.ts";
-import type { PackedSlice } from "./packed-slice.ts";
+import type { PackedBatch } from "./packed-batch.ts";
 import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-state.ts";
 import { changesAt, ReplacedRecords } from "./replaced-records.ts";
 import { keyOperation } from "./value-references.ts";
 
-/** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */
-export class SliceCommit {
+/**
+ * The operations that write a flush batch into a state, in whichever thread: the trim, the flush's rows, and the new
+ * mark.
+ */
+export class FlushCommit {
   /** The paths that `operations` has taken. */
   readonly paths = new Set<StoragePath>();
   readonly #before: PinnedState;
-  readonly #slice: PackedSlice;
+  readonly #batch: PackedBatch;
   readonly #crypto: Crypto;
   readonly #trim: HistoryTrim;
-  /** All rows of the slice but those in its blocks. `operations` adds their checksums in place. */
+  /** All rows of the flush but those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
   readonly #replaced: ReplacedRecords;
   /** The operations on the table `replaced`, once `operations` has made them. */
   readonly #replacedRows: RowOperation[] = [];
 
   /** `before` must stay as it is for as long as the operations are used, because they read large records from it. */
-  constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto, sizes: Sizes) {
-    const { compacted } = slice.mark.machine;
+  constructor(before: PinnedState, batch: PackedBatch, crypto: Crypto, sizes: Sizes) {
+    const { compacted } = batch.mark.machine;
     this.#before = before;
-    this.#slice = slice;
+    this.#batch = batch;
     this.#crypto = crypto;
-    this.#rows = slice.rows.flatMap((stream) => splitRows(stream).rows);
-    const { revisions, lengths } = slice.changes.rows;
+    this.#rows = batch.rows.flatMap((stream) => splitRows(stream).rows);
+    const { revisions, lengths } = batch.changes.rows;
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
-    this.#replaced = new ReplacedRecords(before, slice.changes, slice.mark.machine);
+    this.#replaced = new ReplacedRecords(before, batch.changes, batch.mark.machine);
     this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced }, sizes);
   }
 
   /** The state's mark after the commit. It is known once `operations` has ended. */
   get mark(): StateMark {
-    return { ...this.#slice.mark, counts: this.#trim.counts };
+    return { ...this.#batch.mark, counts: this.#trim.counts };
   }
 
   /** The rows that `trim` will read, roughly. */
@@ -64,24 +67,24 @@ export class SliceCommit {
     return this.#trim.wanted;
   }
 
-  /** Looks for compacted changes to remove, for one turn. Call until it returns false, and before `operations`. */
+  /** Looks for compacted changes to remove, for one step. Call until it returns false, and before `operations`. */
   trim(): boolean {
     return this.#trim.step();
   }
 
   /**
-   * Encodes lazily, so that the main thread can spread the work over turns. Consume it once, before any is written.
-   * `roomBytes` is the most that the copies of replaced records may take. A full disk must still allow deletes, so the
+   * Encodes lazily, so that the main thread can do the work incrementally. Consume it once, before any is written.
+   * `spaceBytes` is the most that the copies of replaced records may take. A full disk must still allow deletes, so the
    * records beyond that are dropped.
    */
-  *operations(roomBytes = Number.POSITIVE_INFINITY): Generator<RowOperation> {
+  *operations(spaceBytes = Number.POSITIVE_INFINITY): Generator<RowOperation> {
     const crypto = this.#crypto;
-    const { changes, mark } = this.#slice;
+    const { changes, mark } = this.#batch;
     for (const operation of this.#trim.operations) {
       this.paths.add(operation.table === "keys" ? "value-rescued" : "changes-trimmed");
       yield withChecksum(crypto, operation);
     }
-    for (const operation of this.#replacedOperations(roomBytes)) {
+    for (const operation of this.#replacedOperations(spaceBytes)) {
       this.#replacedRows.push(operation);
       yield operation;
     }
@@ -107,7 +110,7 @@ export class SliceCommit {
     yield* this.#trim.operations;
     yield* this.#replacedRows;
     yield* this.#rows;
-    const { changes, mark } = this.#slice;
+    const { changes, mark } = this.#batch;
     const { compacted } = mark.machine;
     const holders = new Set<string>();
     const repeated: PackedKeyRow[] = [];
@@ -125,7 +128,7 @@ export class SliceCommit {
 
   /** Call after the commit, and before readers see it. */
   verify(files: StateFiles, damaged: OnDamage): void {
-    const { changes } = this.#slice;
+    const { changes } = this.#batch;
     const { revision } = this.#before.mark.machine;
     const arrived = changesAt(changes, changes.arrived);
     const added: Uint8Array[] = [];
@@ -148,8 +151,8 @@ export class SliceCommit {
     return [...last.values()].flatMap(({ key, value }) => (value === undefined ? [] : [key]));
   }
 
-  *#replacedOperations(roomBytes: number): Generator<RowOperation> {
-    let leftBytes = roomBytes;
+  *#replacedOperations(spaceBytes: number): Generator<RowOperation> {
+    let leftBytes = spaceBytes;
     for (const { key, record } of this.#replaced.writes()) {
       if (record !== "stored") {
         yield stateOperation(this.#crypto, GROUP_ZERO, { table: "replaced", key, record });
@@ -160,7 +163,7 @@ export class SliceCommit {
       // A value that the row refers to is still in its change, and the trim of that change will keep it.
       if (value === undefined || value.length > leftBytes) continue;
       leftBytes -= value.length;
-      // One slice may replace gigabytes of old values, so a large one is in memory only while it is being written.
+      // One flush may replace gigabytes of old values, so a large one is in memory only while it is being written.
       yield value.length > PAGE_BYTES
         ? lazyCopy(this.#before, rowKey)
         : { table: "replaced", key: rowKey, value };

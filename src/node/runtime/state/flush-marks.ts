@@ -6,13 +6,13 @@ import type { GoverningMembership, Membership } from "../../../core/paxos/member
 import { isStep } from "../../../core/paxos/membership/membership-step.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
-import type { Slice } from "../../storage/storage.ts";
+import type { MarkedBatch } from "../../storage/storage.ts";
 
 /**
- * The chain digest and the membership at each watermark at which a slice may still end: from that of the state on disk
+ * The chain digest and the membership at each watermark at which a flush may still end: from that of the state on disk
  * to the last applied slot.
  */
-export class SliceMarks {
+export class FlushMarks {
   readonly #chain: ChainDigest;
   #from: Slot;
   /** At `#from` and the watermarks after it. */
@@ -21,7 +21,10 @@ export class SliceMarks {
   #memberships: readonly GoverningMembership[];
 
   /** `recovered`: of the state on disk. */
-  constructor(crypto: Pick<Crypto, "crc32">, recovered: Pick<Slice, "watermark" | "digest" | "membership">) {
+  constructor(
+    crypto: Pick<Crypto, "crc32">,
+    recovered: Pick<MarkedBatch, "watermark" | "digest" | "membership">,
+  ) {
     const { watermark, digest, membership } = recovered;
     this.#chain = new ChainDigest(crypto);
     this.#from = watermark;
@@ -40,7 +43,7 @@ export class SliceMarks {
   }
 
   /** The digest and the membership after all slots below `watermark`. */
-  at(watermark: Slot): Pick<Slice, "digest" | "membership"> {
+  at(watermark: Slot): Pick<MarkedBatch, "digest" | "membership"> {
     return { digest: this.#digestAt(watermark), membership: this.#membershipAt(watermark) };
   }
 
@@ -60,7 +63,7 @@ export class SliceMarks {
 
   #membershipAt(watermark: Slot): Membership {
     const governing = this.#memberships.findLast(({ since }) => since <= watermark);
-    assert(governing !== undefined, "I11: a slice never ends before the previous one");
+    assert(governing !== undefined, "I11: a flush never ends before the previous one");
     return governing.membership;
   }
 }

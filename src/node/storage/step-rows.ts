@@ -3,10 +3,10 @@ import { SIZES } from "./sizes.ts";
 
 const BYTES_PER_ROW = 1024;
 
-/** Takes the rows for a turn of the loop, and fewer if they are large. The iterator stays open for the next turn. */
-export function takeForTurn<Row extends RowOperation>(
+/** Takes the rows for one step of long work, and fewer if they are large. The iterator stays open for the next step. */
+export function takeStep<Row extends RowOperation>(
   rows: Iterator<Row>,
-  rowsMax = SIZES.turnRows,
+  rowsMax = SIZES.stepRows,
 ): {
   readonly taken: readonly Row[];
   readonly hasEnded: boolean;
@@ -22,17 +22,17 @@ export function takeForTurn<Row extends RowOperation>(
   return { taken, hasEnded: false };
 }
 
-/** Long work that yields wherever the loop should get a turn. */
+/** Long work that yields wherever other work should get to run. */
 export type Turns<Result> = Generator<undefined, Result>;
 
-/** Gives `use` the rows of one turn at a time, and returns its results. */
-export function* mapInTurns<Result>(
+/** Gives `use` the rows of one step at a time, and returns its results. */
+export function* mapIncrementally<Result>(
   rows: Iterator<RowOperation>,
   use: (taken: readonly RowOperation[]) => Result,
 ): Turns<Result[]> {
   const results: Result[] = [];
   for (;;) {
-    const { taken, hasEnded } = takeForTurn(rows);
+    const { taken, hasEnded } = takeStep(rows);
     results.push(use(taken));
     if (hasEnded) return results;
     yield;

@@ -2,7 +2,7 @@ import t from "tap";
 import { ChainDigest } from "../../../../src/core/paxos/log/digest.ts";
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { Value } from "../../../../src/core/paxos/value.ts";
-import { SliceMarks } from "../../../../src/node/runtime/state/slice-marks.ts";
+import { FlushMarks } from "../../../../src/node/runtime/state/flush-marks.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { batch, entryFor, joining, membershipOf, n, s } from "../../../core/paxos/fixtures.ts";
 
@@ -10,8 +10,8 @@ const crypto = new SystemCrypto();
 const GROWN = withLearner(membershipOf(3), joining(4));
 
 const valueAt = (at: number): Value => ({ kind: "batch", bytes: Uint8Array.of(at, 7) });
-const marksFrom = (watermark: number, digest = 0): SliceMarks =>
-  new SliceMarks(crypto, { watermark: s(watermark), digest, membership: membershipOf(3) });
+const marksFrom = (watermark: number, digest = 0): FlushMarks =>
+  new FlushMarks(crypto, { watermark: s(watermark), digest, membership: membershipOf(3) });
 
 t.test(
   "the digests go on from the state's, as the replica's do, whatever is dropped meanwhile",
@@ -32,7 +32,7 @@ t.test(
   },
 );
 
-t.test("a slice ends with the membership that its slots made", async (t) => {
+t.test("a flush ends with the membership that its slots made", async (t) => {
   const marks = marksFrom(5);
   marks.add(s(5), batch("x"));
   marks.add(s(6), entryFor(GROWN, 1));
@@ -45,7 +45,7 @@ t.test("a slice ends with the membership that its slots made", async (t) => {
   );
 });
 
-t.test("a membership stays known as long as a slice may end with it", async (t) => {
+t.test("a membership stays known as long as a flush may end with it", async (t) => {
   const marks = marksFrom(5);
   marks.add(s(5), batch("x"));
   marks.add(s(6), entryFor(GROWN, 1));

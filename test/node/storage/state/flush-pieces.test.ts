@@ -2,13 +2,13 @@ import { deepStrictEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import type { RowOperation } from "../../../../src/node/storage/format/record.ts";
-import { type Piece, SlicePieces } from "../../../../src/node/storage/state/slice-pieces.ts";
+import { FlushPieces, type Piece } from "../../../../src/node/storage/state/flush-pieces.ts";
 import { MapRows } from "../map-rows.ts";
 
 const MARK: RowOperation = { table: "meta", key: Uint8Array.of(0), value: Uint8Array.of(1) };
 
 function cut(operations: readonly RowOperation[], pagesMax: number, leafPages = 1e6): Piece[] {
-  const rest = new SlicePieces([...operations, MARK], {
+  const rest = new FlushPieces([...operations, MARK], {
     tableBytes: () => ({ branches: 0, leaves: leafPages * 4096, large: 0 }),
   });
   const pieces = [rest.take(pagesMax)];

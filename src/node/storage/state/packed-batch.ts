@@ -7,42 +7,42 @@ import type { RowOperation } from "../format/record.ts";
 import { streamOf } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
 import type { StateMark } from "../snapshot.ts";
-import type { Slice } from "../storage.ts";
-import { mapInTurns, type Turns } from "../turn-rows.ts";
+import { mapIncrementally, type Turns } from "../step-rows.ts";
+import type { MarkedBatch } from "../storage.ts";
 
 /** Copying this much takes less than a millisecond. */
 const COPIED_BYTES_MAX = 512 * 1024;
 
-/** A slice in a form that can be sent to another thread. */
-export interface PackedSlice {
+/** A flush batch in a form that can be sent to another thread. */
+export interface PackedBatch {
   readonly mark: Omit<StateMark, "counts">;
   /** The rows besides those in `changes`: results of `streamOf`, without checksums. */
   readonly rows: readonly Uint8Array[];
   readonly changes: ChangeBlocks;
 }
 
-export function* packSlice(slice: Slice): Turns<PackedSlice> {
-  const { watermark, meta: machine, digest, stateHash, membership, changes } = slice;
-  const rows = yield* mapInTurns(unsealedOperations(slice.rows), streamOf);
+export function* packBatch(batch: MarkedBatch): Turns<PackedBatch> {
+  const { watermark, meta: machine, digest, stateHash, membership, changes } = batch;
+  const rows = yield* mapIncrementally(unsealedOperations(batch.rows), streamOf);
   return { mark: { watermark, machine, digest, stateHash, membership }, rows, changes };
 }
 
 /**
- * Copies the blocks, because reads need them until the slice is durable. Shared memory would save the copy, but V8 does
+ * Copies the blocks, because reads need them until the flush is durable. Shared memory would save the copy, but V8 does
  * not count it when it decides to collect garbage.
  */
-export function* withOwnBlocks(slice: PackedSlice): Turns<PackedSlice> {
-  const { rows, keys, arrived } = slice.changes;
+export function* withOwnBlocks(batch: PackedBatch): Turns<PackedBatch> {
+  const { rows, keys, arrived } = batch.changes;
   const blocks: Uint8Array[] = [];
   let bytes = 0;
-  for (const block of slice.changes.blocks) {
+  for (const block of batch.changes.blocks) {
     blocks.push(copyBlock(block));
     bytes += block.length;
     if (bytes < COPIED_BYTES_MAX) continue;
     bytes = 0;
     yield;
   }
-  return { ...slice, changes: { blocks, rows, keys, arrived } };
+  return { ...batch, changes: { blocks, rows, keys, arrived } };
 }
 
 function copyBlock(block: Uint8Array): Uint8Array {

@@ -23,7 +23,7 @@ for (const [where, length] of [
   ["the main thread", 3],
   ["the state's thread", SIZES.smallRowsMax + 1],
 ] as const) {
-  t.test(`a slice that leaves a row too many ends the process, when ${where} writes it`, async (t) => {
+  t.test(`a flush that leaves a row too many ends the process, when ${where} writes it`, async (t) => {
     let end = (_outcome: string): void => undefined;
     const outcome = new Promise<string>((resolve) => {
       end = resolve;
@@ -43,7 +43,7 @@ for (const [where, length] of [
   });
 }
 
-t.test("a key that comes with its shard counts as new, also if the same slice changes it", async (t) => {
+t.test("a key that comes with its shard counts as new, also if the same flush changes it", async (t) => {
   const { storage } = await newStorage(t);
   const state = storage.state(GROUP_ZERO);
   await flush(state, sliceOf(1, 2, [], 0));

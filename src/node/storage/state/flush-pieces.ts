@@ -6,17 +6,17 @@ import type { RowOperation } from "../format/record.ts";
 /** These tables are queues: rows are added at the end and removed at the beginning, so neighbours share their pages. */
 export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);
 
-/** The part of a slice that one commit writes, with an upper estimate of the pages that it dirties. */
+/** The part of a flush that one commit writes, with an upper estimate of the pages that it dirties. */
 export interface Piece {
   readonly operations: readonly RowOperation[];
   readonly pages: number;
-  /** The part of the slice that this piece and the earlier ones have. */
+  /** The part of the flush that this piece and the earlier ones have. */
   readonly part: number;
   readonly isLast: boolean;
 }
 
 /** The operations on one table that are not in a piece yet. */
-class TableRest {
+class TableRemainder {
   readonly #operations: RowOperation[];
   /** The pages that an operation dirties besides those for its bytes. */
   readonly #share: number;
@@ -56,10 +56,10 @@ class TableRest {
   }
 }
 
-/** Cuts the operations of a slice into pieces. Written in their order, they give the same state as one commit. */
-export class SlicePieces {
+/** Cuts the operations of a flush into pieces. Written in their order, they give the same state as one commit. */
+export class FlushPieces {
   /** Queues come first: the last piece needs no undo rows, and theirs are small. */
-  readonly #tables: TableRest[] = [];
+  readonly #tables: TableRemainder[] = [];
   /** The mark, and the removals from queues, which dirty few pages but would need large undo rows. */
   readonly #last: RowOperation[] = [];
   #takenPages = 0;
@@ -72,10 +72,10 @@ export class SlicePieces {
       else append(byTable, table, operation);
     }
     for (const [table, rows] of byTable) {
-      if (QUEUES.has(table)) this.#tables.unshift(new TableRest(rows, "queue"));
+      if (QUEUES.has(table)) this.#tables.unshift(new TableRemainder(rows, "queue"));
       else
         this.#tables.push(
-          new TableRest(rows, { leafPages: environment.tableBytes(table).leaves / PAGE_BYTES }),
+          new TableRemainder(rows, { leafPages: environment.tableBytes(table).leaves / PAGE_BYTES }),
         );
     }
   }
