@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type Slot } from "../../../core/base/ids.ts";
 import { IN_FLIGHT_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { AcceptMessage } from "../../../core/paxos/messages.ts";
@@ -36,6 +37,7 @@ export class LateAccepts {
       this.#recent.shift();
       this.#bytes -= first.bytes;
     }
+    assert(this.#bytes === 0, "only Accepts that have the grace are counted");
   }
 
   /** The lowest slot whose Accept has the grace; undefined if none has. */

@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
@@ -171,6 +172,7 @@ export class PeerLinks {
     } else {
       peer.incoming = link;
     }
+    assert(peer.incoming !== peer.outgoing, "only one side has opened a link");
     disks.onUp(hello);
     peer.nonce = hello.nonce;
     this.#byLink.set(link, peer);
@@ -280,6 +282,7 @@ export class PeerLinks {
   }
 
   #detach(link: LinkId, peer: Peer): void {
+    assert((this.#byLink.get(link) ?? peer) === peer, "a link belongs to one member");
     this.#byLink.delete(link);
     if (peer.retiring?.link === link) peer.retiring = undefined;
     if (peer.dialing === link) peer.dialing = undefined;

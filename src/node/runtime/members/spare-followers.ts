@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { TICK_MS } from "../../../core/base/limits.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
@@ -94,6 +95,7 @@ export class SpareFollowers {
 
   #release(to: NodeId, follower: Follower): void {
     if (follower.acceptBytes > 0) for (const encoded of follower.accepts.splice(0)) this.#post(to, encoded);
+    assert(follower.accepts.length === 0, "every held Accept is counted, so none stays behind");
     if (follower.heartbeat !== undefined) this.#post(to, follower.heartbeat);
     follower.acceptBytes = 0;
     follower.heartbeat = undefined;

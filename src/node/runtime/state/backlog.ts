@@ -65,6 +65,7 @@ export class Backlog {
 
   /** The next slot is applied. */
   shift(): void {
+    assert(!this.isEmpty, "I14: applied never passes chosen");
     const queued = this.#queue.at(0);
     if (queued?.slot === this.#next) {
       this.#queuedBytes -= queued.value.bytes.length;

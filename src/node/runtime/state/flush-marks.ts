@@ -34,6 +34,7 @@ export class FlushMarks {
 
   /** The next slot is applied. */
   add(slot: Slot, value: Value): void {
+    assert(slot === this.#from + this.#digests.length - 1, "I2: the digest covers each slot once, in order");
     this.#digests.push(this.#chain.extend(this.#digestAt(slot), slot, value));
     if (value.kind !== "membership") return;
     const entry = MEMBERSHIP_CODEC.decode(value.bytes);
@@ -49,6 +50,7 @@ export class FlushMarks {
 
   /** The state on disk has reached this watermark. */
   drop(below: Slot): void {
+    assert(below >= this.#from, "I18: the watermark of the state on disk never falls");
     this.#digests.splice(0, below - this.#from);
     this.#from = below;
     const first = this.#memberships.findLastIndex(({ since }) => since <= below);

@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { OVERLAY_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Overlay } from "../../../core/kv/memtable/overlay.ts";
@@ -23,8 +24,11 @@ export function flushRank(members: readonly { readonly id: NodeId }[], self: Nod
 }
 
 /**
- * Decides when applied effects go to the state on disk: one flush at a time, each of whole slots. It waits on
- * purpose, so that a row that is overwritten meanwhile is written once.
+ * Decides when the memtable is flushed. A write is durable once it is in the log, so the state on disk may lag: after a
+ * crash the node applies the log again from the state's watermark. Applied effects therefore gather in memory, where a
+ * row that is overwritten costs nothing more, until their batch is full or old. The batch is then sealed and written,
+ * while the next one grows. A batch has whole slots, one is written at a time, and none reaches past what the log holds
+ * as chosen on disk. So the state on disk is always that of some slot, and the log continues it.
  */
 export class Flusher {
   readonly #overlay: Overlay;
@@ -65,6 +69,7 @@ export class Flusher {
 
   /** The flush up to this watermark is on disk. */
   flushed(watermark: Slot): void {
+    assert(this.#isFlushing, "I18: only a flush that has begun can end");
     this.#isFlushing = false;
     this.#sealedSinceMs = undefined;
     this.#overlay.flushed(watermark);

@@ -194,6 +194,8 @@ export class State {
    */
   apply(value: Value, batch?: Batch, mustPause = NEVER): readonly CommandOutcome[] | undefined {
     const loaded = this.#loaded;
+    assert(!this.#isIdle(), "I19: nothing is applied to a state that is lost or being replaced");
+    assert((loaded.paused?.value ?? value) === value, "I14: a paused slot continues with its own value");
     const work = loaded.paused?.work ?? this.#applying(value, batch, mustPause);
     const { hasBegun, revision, keyCount } = this.totals;
     const next = work.next();
@@ -229,6 +231,8 @@ export class State {
     const flushBatch = flusher.next(nowMs, this.#learnedDurable, rank);
     if (flushBatch === undefined) return;
     const { watermark } = flushBatch;
+    assert(flushBatch.from === this.#durable, "I14: a flush continues the state on disk");
+    assert(watermark <= this.#learnedDurable, "I18: the state on disk never passes the log on disk");
     const stateHash = present(this.hashes.at(watermark), "I18: the hash at the end of a flush is known").hash;
     const onFlushed = (): void => {
       flusher.flushed(watermark);
@@ -280,6 +284,7 @@ export class State {
 
   /** The other state is in place. The log holds every chosen slot from its watermark to `learned`. */
   endReplacement(learned: Slot): void {
+    assert(this.#isReplaced, "I19: a replacement begins before it ends");
     this.#loaded = this.#load(learned);
     this.#durable = this.#loaded.disk.recovered.watermark;
     this.#isReplaced = false;

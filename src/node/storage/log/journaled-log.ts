@@ -25,9 +25,11 @@ export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
 }
 
 /**
- * The log's environment behind a write-ahead journal. An LMDB commit writes four pages or more and syncs twice, and one in
- * the journal is a single write. A checkpoint moves many commits into LMDB, together with the position of the next one.
- * Any failed write ends the process.
+ * The log's environment behind a write-ahead journal. Every vote waits for a commit, and one of LMDB writes four pages or
+ * more and syncs twice. So a commit is a single write to a ring file, and its rows stay in memory, in front of LMDB. A
+ * checkpoint later moves many commits into LMDB at once, together with the position of the first one that it lacks. The
+ * ring is overwritten only below that position, so LMDB and the ring together always hold every acknowledged commit. A
+ * large commit goes to LMDB directly, as the end of a checkpoint. Any failed write ends the process.
  */
 export class JournaledLog {
   readonly #parts: JournaledLogParts;

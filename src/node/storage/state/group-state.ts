@@ -43,7 +43,12 @@ export interface GroupStateParts
 /** The part of the free space that the replaced records of one flush may take. */
 const COPIED_PART_MAX = 1 / 4;
 
-/** The applied state of one group in LMDB. Readers see a flush only once it is done. */
+/**
+ * The applied state of one group in LMDB. A flush takes it from one watermark to the next. A small flush is one commit.
+ * A large one would hold the disk for seconds while the log waits, so a thread writes it in pieces, with pauses between
+ * them. Two things keep it atomic: readers stay on a pinned transaction until the last piece is durable, and each earlier
+ * piece stores the rows that it replaces, which a start restores after a crash.
+ */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
   readonly isLost = false;
   readonly quarantine = undefined;

@@ -1,4 +1,4 @@
-import { present, unreachable } from "../../../../core/base/assert.ts";
+import { assert, present, unreachable } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
@@ -301,6 +301,7 @@ export class SnapshotFetch {
     const nowMs = this.#context.clock.nowMs();
     const wanted = state.window + (nowMs - askedMs < CHUNK_MS_MAX ? 1 : -1);
     state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
+    assert(state.writing > 0, "a chunk reaches the disk once, after it has come");
     state.writing--;
     this.#askChunks(state, nowMs);
   }

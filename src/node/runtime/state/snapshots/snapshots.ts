@@ -1,3 +1,4 @@
+import { assert } from "../../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import { LOG_TAIL } from "../../../../core/paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../../core/paxos/membership/membership-step.ts";
@@ -10,7 +11,14 @@ import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
 
-/** The snapshots of one group at one node: those that it makes and serves, and the one that it needs itself. */
+/**
+ * The snapshots of one group at one node. The log is truncated, so a member that is far behind, new, or has lost its state
+ * cannot catch up from it. It gets a snapshot instead: a copy of another member's state at one watermark, in checked
+ * chunks. The sender writes it while its state keeps changing, and keeps the log from that watermark on. The receiver
+ * pulls the chunks, builds a second state beside its own, and switches to it with one commit of its log. So after any
+ * crash it has either the old state or the new one, with a log that continues it. A node without other voters has only
+ * its own snapshot to fall back on, and never truncates past that while the disk has space.
+ */
 export class Snapshots {
   readonly #context: GroupContext;
   readonly #maker: SnapshotMaker;
@@ -116,11 +124,13 @@ export class Snapshots {
 
   /** Call when the install of the ready state begins. */
   installing(): void {
+    assert(this.ready !== undefined && !this.isWriting, "I19: a built state is installed between snapshots");
     this.#isInstalling = true;
   }
 
   /** Call when the new state is in place. */
   installed(): void {
+    assert(this.#isInstalling, "I19: an install begins before it ends");
     this.#isInstalling = false;
     this.#isRefetching = false;
     this.#fetch.installed();
