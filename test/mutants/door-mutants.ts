@@ -1,6 +1,6 @@
+import * as outages from "../../src/client/calls/outages.ts";
 import { Client } from "../../src/client/client.ts";
 import { LocalNode } from "../../src/front/etcd/server/local-node.ts";
-import * as outages from "../../src/front/etcd/services/outages.ts";
 import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
 import { Feeds } from "../../src/front/etcd/services/watch/feeds.ts";
 import { RecentChanges } from "../../src/front/etcd/services/watch/recent-changes.ts";

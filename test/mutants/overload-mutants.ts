@@ -1,5 +1,6 @@
 import * as cost from "../../src/core/admission/cost.ts";
 import { FairQueue } from "../../src/core/admission/fair-queue.ts";
+import { Intake } from "../../src/core/admission/intake.ts";
 import { Share } from "../../src/core/admission/share.ts";
 import { Window } from "../../src/core/admission/window.ts";
 import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
@@ -19,7 +20,13 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     name: "everything-begins-at-once",
     breaks: "the work under way has no bound",
     detectors: [TRIAL],
-    apply: () => overrideGetter(Window.prototype, "hasRoom", () => true),
+    apply: () => overrideGetter(Window.prototype, "hasCapacity", () => true),
+  },
+  {
+    name: "front-begins-everything",
+    breaks: "the front begins a whole burst in one pass of its event loop",
+    detectors: [TRIAL],
+    apply: () => override(Intake.prototype, "add", () => (_kind, _key, begin) => begin()),
   },
   {
     name: "first-come-first-served",

@@ -106,9 +106,9 @@ export class LabRun {
     );
   }
 
-  async #run(task: SeedTask, isUrgent: boolean): Promise<SeedOutcome> {
+  async #run(task: SeedTask, goesFirst: boolean): Promise<SeedOutcome> {
     try {
-      return await this.#pool.run(task, isUrgent);
+      return await this.#pool.run(task, goesFirst);
     } catch (error) {
       const report = error instanceof Error ? (error.stack ?? error.message) : String(error);
       const failure = { violated: UNFINISHED, report };

@@ -28,11 +28,11 @@ export class WorkerPool<Task, Answer> {
     this.#options = options;
   }
 
-  /** Resolves with the answer to `task`. An urgent task goes to the front of the queue. */
-  run(task: Task, isUrgent = false): Promise<Answer> {
+  /** Resolves with the answer to `task`. With `goesFirst`, it goes to the front of the queue. */
+  run(task: Task, goesFirst = false): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const job = { task, resolve, reject };
-      if (isUrgent) this.#queue.unshift(job);
+      if (goesFirst) this.#queue.unshift(job);
       else this.#queue.push(job);
       this.#next();
     });

@@ -37,13 +37,13 @@ export class AttemptTimeouts {
     const { node, id, atMs, timeoutMs } = phase;
     const isLagging = this.#isHeldUpByLag(call, phase, nowMs);
     if (nowMs - atMs < (isLagging ? doubled(LAGGING_TIMEOUT_MS, call) : timeoutMs)) return false;
-    if (call.place === undefined) return true;
+    if (call.ticket === undefined) return true;
     const { held } = node;
     const isHeld = held.from !== undefined && held.from <= id;
     const isOutdated = nowMs - held.atMs > (isHeld ? HELD_MS : NOT_HELD_MS);
     if (isOutdated) this.#links.probe(node, nowMs);
     if (isOutdated || isHeld) return false;
-    if (!this.#links.mayBeSending(node, call.place.job.bytes)) return true;
+    if (!this.#links.mayBeSending(node, call.ticket.job.bytes)) return true;
     call.phase = { ...phase, atMs: nowMs };
     return false;
   }

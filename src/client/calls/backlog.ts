@@ -29,28 +29,28 @@ export class Backlog {
 
   /** Whether the call may send this request now, has to wait for the handler, or is refused. */
   enter(call: Call, request: Request, nowMs: number): "now" | "later" | Failure {
-    if (call.place !== undefined) return "now";
+    if (call.ticket !== undefined) return "now";
     const { group, options } = call;
     const { operation, giveUpMs: deadlineMs } = options;
     const cost = costOf(request, operation);
     if (cost === undefined) return "now";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     const job = { sender: "", connection: undefined, isUrgent: isUrgent(operation), cost, bytes, deadlineMs };
-    const place = this.#queueOf(group).add({ call, group, ...job }, nowMs);
-    if ("code" in place) return place;
-    call.place = place;
-    if (place.state === "started") return "now";
+    const ticket = this.#queueOf(group).add({ call, group, ...job }, nowMs);
+    if ("code" in ticket) return ticket;
+    call.ticket = ticket;
+    if (ticket.state === "started") return "now";
     this.calls.add(call);
     return "later";
   }
 
-  /** Gives up the call's place, if it has one. `answerBytes` is undefined unless it was served. */
+  /** Gives up the call's ticket, if it has one. `answerBytes` is undefined unless it was served. */
   leave(call: Call, answerBytes?: number): void {
-    const { place } = call;
-    if (place === undefined) return;
-    call.place = undefined;
-    if (place.state !== "started") this.calls.delete(call);
-    this.#queueOf(place.job.group).end(place, answerBytes);
+    const { ticket } = call;
+    if (ticket === undefined) return;
+    call.ticket = undefined;
+    if (ticket.state !== "started") this.calls.delete(call);
+    this.#queueOf(ticket.job.group).end(ticket, answerBytes);
   }
 
   noteWait(sender: string, waitedMs: number): void {

@@ -1,4 +1,4 @@
-import type { Job, Place } from "../../core/admission/fair-queue.ts";
+import type { Job, Ticket } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
 import {
   ANSWERS_OF_THE_LOG,
@@ -86,8 +86,8 @@ export interface Call {
   avoid: KnownNode | undefined;
   /** Earlier attempts, whose late answers still count. */
   abandoned: readonly number[];
-  /** Only a request for data has one. It gives the place up while it waits for a link or a leader. */
-  place: Place<Attempt> | undefined;
+  /** Only a request for data has one. It gives the ticket up while it waits for a link or a leader. */
+  ticket: Ticket<Attempt> | undefined;
 }
 
 /** An attempt as the backlog sees it. */
@@ -113,7 +113,7 @@ export function newCall(options: CallOptions): Call {
     lastFailure: undefined,
     avoid: undefined,
     abandoned: NO_ATTEMPTS,
-    place: undefined,
+    ticket: undefined,
   };
 }
 

@@ -6,6 +6,7 @@ import type { Slot } from "../../core/base/ids.ts";
 import { GROUP_ZERO } from "../../core/base/ids.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
+import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
 import { routedPayload } from "../../core/wire/clients/shard-codec.ts";
@@ -43,8 +44,6 @@ import { TickTimer } from "./tick-timer.ts";
 export const OUTSTANDING_MAX = 65_536;
 /** One timer checks the time-outs of all outstanding calls at this interval. */
 const SWEEP_MS = 50;
-/** A tick this late means that the process itself was held up. */
-const LATE_TICK_MS = 90;
 /** Calls at busy nodes are checked no more often than this. */
 const BUSY_SWEEP_MS = 250;
 /** Ticks come this rarely while they only keep the links alive. */
@@ -81,7 +80,7 @@ export class Dispatcher implements Calls, LinksHandler {
   #lastId = 0;
   #unsettled = 0;
   /** Whether the last tick put the sweep off. Two in a row never do, or a slow process would never time out. */
-  #wasLate = false;
+  readonly #pauses = new Pauses(TOLERANCES_MS.clientCalls);
   #lastSweepMs: number;
   /** No call times out before this. */
   #giveUpMs = Number.POSITIVE_INFINITY;
@@ -246,13 +245,13 @@ export class Dispatcher implements Calls, LinksHandler {
     this.#retryLater(call, refusal);
   }
 
-  /** After `overloaded` a call keeps its place, or the whole backlog would follow it and be refused too. */
+  /** After `overloaded` a call keeps its ticket, or the whole backlog would follow it and be refused too. */
   #retryLater(call: Call, refusal: Failure): void {
     call.lastFailure = refusal;
     call.retries += 1;
     const nowMs = this.#system.clock.nowMs();
     // A call that has waited in vain would do so again, unless the node's queue has had time to drain.
-    const waitedMs = nowMs - (call.place?.sinceMs ?? nowMs);
+    const waitedMs = nowMs - (call.ticket?.sinceMs ?? nowMs);
     const untilMs =
       nowMs +
       Math.min(OVERLOADED_MS.max, OVERLOADED_MS.min + waitedMs) +
@@ -262,8 +261,8 @@ export class Dispatcher implements Calls, LinksHandler {
   }
 
   /** Tells a node to drop a request that it holds open, or that may wait in its queue. */
-  #cancel({ phase, options, group, place }: Call): void {
-    if (phase.kind !== "sent" || !(options.waitMs || place) || this.#isClosed) return;
+  #cancel({ phase, options, group, ticket }: Call): void {
+    if (phase.kind !== "sent" || !(options.waitMs || ticket) || this.#isClosed) return;
     const { id, node } = phase;
     if (node.phase.kind !== "up") return;
     this.links.send(
@@ -408,10 +407,10 @@ export class Dispatcher implements Calls, LinksHandler {
 
   #tick(lateMs: number): void {
     const nowMs = this.#system.clock.nowMs();
-    this.#wasLate = lateMs > LATE_TICK_MS && !this.#wasLate;
+    const pauseMs = this.#pauses.lengthMs(lateMs);
     // Datagrams that arrived meanwhile must be read before a call times out.
-    if (this.#wasLate) this.#lastSweepMs = nowMs;
-    if (lateMs > LATE_TICK_MS) this.#forgive(lateMs - LATE_TICK_MS, nowMs);
+    if (this.#pauses.skips(lateMs)) this.#lastSweepMs = nowMs;
+    if (pauseMs > 0) this.#forgive(pauseMs, nowMs);
     this.#wakeBackedOff(nowMs);
     this.#backlog.tick(nowMs, (sender) => this.links.reportOverload(sender, nowMs));
     this.quorumReads.tick(nowMs);

@@ -1,8 +1,7 @@
 import { TICK_MS } from "../../core/base/limits.ts";
 import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
+import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
 
-/** A timer this late has waited behind other work of the process. */
-const LATE_MS = 2 * TICK_MS;
 /** A tick is put off only by more than this, because a new timer has its cost too. */
 const PUT_OFF_MS_MIN = 200;
 
@@ -13,6 +12,7 @@ const PUT_OFF_MS_MIN = 200;
 export class TickTimer {
   readonly #system: { readonly clock: Clock; readonly timers: Timers };
   readonly #onTick: (lateMs: number) => void;
+  readonly #pauses = new Pauses(TOLERANCES_MS.clientTimer);
   #timer: Timer | undefined;
   /** The time of the next tick. Infinite while none is planned. */
   #dueMs = Number.POSITIVE_INFINITY;
@@ -49,11 +49,8 @@ export class TickTimer {
     this.#dueMs = nowMs + delayMs;
   }
 
-  /** Node may run timer after timer without reading a socket, so a late tick first lets the waiting answers in. */
-  readonly #onTimer = (): void => {
-    if (this.#system.clock.nowMs() - this.#dueMs > LATE_MS) this.#system.timers.soon(this.#tick);
-    else this.#tick();
-  };
+  readonly #onTimer = (): void =>
+    this.#pauses.runTick(this.#system.clock.nowMs() - this.#dueMs, this.#system.timers, this.#tick);
 
   readonly #tick = (): void => {
     if (this.#dueMs === Number.NEGATIVE_INFINITY) return;

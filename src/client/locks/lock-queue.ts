@@ -1,12 +1,9 @@
-import { KvdError } from "../../core/base/errors.ts";
 import type { Timers } from "../../core/base/seams.ts";
 import type { Deadline } from "../arguments/deadline.ts";
+import { throughOutages } from "../calls/outages.ts";
 import type { ReadOptions } from "../options.ts";
 import { type Contender, inOrder } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
-
-/** The pause before a failed read is retried. */
-const PAUSE_MS = 250;
 
 /** The contenders for one lock, unordered. A missing one has left, or arrived after `revision`. */
 export interface Contenders {
@@ -85,25 +82,25 @@ export class LockQueue {
 
   /** Reads the position in the queue, and retries through outages while the lease is held. */
   async #turnOf({ name, token, lease }: Place, deadline: Deadline): Promise<Turn> {
-    for (;;) {
-      deadline.check(waitingFor(name));
-      if (!lease.isHeld) return { kind: "lost" };
-      try {
-        const options = { ...deadline.request, keysOnly: true };
-        const { found, revision } = await this.#requests.contenders(name, options);
-        const queue = inOrder(found);
-        const index = queue.findIndex((contender) => contender.token === token);
-        if (index === -1) return { kind: "lost" };
-        const before = queue[index - 1];
-        return before === undefined
-          ? { kind: "mine", revision }
-          : { kind: "behind", key: before.key, revision };
-      } catch (error) {
-        deadline.check(waitingFor(name));
-        if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-        await new Promise<void>((resolve) => void this.#requests.timers.after(PAUSE_MS, resolve));
-      }
-    }
+    const check = (): void => deadline.check(waitingFor(name));
+    const read = async () => {
+      check();
+      return lease.isHeld
+        ? await this.#requests.contenders(name, { ...deadline.request, keysOnly: true })
+        : undefined;
+    };
+    const contenders = await throughOutages(read, this.#requests.timers, undefined, check).catch(
+      (error: unknown) => {
+        check();
+        throw error;
+      },
+    );
+    const queue = inOrder(contenders?.found ?? []);
+    const index = queue.findIndex((contender) => contender.token === token);
+    if (contenders === undefined || index === -1) return { kind: "lost" };
+    const { revision } = contenders;
+    const before = queue[index - 1];
+    return before === undefined ? { kind: "mine", revision } : { kind: "behind", key: before.key, revision };
   }
 
   /** Waits until the predecessor's key is deleted or one of the signals fires. */

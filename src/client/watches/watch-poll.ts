@@ -10,8 +10,6 @@ import type { WatchPosition } from "./watch-position.ts";
 
 /** How long a node waits for a change before it reports progress. */
 export const WAIT_MS = 5_000;
-/** The pause before a failed poll is retried. */
-export const PAUSE_MS = 250;
 
 export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
 

@@ -1,10 +1,13 @@
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import { pause } from "../calls/pause.ts";
+import { throughOutages } from "../calls/outages.ts";
 import type { WatchEvent } from "../replies.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, PAUSE_MS, pollRequest, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
+
+/** Undefined once the watch has ended. */
+type Page = readonly WatchEvent[] | undefined;
 
 type Phase =
   | { readonly kind: "open" }
@@ -74,7 +77,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
     try {
-      for (let page = await this.#firstPage(); page !== undefined; page = await this.#nextPage()) {
+      for (
+        let page = await this.#unlessEnded(this.#first);
+        page !== undefined;
+        page = await this.#nextPage()
+      ) {
         for (const event of page) {
           if (this.#hasEnded()) return;
           this.#spread?.pass(event);
@@ -86,29 +93,27 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  async #firstPage(): Promise<readonly WatchEvent[] | undefined> {
+  async #unlessEnded(page: Promise<Page>): Promise<Page> {
     try {
-      return await this.#first;
+      return await page;
     } catch (error) {
       if (this.#hasEnded()) return undefined;
       throw error;
     }
   }
 
-  async #nextPage(): Promise<readonly WatchEvent[] | undefined> {
+  #nextPage(): Promise<Page> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
-    for (let failures = 0; !this.#hasEnded(); failures++) {
-      try {
-        return await (this.#spread?.next() ?? this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs));
-      } catch (error) {
-        if (this.#hasEnded()) return undefined;
-        if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-        if (failures === 0) this.#plan.onOutage?.(error);
-        await pause(this.#source.timers, PAUSE_MS, this.#stop.signal);
-      }
-    }
-    return undefined;
+    const read = async (): Promise<Page> =>
+      this.#hasEnded()
+        ? undefined
+        : await (this.#spread?.next() ?? this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs));
+    return this.#unlessEnded(
+      throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
+        if (isFirst) this.#plan.onOutage?.(error);
+      }),
+    );
   }
 
   async #ask(waitMs: number, timeoutMs: number): Promise<readonly WatchEvent[]> {

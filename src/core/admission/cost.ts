@@ -70,7 +70,7 @@ export function isUrgent(operation: Operation | undefined): boolean {
   return operation?.kind === "lease-keep-alive";
 }
 
-/** False if the request was turned away, which says nothing about the cost of serving it. */
+/** False if the request was refused, which says nothing about the cost of serving it. */
 export function wasServed({ body }: Reply): boolean {
   return body.kind !== "failure" || !body.failure.retryable;
 }

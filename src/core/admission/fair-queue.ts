@@ -1,10 +1,18 @@
+// Admission control. Work that has begun delays all that follows, and cannot be taken back. So only a window of work is
+// under way (`window.ts`), and the other jobs wait here, where they have cost nothing yet. Senders share the service
+// equally, and so do the connections of each (`share.ts`). Load shedding refuses a job that would end after its deadline,
+// or that would overfill the queue. Two kinds of jobs do not wait, both in bounded numbers: urgent ones, which renew
+// leases, and the small ones of a light connection. Each job that is not refused at once gets a ticket, which is
+// waiting, then started, then ended, and which counts in the shares or the window until it has ended.
+
+import { assert } from "../base/assert.ts";
 import { type Failure, failure } from "../base/errors.ts";
 import type { Clock } from "../base/seams.ts";
 import { REQUEST_COST } from "./cost.ts";
 import { Share } from "./share.ts";
 import { type Cohort, Window } from "./window.ts";
 
-/** The most that may wait. One sender gets half of it, so that there is always room for the others. */
+/** The most that may wait. One sender gets half of it, so that the others always fit. */
 export const WAITING_COST_MAX = 256 * 2 ** 20;
 /** The rate of service is measured over this time. */
 const PERIOD_MS = 1_000;
@@ -20,7 +28,7 @@ export const OVERLOAD_MS = 500;
  * than this many of one sender.
  */
 export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
-/** This many urgent requests of a connection start at once, and take no room in the window. Further ones are a flood. */
+/** This many urgent requests of a connection start at once, and do not count in the window. Further ones are a flood. */
 export const URGENT_MAX = 64;
 /**
  * The bytes of the requests that may be refused early, in each period and in one go. Many senders repeat a refused
@@ -48,16 +56,16 @@ export interface Job {
   readonly deadlineMs: number;
 }
 
-/** A job's place in the queue, and then in the window. Only the queue changes it. */
-export interface Place<Work> {
+/** A job's record in the queue, and then in the window. Only the queue changes it. */
+export interface Ticket<Work> {
   readonly job: Work;
   readonly cost: number;
-  readonly share: Share<Place<Work>>;
+  readonly share: Share<Ticket<Work>>;
   state: "waiting" | "started" | "ended";
   sinceMs: number;
   cohort: Cohort | undefined;
   /** Its sender's share, if it has started as a light job. */
-  lightOf?: Share<Place<Work>>;
+  lightOf?: Share<Ticket<Work>>;
 }
 
 /** Gets the jobs that had to wait. Only `run` and `tick` call it. */
@@ -66,11 +74,10 @@ export interface JobHandler<Work> {
   refuse(job: Work, reason: Failure): void;
 }
 
-/** Lets a bounded amount of work begin, and keeps the rest waiting in a fair order. See the README of this folder. */
 export class FairQueue<Work extends Job> {
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #handler: JobHandler<Work>;
-  readonly #root = new Share<Place<Work>>();
+  readonly #root = new Share<Ticket<Work>>();
   readonly #window = new Window();
   #period: Period;
   #sweptMs = Number.NEGATIVE_INFINITY;
@@ -88,14 +95,14 @@ export class FairQueue<Work extends Job> {
 
   /** Whether `run` would start a job. */
   get isReady(): boolean {
-    return this.#root.waitingCost > 0 && this.#window.hasRoom;
+    return this.#root.waitingCost > 0 && this.#window.hasCapacity;
   }
 
   /**
-   * Takes a job, or says why not. If its place is `started`, the caller begins the work itself. Each place needs an `end`.
+   * Takes a job, or says why not. If its ticket is `started`, the caller begins the work itself. Each ticket needs an `end`.
    * `openMax` bounds the number of jobs in the same way as `WAITING_COST_MAX` bounds their cost.
    */
-  add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Place<Work> | Failure {
+  add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Ticket<Work> | Failure {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
     const connection = sender.child(job.connection);
@@ -104,17 +111,17 @@ export class FairQueue<Work extends Job> {
       share.skipping++;
       return { job, cost, share, state: "started", sinceMs: nowMs, cohort: undefined };
     }
-    const place: Place<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
-    const isFree = this.#root.waitingCost === 0 && this.#window.hasRoom;
+    const ticket: Ticket<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
+    const isFree = this.#root.waitingCost === 0 && this.#window.hasCapacity;
     const isLight = connection.open < LIGHT.openMax && connection.waitingCost === 0 && cost <= LIGHT.costMax;
     if (isFree || (isLight && sender.light < LIGHT.openMax)) {
       if (!isFree) {
-        place.lightOf = sender;
+        ticket.lightOf = sender;
         sender.light++;
       }
       share.count(1, 0);
-      this.#start(place, nowMs);
-      return place;
+      this.#start(ticket, nowMs);
+      return ticket;
     }
     this.#period.wasFull = true;
     const costAhead = share.costUntil(share.waitingCost + cost);
@@ -124,52 +131,52 @@ export class FairQueue<Work extends Job> {
       Math.max(waitingCost / WAITING_COST_MAX, open / openMax) * (1 + costAhead / (waitingCost || 1));
     if (fill > 1 || this.#refusesEarly(job, costAhead, nowMs)) return TOO_MUCH;
     share.count(1, cost);
-    share.push(place);
+    share.push(ticket);
     this.#noteDeadline(job, costAhead);
-    return place;
+    return ticket;
   }
 
   /** About how long the newest job of a line will wait. */
-  waitOf({ share }: Place<Work>): number {
+  waitOf({ share }: Ticket<Work>): number {
     const cost = share.costUntil(share.waitingCost);
     return Math.max(this.#window.timeFor(cost), cost / this.#rate);
   }
 
-  /** Gives a place up, unless that has happened. `answerBytes` is undefined if its job was not served. */
-  end(place: Place<Work>, answerBytes?: number): void {
-    const { state, cost, share, cohort } = place;
+  /** Gives a ticket up, unless that has happened. `answerBytes` is undefined if its job was not served. */
+  end(ticket: Ticket<Work>, answerBytes?: number): void {
+    const { state, cost, share, cohort } = ticket;
     if (state === "ended") return;
-    place.state = "ended";
+    ticket.state = "ended";
     if (state === "waiting") return share.count(-1, -cost);
-    if (cohort === undefined) return void share.skipping--;
-    if (place.lightOf !== undefined) place.lightOf.light--;
+    if (cohort === undefined) return assert(share.skipping-- > 0, "an urgent job counts until it ends");
+    if (ticket.lightOf !== undefined) assert(ticket.lightOf.light-- > 0, "a light job counts until it ends");
     share.count(-1, 0);
     this.#window.leave(cohort, cost);
     if (answerBytes === undefined) return;
     const isWanted = this.#root.waitingCost > 0;
     if (isWanted) share.charge(answerBytes);
-    this.#window.adapt(cost, answerBytes, this.#clock.nowMs() - place.sinceMs, isWanted);
+    this.#window.adapt(cost, answerBytes, this.#clock.nowMs() - ticket.sinceMs, isWanted);
   }
 
-  /** Starts the jobs for which there is room now. */
+  /** Starts the jobs that fit into the window now. */
   run(): void {
     while (this.isReady) {
-      const place = this.#root.shift();
-      if (place?.state !== "waiting") continue;
+      const ticket = this.#root.shift();
+      if (ticket?.state !== "waiting") continue;
       const nowMs = this.#clock.nowMs();
       // In a long queue every job would begin just before its deadline, and all work would be in vain.
-      const neededMs = Math.min(2 * this.#window.latencyMs, nowMs - place.sinceMs);
-      if (nowMs + neededMs >= place.job.deadlineMs) {
-        this.#refuse(place);
+      const neededMs = Math.min(2 * this.#window.latencyMs, nowMs - ticket.sinceMs);
+      if (nowMs + neededMs >= ticket.job.deadlineMs) {
+        this.#refuse(ticket);
         continue;
       }
-      place.share.count(0, -place.cost);
-      this.#start(place, nowMs);
-      this.#handler.start(place.job);
+      ticket.share.count(0, -ticket.cost);
+      this.#start(ticket, nowMs);
+      this.#handler.start(ticket.job);
     }
   }
 
-  /** A wait before this queue is overload too. Senders take turns there, so only a heavy one waits long. */
+  /** A wait before this queue is overload too. Senders share that queue too, so only a heavy one waits long. */
   noteWait(sender: string, waitedMs: number): void {
     if (waitedMs >= OVERLOAD_MS) this.#period.lateSender = sender;
   }
@@ -180,24 +187,25 @@ export class FairQueue<Work extends Job> {
     if (this.#root.waitingCost === 0) period.wasEmpty = true;
     else if (nowMs - this.#sweptMs >= SWEEP_MS && nowMs >= this.#calmUntilMs) this.#sweep(nowMs);
     if (nowMs - period.sinceMs < PERIOD_MS) return undefined;
-    this.#turnOver(nowMs);
+    this.#beginPeriod(nowMs);
     return (period.wasSlow ? this.#heaviestSender() : undefined) ?? period.lateSender;
   }
 
-  #start(place: Place<Work>, nowMs: number): void {
-    place.state = "started";
-    place.sinceMs = nowMs;
-    place.cohort = this.#window.enter(place.cost);
-    this.#period.startedCost += place.cost;
+  #start(ticket: Ticket<Work>, nowMs: number): void {
+    assert(ticket.state === "waiting", "a job starts once");
+    ticket.state = "started";
+    ticket.sinceMs = nowMs;
+    ticket.cohort = this.#window.enter(ticket.cost);
+    this.#period.startedCost += ticket.cost;
   }
 
-  #refuse(place: Place<Work>): void {
-    if (place.state !== "waiting") return;
-    this.end(place);
-    this.#handler.refuse(place.job, TOO_MUCH);
+  #refuse(ticket: Ticket<Work>): void {
+    if (ticket.state !== "waiting") return;
+    this.end(ticket);
+    this.#handler.refuse(ticket.job, TOO_MUCH);
   }
 
-  /** Whether to refuse a job now, because its turn would come too late. Counts the refusal. */
+  /** Whether to refuse a job now, because it would begin too late. Counts the refusal. */
   #refusesEarly({ deadlineMs, bytes }: Work, costAhead: number, nowMs: number): boolean {
     if (nowMs + costAhead / this.#rate <= deadlineMs || this.#refusableBytes <= 0) return false;
     this.#refusableBytes -= REQUEST_COST + bytes;
@@ -213,35 +221,35 @@ export class FairQueue<Work extends Job> {
     this.#sweptMs = nowMs;
     this.#calmUntilMs = nowMs + CALM_SWEEP_MS;
     this.#period.wasFull = true;
-    const late: Place<Work>[] = [];
+    const late: Ticket<Work>[] = [];
     for (const items of this.#root.lines()) {
       let costAhead = 0;
-      items.filter((place) => {
-        if (place.state !== "waiting") return false;
-        const waitedMs = nowMs - place.sinceMs;
+      items.filter((ticket) => {
+        if (ticket.state !== "waiting") return false;
+        const waitedMs = nowMs - ticket.sinceMs;
         if (waitedMs >= OVERLOAD_MS) this.#period.wasSlow = true;
-        const isOver = nowMs + Math.min(NOTICE_MS, waitedMs) >= place.job.deadlineMs;
-        // A job that has a place keeps it, unless even twice the rate would not do.
-        const isLate = isOver || this.#refusesEarly(place.job, costAhead / 2, nowMs);
-        if (isLate) late.push(place);
+        const isOver = nowMs + Math.min(NOTICE_MS, waitedMs) >= ticket.job.deadlineMs;
+        // The rate is only an estimate, so a waiting job is refused only if it would be late even at twice that rate.
+        const isLate = isOver || this.#refusesEarly(ticket.job, costAhead / 2, nowMs);
+        if (isLate) late.push(ticket);
         else {
-          this.#noteDeadline(place.job, costAhead);
-          costAhead += place.cost;
+          this.#noteDeadline(ticket.job, costAhead);
+          costAhead += ticket.cost;
         }
         return !isLate;
       });
     }
-    for (const place of late) this.#refuse(place);
+    for (const ticket of late) this.#refuse(ticket);
   }
 
-  #turnOver(nowMs: number): void {
+  #beginPeriod(nowMs: number): void {
     const { sinceMs, startedCost, wasEmpty, wasFull } = this.#period;
     // One bad second, as during an election, says little about the next.
     const rateMin = Number.isFinite(this.#rate) ? 0.75 * this.#rate : 0;
     const isMeasured = !wasEmpty && startedCost > 0;
     this.#rate = isMeasured ? Math.max(rateMin, startedCost / (nowMs - sinceMs)) : Number.POSITIVE_INFINITY;
     this.#refusableBytes = Math.min(EARLY_REFUSALS.bytesMax, this.#refusableBytes + EARLY_REFUSALS.bytes);
-    this.#window.turnOver(wasFull);
+    this.#window.beginPeriod(wasFull);
     this.#root.prune();
     this.#period = newPeriod(nowMs);
   }

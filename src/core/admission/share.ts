@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { Heap } from "../kv/heap.ts";
 import { Fifo } from "../transport/fifo.ts";
 
@@ -5,9 +6,10 @@ import { Fifo } from "../transport/fifo.ts";
 export const FIRST = Symbol("first");
 
 /**
- * A node of the tree that decides whose turn it is: the whole queue, a sender, one connection of a sender, or one line of
- * a connection. Only lines hold items. The children of a share get equal parts of its service, by weighted fair queueing:
- * the next turn goes to the child that would finish first if all were served at once.
+ * The one scheduler of kvd's queues: round-robin, weighted by cost. Shares form a tree, such as the whole queue, its
+ * senders, their connections, and the lines of each. Only lines hold items, first in, first out. The children of a share
+ * get equal parts of its service, by weighted fair queueing: the next item comes from the child that would finish first
+ * if all were served at once.
  */
 export class Share<Item extends { readonly cost: number }> {
   readonly parent: Share<Item> | undefined;
@@ -17,15 +19,15 @@ export class Share<Item extends { readonly cost: number }> {
   waitingCost = 0;
   /** The items here or below that wait or are under way. */
   open = 0;
-  /** The urgent items of a line that are under way without a turn. They do not count as open. */
+  /** The urgent items of a line that are under way without having waited. They do not count as open. */
   skipping = 0;
-  /** The open items of a sender that have started without a turn, because they are light. */
+  /** The open items of a sender that have started without waiting, because they are light. */
   light = 0;
   /** Whether it goes before its siblings, instead of sharing with them. */
   readonly #isFirst: boolean;
   /** The children that have items. */
-  readonly #turns = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
-  #hasTurn = false;
+  readonly #backlogged = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
+  #isBacklogged = false;
   /** The service that a child would have got if it had always been waiting. */
   #virtualTime = 0;
   /** On the parent's scale: the service so far, and the same after the next item. */
@@ -49,6 +51,7 @@ export class Share<Item extends { readonly cost: number }> {
   count(open: number, waitingCost: number): void {
     this.open += open;
     this.waitingCost += waitingCost;
+    assert(this.open >= 0 && this.waitingCost >= 0, "only what was counted is taken away");
     this.parent?.count(open, waitingCost);
   }
 
@@ -57,26 +60,27 @@ export class Share<Item extends { readonly cost: number }> {
     this.#join();
   }
 
-  /** Removes and charges the item whose turn it is. Undefined if that turn belonged to items that were removed. */
+  /** Removes and charges the next item. Undefined if the next line has lost its items meanwhile. */
   shift(): Item | undefined {
-    const child = this.#turns.pop();
+    const child = this.#backlogged.pop();
     if (child === undefined) return this.items.shift();
     const item = child.shift();
     const cost = item?.cost ?? 0;
     child.#served += cost;
     // The others get no credit for what goes first, or a newcomer would wait until they had spent it.
-    if (!child.#isFirst) this.#virtualTime += cost / (this.#turns.size + 1);
-    child.#hasTurn = false;
-    if (child.items.length + child.#turns.size > 0) this.#schedule(child);
+    if (!child.#isFirst) this.#virtualTime += cost / (this.#backlogged.size + 1);
+    child.#isBacklogged = false;
+    if (child.items.length + child.#backlogged.size > 0) this.#schedule(child);
     return item;
   }
 
-  /** Charges a cost that has shown only after the item's turn. */
+  /** Charges a cost that has shown only after the item was served. */
   charge(cost: number): void {
     const { parent } = this;
     if (parent === undefined) return;
     this.#served += cost;
-    if (!this.#isFirst) parent.#virtualTime += cost / (parent.#turns.size + (this.#hasTurn ? 0 : 1));
+    if (!this.#isFirst)
+      parent.#virtualTime += cost / (parent.#backlogged.size + (this.#isBacklogged ? 0 : 1));
     parent.charge(cost);
   }
 
@@ -84,7 +88,7 @@ export class Share<Item extends { readonly cost: number }> {
   costUntil(cost: number): number {
     const { parent } = this;
     if (parent === undefined) return cost;
-    const sharers = this.#isFirst ? 1 : parent.#turns.size + (this.#hasTurn ? 0 : 1);
+    const sharers = this.#isFirst ? 1 : parent.#backlogged.size + (this.#isBacklogged ? 0 : 1);
     return parent.costUntil(Math.min(parent.waitingCost, cost * sharers));
   }
 
@@ -96,7 +100,7 @@ export class Share<Item extends { readonly cost: number }> {
 
   /** Forgets the shares below that have no item, whether open or skipping. */
   prune(): void {
-    if (this.waitingCost === 0) while (this.#turns.size > 0) this.shift();
+    if (this.waitingCost === 0) while (this.#backlogged.size > 0) this.shift();
     for (const [key, child] of this.children) {
       child.prune();
       if (child.open + child.skipping + child.children.size === 0) this.children.delete(key);
@@ -105,7 +109,7 @@ export class Share<Item extends { readonly cost: number }> {
 
   #join(): void {
     const { parent } = this;
-    if (parent === undefined || this.#hasTurn) return;
+    if (parent === undefined || this.#isBacklogged) return;
     // Idle time earns no credit.
     this.#served = Math.max(this.#served, parent.#virtualTime);
     parent.#schedule(this);
@@ -113,13 +117,13 @@ export class Share<Item extends { readonly cost: number }> {
   }
 
   #schedule(child: Share<Item>): void {
-    child.#hasTurn = true;
+    child.#isBacklogged = true;
     child.#finish = child.#isFirst ? Number.NEGATIVE_INFINITY : child.#served + child.#nextCost();
-    this.#turns.push(child);
+    this.#backlogged.push(child);
   }
 
   #nextCost(): number {
-    const { first } = this.#turns;
+    const { first } = this.#backlogged;
     return first === undefined ? (this.items.peek()?.cost ?? 0) : first.#nextCost();
   }
 }

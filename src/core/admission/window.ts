@@ -1,3 +1,4 @@
+import { assert } from "../base/assert.ts";
 import { BATCH_BYTES_MAX, IN_FLIGHT_BYTES_MAX } from "../base/limits.ts";
 
 /** One batch: enough to keep a cluster busy whose disks and paths are quick. */
@@ -29,7 +30,7 @@ export class Window {
   #young: Cohort = { count: 0, cost: 0 };
   #old: Cohort = { count: 0, cost: 0 };
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     const count = this.#young.count + this.#old.count;
     return this.#young.cost + this.#old.cost + count * this.#answerBytes < this.#costMax;
   }
@@ -39,7 +40,7 @@ export class Window {
     return (this.latencyMs * cost) / this.#costMax;
   }
 
-  /** Takes room for a request. Pass the result to `leave`. */
+  /** Takes capacity for a request. Pass the result to `leave`. */
   enter(cost: number): Cohort {
     this.#young.count++;
     this.#young.cost += cost;
@@ -49,9 +50,10 @@ export class Window {
   leave(cohort: Cohort, cost: number): void {
     cohort.count--;
     cohort.cost -= cost;
+    assert(cohort.count >= 0, "only a request that has entered the window leaves it");
   }
 
-  /** Learns from a request that was served. `isWanted`: others wait for room. */
+  /** Learns from a request that was served. `isWanted`: others wait for capacity. */
   adapt(cost: number, answerBytes: number, tookMs: number, isWanted: boolean): void {
     this.latencyMs += WEIGHT * (tookMs - this.latencyMs);
     this.#answerBytes += WEIGHT * (answerBytes - this.#answerBytes);
@@ -62,10 +64,10 @@ export class Window {
   }
 
   /**
-   * Begins a period. Requests from before the last one give their room back: they wait for something else than their
-   * turn, such as a future revision, and must not block the others.
+   * Begins a period. Requests from before the last one give their capacity back: they wait for something else than
+   * service, such as a future revision, and must not block the others.
    */
-  turnOver(wasFull: boolean): void {
+  beginPeriod(wasFull: boolean): void {
     this.#old = this.#young;
     this.#young = { count: 0, cost: 0 };
     if (wasFull) return;

@@ -1,26 +1,53 @@
+// A process that was paused has heard nothing, so each peer looks silent and each request overdue. The answers probably wait
+// in its socket. So whatever judges time-outs first asks how late its own tick is, and after a pause it reads before it judges.
+
 import { TICK_MS } from "../base/limits.ts";
+import type { Timers } from "../base/seams.ts";
 
-/** A tick this late means that this process was paused. */
-const LATE_TICK_MS = 4 * TICK_MS;
+/** A tick that is later than this shows a pause. The more a remedy delays, the longer a pause it needs. */
+export const TOLERANCES_MS = {
+  clientTimer: 2 * TICK_MS,
+  usual: 4 * TICK_MS,
+  clientCalls: 9 * TICK_MS,
+} as const;
 
-/** Notices pauses of this process by the lateness of its ticks. */
+/** Detects pauses of this process by the lateness of its ticks. */
 export class Pauses {
-  /** When the next tick should come. */
+  /** When the next tick should come, for an owner whose timer does not tell its lateness. */
   expectedMs = Number.NEGATIVE_INFINITY;
-  #wasLate = false;
+  readonly #toleranceMs: number;
+  #hasSkipped = false;
 
-  /** Whether a tick is overdue. False before the first one. */
-  isEnding(nowMs: number): boolean {
-    return Number.isFinite(this.expectedMs) && nowMs - this.expectedMs > LATE_TICK_MS;
+  constructor(toleranceMs: number = TOLERANCES_MS.usual) {
+    this.#toleranceMs = toleranceMs;
   }
 
-  /**
-   * Call for each tick. After a pause, answers may wait in the socket, so the tick must leave the time-outs to the next
-   * one. Two in a row never do, or a slow process would never time out.
-   */
+  /** The pause that a tick this late shows; 0 if it shows none. */
+  lengthMs(lateMs: number): number {
+    return Math.max(0, lateMs - this.#toleranceMs);
+  }
+
+  /** Runs a tick. Node may run timer after timer without reading a socket, so after a pause it lets the inputs in first. */
+  runTick(lateMs: number, timers: Pick<Timers, "soon">, tick: () => void): void {
+    if (this.lengthMs(lateMs) > 0) timers.soon(tick);
+    else tick();
+  }
+
+  /** Whether a tick must leave the time-outs to the next one. Two in a row never do, or a slow process would never time out. */
+  skips(lateMs: number): boolean {
+    this.#hasSkipped = this.lengthMs(lateMs) > 0 && !this.#hasSkipped;
+    return this.#hasSkipped;
+  }
+
+  /** Like `skips`, by `expectedMs`. */
   skipsTick(nowMs: number): boolean {
-    this.#wasLate = nowMs - this.expectedMs > LATE_TICK_MS && !this.#wasLate;
+    const lateMs = nowMs - this.expectedMs;
     this.expectedMs = nowMs + TICK_MS;
-    return this.#wasLate;
+    return this.skips(lateMs);
+  }
+
+  /** Whether the expected tick is overdue. False before the first one. */
+  isEnding(nowMs: number): boolean {
+    return Number.isFinite(this.expectedMs) && this.lengthMs(nowMs - this.expectedMs) > 0;
   }
 }

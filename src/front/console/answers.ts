@@ -53,7 +53,7 @@ type Loaded = Pick<Load, "silent"> & {
 };
 export type Audited = Octets<"start" | "end"> &
   Pick<AuditRow, "id" | "source" | "what" | "detail"> & { time: string; who: string | null };
-export type Admitted = Octets<"prefix"> &
+export type ListedPrincipal = Octets<"prefix"> &
   Pick<PrincipalRow, "id" | "role" | "also"> & { grace_left_ms: number | null };
 export type Leased = Figures<"id" | "ttl_ms" | "time_left_ms" | "key_count">;
 export type Locked = Octets<"name" | "value"> &
@@ -136,7 +136,7 @@ export function loadOf({ rows, total, estimate, silent }: Loaded): Load {
   return { rows: named, total: ratesOf(total), isEstimate: estimate, silent };
 }
 
-export function principalRowOf(one: Admitted): PrincipalRow {
+export function principalRowOf(one: ListedPrincipal): PrincipalRow {
   return { ...one, prefix: bytesIn(one, "prefix"), graceLeftMs: one.grace_left_ms ?? undefined };
 }
 

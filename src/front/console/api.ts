@@ -1,13 +1,13 @@
 import { concatBytes, equalBytes, prefixEnd, toHex } from "../../core/base/bytes.ts";
 import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
 import {
-  type Admitted,
   type Audited,
   auditRowOf,
   bytesIn,
   type Differing,
   type Item,
   type Leased,
+  type ListedPrincipal,
   type Listing,
   type Locked,
   leaseRowOf,
@@ -332,7 +332,7 @@ export class Api {
   }
 
   async principals(): Promise<readonly PrincipalRow[]> {
-    const { principals } = await this.#json<Listing<"principals", Admitted>>("/v1/principals");
+    const { principals } = await this.#json<Listing<"principals", ListedPrincipal>>("/v1/principals");
     return principals.map(principalRowOf);
   }
 

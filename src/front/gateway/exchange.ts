@@ -87,7 +87,7 @@ function inputOf(route: Route, request: FastifyRequest, { clock, pause }: Reques
     method: request.method as Method,
     query: queryOf(route, request),
     headers: request.headers,
-    rest: restOf(request),
+    remainder: remainderOf(request),
     segments: segmentsOf(request),
     body: new Body(
       request.body instanceof Uint8Array ? request.body : NO_BODY,
@@ -99,7 +99,7 @@ function inputOf(route: Route, request: FastifyRequest, { clock, pause }: Reques
 }
 
 function routeOf(found: Route, request: FastifyRequest): Route {
-  return isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
+  return isHistoryPath(remainderOf(request)) ? (found.history ?? found) : found;
 }
 
 function queryOf(route: Route, { raw: { url = "" } }: FastifyRequest): Parameters {
@@ -121,7 +121,7 @@ function segmentsOf({ params }: FastifyRequest): Input["segments"] {
   return params as Input["segments"];
 }
 
-function restOf(request: FastifyRequest): string {
+function remainderOf(request: FastifyRequest): string {
   return segmentsOf(request)["*"] ?? "";
 }
 

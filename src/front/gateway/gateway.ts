@@ -167,7 +167,7 @@ export class Gateway {
       // A limit of 0 would refuse the empty body that clients announce.
       bodyLimit: Math.max(1, route.bodyBytesMax),
       onRequest: async (request, reply) => {
-        const principal = await this.#admit(route, request);
+        const principal = await this.#authenticate(route, request);
         this.#principals.set(request, principal);
         await this.#gate.enter(route, senderOf(principal, request), reply);
         // The caller has gone while it waited, so nothing is done for it.
@@ -187,13 +187,13 @@ export class Gateway {
     });
   }
 
-  async #admit(route: Route, request: FastifyRequest): Promise<Principal> {
+  async #authenticate(route: Route, request: FastifyRequest): Promise<Principal> {
     refuseIndirectBody(request.headers);
     // These routes expose no stored data. Probes have no token, and must work while authentication is
     // unavailable.
     if (route.access === "none") return ANONYMOUS;
     const { authenticate } = this.#services;
-    const admission = await authenticate({
+    const verdict = await authenticate({
       headers: request.headers,
       encrypted: request.protocol === "https",
       remoteAddress: request.ip,
@@ -201,12 +201,12 @@ export class Gateway {
       hasLapsed: () => this.#identities?.hasLapsed(request.socket) === true,
       isForStatus: route.access === "status",
     });
-    if (admission.kind === "refused") {
-      const challenge = admission.status === 401 ? { headers: { "WWW-Authenticate": "Bearer" } } : {};
-      const code = admission.status === 401 ? "unauthenticated" : "forbidden";
-      throw new HttpError(admission.status, code, admission.message, challenge);
+    if (verdict.kind === "refused") {
+      const challenge = verdict.status === 401 ? { headers: { "WWW-Authenticate": "Bearer" } } : {};
+      const code = verdict.status === 401 ? "unauthenticated" : "forbidden";
+      throw new HttpError(verdict.status, code, verdict.message, challenge);
     }
-    return admission.principal;
+    return verdict.principal;
   }
 
   #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {

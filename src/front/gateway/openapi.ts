@@ -35,7 +35,7 @@ const FENCE = "KEY:TOKEN of a lock, its key percent-encoded: done only while tha
 export function openApiDocument(options: HealthOptions): Readonly<Record<string, unknown>> {
   const paths: Record<string, Record<string, unknown>> = {};
   for (const route of allRoutes(options).flatMap(withHistory)) {
-    const path = route.path.replace("*", `{${restOf(route)}}`).replaceAll(/:(\w+)/g, "{$1}");
+    const path = route.path.replace("*", `{${remainderOf(route)}}`).replaceAll(/:(\w+)/g, "{$1}");
     for (const method of methodsOf(route))
       paths[path] = { ...paths[path], [method.toLowerCase()]: operationOf(route) };
   }
@@ -89,14 +89,14 @@ function operationOf(route: Route): Readonly<Record<string, unknown>> {
   };
 }
 
-function restOf({ document }: Route): string {
-  return document.rest ?? "key";
+function remainderOf({ document }: Route): string {
+  return document.remainder ?? "key";
 }
 
 function pathParameters(route: Route): readonly object[] {
   return Object.entries(route.document.path ?? {}).map(([name, description]) => {
     return {
-      name: name === "*" ? restOf(route) : name,
+      name: name === "*" ? remainderOf(route) : name,
       in: "path",
       required: true,
       description,

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { VERSION } from "../../core/base/version.ts";
 import type { HttpConfig } from "../../node/settings/http-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
-import { type Authenticate, admitAnonymous } from "../gateway/access/access.ts";
+import { type Authenticate, acceptAnonymous } from "../gateway/access/access.ts";
 import { Authenticator, CONFIRM_MS, tokenOverPlain } from "../gateway/access/authenticator.ts";
 import { Gateway, urlOf } from "../gateway/gateway.ts";
 import { ConsoleService } from "./console/console-service.ts";
@@ -50,7 +50,7 @@ export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, fro
 }
 
 const withoutToken: Authenticate = async (credentials) =>
-  tokenOverPlain(credentials) ?? admitAnonymous(credentials);
+  tokenOverPlain(credentials) ?? acceptAnonymous(credentials);
 
 function byToken({ client, node, setup, timers }: Front): Authenticate {
   const { authenticate } = new Authenticator({

@@ -1,5 +1,6 @@
 import { Client } from "../../client/client.ts";
 import { streamClients } from "../../client/stream-client.ts";
+import { Intake } from "../../core/admission/intake.ts";
 import { present } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
@@ -27,6 +28,8 @@ const MESSAGE_MS = 0.05;
 const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
 /** A message on the front's stream needs no packets and no cipher. Only the search for a range costs the same. */
 const STREAM_SHARE = 0.25;
+/** What the front spends on beginning a request. A burst that began in one pass would stall it for most of a second. */
+const FRONT_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
 const MEMBERS = 3;
 const CLIENT_PORT_FIRST = 20_000;
@@ -34,6 +37,12 @@ const CLIENT_PORT_FIRST = 20_000;
 export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
 
 type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> & Pick<TransportWatcher, "isSwallowed">;
+
+export interface SlowFront {
+  readonly client: Client;
+  /** Makes a call for a request that arrives now, once the intake lets it begin. As in HTTP, each route has a line. */
+  serve(route: string, call: () => Promise<unknown>): Promise<unknown>;
+}
 
 /** An encrypted cluster whose nodes need time for their work. */
 export class SlowCluster {
@@ -104,12 +113,28 @@ export class SlowCluster {
     );
   }
 
-  /** The client of a member's front. */
-  front({ host: memberHost, address }: Member): Client {
-    const { host } = this;
+  /** A member's front. Unlike the clients, it needs time for its work. */
+  front({ host: memberHost, address }: Member): SlowFront {
+    const host = clientHost("f", this.scheduler, this.random.fork());
+    host.start(() => undefined);
     const stream = present(this.#fronts.get(memberHost), "the member has started");
     stream.timers = host;
-    return streamClients(stream, address, { clock: host, timers: host, random: this.random.fork() }).client;
+    const { client } = streamClients(stream, address, {
+      clock: host,
+      timers: host,
+      random: this.random.fork(),
+    });
+    const intake = new Intake(host);
+    const serve: SlowFront["serve"] = (route, call) =>
+      new Promise((resolve) =>
+        host.soon(() =>
+          intake.add("request", route, () => {
+            host.processor.charge(FRONT_REQUEST_MS);
+            resolve(call());
+          }),
+        ),
+      );
+    return { client, serve };
   }
 
   #openFront(host: Host): ReturnType<NonNullable<MemberOptions["openFront"]>> {

@@ -12,7 +12,7 @@ import type { SeededRun } from "../world/scheduler.ts";
 import { failureOf, SlowCluster } from "./cluster.ts";
 
 /**
- * Seeds take these in turn. `loss`: how the leader is lost. `next`: the member that is behind restarts, or the lost leader
+ * Seeds cycle through these. `loss`: how the leader is lost. `next`: the member that is behind restarts, or the lost leader
  * returns just as its successor goes, so that the old data is at one survivor and the new data at the other.
  */
 export const WORST_MOMENTS = [

@@ -7,19 +7,19 @@ import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import type { Member } from "../world/member.ts";
 import type { SeededRun } from "../world/scheduler.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
-import { failureOf, openEndpoint, SlowCluster } from "./cluster.ts";
+import { failureOf, openEndpoint, SlowCluster, type SlowFront } from "./cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**
- * Who sends the burst: the callers of one gateway, a crowd of clients, or a crowd of 0.3.0, which repeats what is not
- * answered soon. Each crowd fits its clients' own windows, so only the node can hold it back. Seeds take these in turn.
+ * Who sends the burst: the callers of one front, who all arrive at once, or many clients. Those of 0.3.0 repeat what is not
+ * answered soon. Each client's calls fit its own window, so only the node can hold them back. Seeds cycle through these.
  */
 export const BURSTS = [
-  { from: "gateway", of: "puts", calls: 600 },
-  { from: "crowd", of: "ranges", calls: 160 },
-  { from: "crowd", of: "puts", calls: 280 },
-  { from: "gateway", of: "ranges", calls: 300 },
-  { from: "old crowd", of: "puts", calls: 64 },
+  { from: "front", of: "puts", calls: 600 },
+  { from: "clients", of: "ranges", calls: 160 },
+  { from: "clients", of: "puts", calls: 280 },
+  { from: "front", of: "ranges", calls: 300 },
+  { from: "old clients", of: "puts", calls: 64 },
 ] as const;
 
 const CALLS_PER_CLIENT = 8;
@@ -39,11 +39,12 @@ export class OverloadTrial {
   readonly #oracle = new OverloadOracle();
   readonly #cluster: SlowCluster;
   readonly #burst: (typeof BURSTS)[number];
-  /** The gateway's connection that sends the burst. */
+  /** The front's connection that sends the burst. */
   readonly #busy = {};
   readonly #aborts: AbortController[] = [];
   /** Ends every loop of the trial. */
   #isOver = false;
+  #front: SlowFront | undefined;
 
   constructor(run: SeededRun) {
     this.#run = run;
@@ -65,17 +66,16 @@ export class OverloadTrial {
     const alarms = () => members.flatMap((member) => member.status()?.alarms ?? []);
     await this.#found();
     // A client repeats soonest at a node that has to forward.
-    const member = random.pick(members.filter(({ isServing }) => from !== "old crowd" || !isServing));
-    const first = from === "gateway" ? this.#cluster.front(member) : this.#hog(member);
+    const member = random.pick(members.filter(({ isServing }) => from !== "old clients" || !isServing));
+    if (from === "front") this.#front = this.#cluster.front(member);
+    const first = this.#front?.client ?? this.#hog(member);
     await this.#startBystanders(first, member);
     this.#startCalls(first, CALM_CALLS);
     const calmRate = await this.#rateOver(PHASES.calm);
 
-    for (let begun = CALM_CALLS; begun < calls; begun += CALLS_PER_CLIENT) {
-      this.#startCalls(from === "gateway" ? first : this.#hog(member), CALLS_PER_CLIENT);
-      await host.sleep(random.fraction() * (PHASES.onset / calls) * CALLS_PER_CLIENT);
-    }
-    await host.sleep(PHASES.onset / 2);
+    if (from === "front") this.#startCalls(first, calls - CALM_CALLS);
+    else await this.#startClients(member, calls - CALM_CALLS);
+    await host.sleep(from === "front" ? PHASES.onset : PHASES.onset / 2);
     oracle.judgeBurst(calmRate, await this.#rateOver(PHASES.burst));
     oracle.judgeAlarms(alarms(), HOG);
 
@@ -83,9 +83,22 @@ export class OverloadTrial {
     for (const abort of this.#aborts) abort.abort();
     await host.sleep(PHASES.draining);
     // A client of 0.3.0 does not tell the node that its caller has gone.
-    oracle.isDeserted = from !== "old crowd";
+    oracle.isDeserted = from !== "old clients";
     await host.sleep(PHASES.quiet);
     if (oracle.isDeserted) oracle.judgeAlarms(alarms(), undefined);
+  }
+
+  async #startClients(member: Member, calls: number): Promise<void> {
+    const { host, random } = this.#cluster;
+    for (let begun = 0; begun < calls; begun += CALLS_PER_CLIENT) {
+      this.#startCalls(this.#hog(member), CALLS_PER_CLIENT);
+      await host.sleep(random.fraction() * (PHASES.onset / this.#burst.calls) * CALLS_PER_CLIENT);
+    }
+  }
+
+  /** Makes a call of the hog, through the front if the burst comes from there. */
+  #serve(route: string, call: () => Promise<unknown>): Promise<unknown> {
+    return this.#front?.serve(route, call) ?? call();
   }
 
   async #found(): Promise<void> {
@@ -104,7 +117,7 @@ export class OverloadTrial {
   }
 
   #hog(member: Member): Client {
-    const isOld = this.#burst.from === "old crowd";
+    const isOld = this.#burst.from === "old clients";
     return this.#cluster.client(
       HOG,
       [member],
@@ -115,16 +128,22 @@ export class OverloadTrial {
   /** `hog` is a client that takes part in the burst. */
   async #startBystanders(hog: Client, member: Member): Promise<void> {
     const other = this.#cluster.client(BYSTANDER, [member]);
-    const sibling = this.#burst.from === "gateway" ? hog : this.#cluster.client(HOG, [member]);
+    const sibling = this.#burst.from === "front" ? hog : this.#cluster.client(HOG, [member]);
     const quiet = {};
     const on = (connection: object) => ({ requester: { sender: HOG, connection, isOver: false } });
     const { leaseId } = await hog.grantLease({ ttlMs: LEASE_MS });
-    this.#probe("renewals never wait behind data", () => hog.keepLeaseAlive(leaseId, on(this.#busy)));
-    this.#probe("checks of health never wait behind data", () => hog.floor(on(this.#busy)));
+    this.#probe("renewals never wait behind data", () =>
+      this.#serve("renew", () => hog.keepLeaseAlive(leaseId, on(this.#busy))),
+    );
+    this.#probe("checks of health never wait behind data", () =>
+      this.#serve("health", () => hog.floor(on(this.#busy))),
+    );
     this.#probe("principals share a node fairly", () =>
       Promise.all([other.put("small", "v"), other.get("small")]),
     );
-    this.#probe("connections share a node fairly", () => sibling.get("small", on(quiet)));
+    this.#probe("connections share a node fairly", () =>
+      this.#serve("get", () => sibling.get("small", on(quiet))),
+    );
   }
 
   /** Each call through the front has a requester of its own. */
@@ -156,13 +175,13 @@ export class OverloadTrial {
       this.#aborts.push(abort);
       const call = () => {
         const caller =
-          this.#burst.from === "gateway" ? { requester: this.#newRequester() } : { signal: abort.signal };
+          this.#burst.from === "front" ? { requester: this.#newRequester() } : { signal: abort.signal };
         const options: RequestOptions = { ...caller, timeoutMs: TIMEOUT_MS };
         return this.#burst.of === "puts"
           ? client.put("large", VALUE, options)
           : client.range({ ...options, prefix: "large" });
       };
-      this.#repeat(async () => this.#oracle.onEnded(await failureOf(call())));
+      this.#repeat(async () => this.#oracle.onEnded(await failureOf(this.#serve("burst", call))));
     }
   }
 

@@ -15,7 +15,7 @@ export interface Commit {
 }
 
 interface Gathering extends Commit {
-  isUrgent: boolean;
+  isAwaited: boolean;
   readonly sinceMs: number;
 }
 
@@ -46,29 +46,29 @@ export class CommitQueue {
         for (const write of writes) part.writes.push(write);
         part.writeSequence = writeSequence;
       }
-      if (urgent) gathering.isUrgent = true;
+      if (urgent) gathering.isAwaited = true;
     }
     if (envelopes.length === 0) return true;
     // A message without a write of its own may still depend on one that is under way.
     const before = this.#gathering ?? this.#writing;
     if (before === undefined) return false;
     before.messages.push({ group, envelopes });
-    before.isUrgent = true;
+    before.isAwaited = true;
     return true;
   }
 
   /** Writes this node's record of a member. */
-  addPeer(peer: PeerRecord, isUrgent = true): void {
+  addPeer(peer: PeerRecord, isAwaited = true): void {
     const gathering = this.#gather();
     gathering.peers.push(peer);
-    if (isUrgent) gathering.isUrgent = true;
+    if (isAwaited) gathering.isAwaited = true;
   }
 
   /** The next commit, to be written now; undefined while one is under way, or nothing needs one yet. */
   begin(): Commit | undefined {
     const gathering = this.#gathering;
     if (gathering === undefined || this.#writing !== undefined) return undefined;
-    if (!gathering.isUrgent && this.#clock.nowMs() - gathering.sinceMs < LAZY_WRITE_MS_MAX) return undefined;
+    if (!gathering.isAwaited && this.#clock.nowMs() - gathering.sinceMs < LAZY_WRITE_MS_MAX) return undefined;
     this.#gathering = undefined;
     this.#writing = gathering;
     return gathering;
@@ -94,7 +94,7 @@ export class CommitQueue {
       groups: new Map(),
       peers: [],
       messages: [],
-      isUrgent: false,
+      isAwaited: false,
       sinceMs: this.#clock.nowMs(),
     };
     return this.#gathering;

@@ -1,3 +1,5 @@
+import { Share } from "../../core/admission/share.ts";
+import { present } from "../../core/base/assert.ts";
 import { equalBytes } from "../../core/base/bytes.ts";
 import type { Address, Clock, DatagramHandler, Timers } from "../../core/base/seams.ts";
 import { Fifo } from "../../core/transport/fifo.ts";
@@ -15,8 +17,8 @@ export const SHARES = {
   hello: { served: 8, waitingMax: 1024, bytesMax: Number.POSITIVE_INFINITY, waitMsMax: 2_500 },
 } as const satisfies Record<Deferrable, unknown>;
 
-/** A sender's turn takes up to this many datagrams, so that one acknowledgement covers a request and its repeats. */
-export const TURN_DATAGRAMS = 4;
+/** A sender gets up to this many datagrams served in a row, its *quantum*, so that one acknowledgement covers a request and its repeats. */
+export const QUANTUM_DATAGRAMS = 4;
 
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
@@ -24,11 +26,11 @@ export const FULL_PASS_PART = 1 / 8;
 /** A full pass serves one more hello for every this many ms of other work, or busy clients would shut new ones out. */
 export const HELLO_EVERY_MS = 4;
 
-/** A turn counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
-export const TURN_MS_MAX = 1;
+/** A quantum counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
+export const QUANTUM_MS_MAX = 1;
 
-/** A principal with this many waiting senders may fill only this part of a queue, so that there is room for the others. */
-const CROWD = { senders: 16, part: 7 / 8 };
+/** A principal with this many waiting senders may fill only this part of a queue, so that the others still fit. */
+const HEAVY = { senders: 16, part: 7 / 8 };
 
 interface System {
   readonly timers: Pick<Timers, "soon">;
@@ -41,7 +43,7 @@ export interface Receiver {
   /** The principal that a datagram claims to come from, or else its host. */
   readonly principalOf: (datagram: Uint8Array, from: Address) => string;
   readonly handle: DatagramHandler;
-  /** Gets each hello that would wait behind a crowd. Returns whether it is worth keeping. */
+  /** Gets each hello that would wait behind many of its principal. Returns whether it is worth keeping. */
   readonly screen: (hello: Uint8Array, from: Address) => boolean;
   /** This datagram will wait for about this long. */
   readonly onWait: (datagram: Uint8Array, principal: string, waitMs: number) => void;
@@ -49,7 +51,7 @@ export interface Receiver {
 }
 
 /**
- * Keeps each pass of the event loop short and the socket empty when a crowd of clients sends. While the socket has a backlog,
+ * Keeps each pass of the event loop short and the socket empty when many clients send. While the socket has a backlog,
  * their datagrams are only read, and wait here. Those of members never wait.
  */
 export class DatagramQueue {
@@ -82,8 +84,8 @@ export class DatagramQueue {
     const principal = principalOf(datagram, from);
     const queue = this.#queues[kind];
     const waiting = { datagram, from, sinceMs: this.#system.clock.nowMs() };
-    const isInCrowd = kind === "hello" && queue.isCrowd(principal);
-    if (isInCrowd && (queue.renew(waiting, principal) || !screen(datagram, from))) return;
+    const isOfHeavy = kind === "hello" && queue.isHeavy(principal);
+    if (isOfHeavy && (queue.renew(waiting, principal) || !screen(datagram, from))) return;
     const waitMs = queue.add(waiting, principal);
     if (waitMs === undefined) onDropped(kind);
     else onWait(datagram, principal, waitMs);
@@ -130,11 +132,32 @@ interface Waiting {
   sinceMs: number;
 }
 
-/** The waiting datagrams of one kind. Principals take turns, and so do the senders of each. */
+/** A sender is known by its port, which nearly always differs, and is cheaper to look up than its address. */
+interface Sender {
+  readonly cost: 1;
+  readonly port: number;
+  readonly principal: Principal;
+  readonly waiting: Fifo<Waiting>;
+}
+
+interface Principal {
+  readonly name: string;
+  /** Holds its senders in their order, except for the one that is being served. */
+  readonly share: Share<Sender>;
+  readonly senders: Map<number, Sender>;
+  readonly sinceMs: number;
+  /** The quanta that its senders have had. */
+  quanta: number;
+}
+
+/** The waiting datagrams of one kind. Principals share the service equally, and the senders of each go round-robin. */
 class Queue {
   readonly #share: (typeof SHARES)[Deferrable];
-  /** A sender is known by its port, which nearly always differs, and is cheaper to look up than its address. */
-  readonly #principals = new Turns<string, Turns<number, Fifo<Waiting>>>();
+  readonly #root = new Share<Sender>();
+  /** A principal or a sender exists only while something of it waits. */
+  readonly #principals = new Map<string, Principal>();
+  #serving: Sender | undefined;
+  #servedOfQuantum = 0;
   #count = 0;
   #bytes = 0;
 
@@ -146,92 +169,71 @@ class Queue {
     return this.#count === 0;
   }
 
-  isCrowd(principal: string): boolean {
-    return (this.#principals.find(principal)?.length ?? 0) >= CROWD.senders;
+  isHeavy(principal: string): boolean {
+    return (this.#principals.get(principal)?.senders.size ?? 0) >= HEAVY.senders;
   }
 
-  /** Whether this repeats its sender's next datagram. That one then keeps its place, and counts as new. */
+  /** Whether this repeats its sender's next datagram. That one then keeps its position, and counts as new. */
   renew({ datagram, from, sinceMs }: Waiting, principal: string): boolean {
-    const next = this.#principals.find(principal)?.find(from.port)?.peek();
+    const next = this.#principals.get(principal)?.senders.get(from.port)?.waiting.peek();
     if (next === undefined || !equalBytes(next.datagram, datagram)) return false;
     next.sinceMs = sinceMs;
     return true;
   }
 
-  /** Returns about how long the datagram will wait, or undefined when there is no room. */
-  add(waiting: Waiting, principal: string): number | undefined {
-    const nowMs = waiting.sinceMs;
+  /** Returns about how long the datagram will wait, or undefined when the queue is full. */
+  add(waiting: Waiting, name: string): number | undefined {
+    const {
+      sinceMs,
+      from: { port },
+    } = waiting;
     const { waitingMax, bytesMax } = this.#share;
-    const part = this.isCrowd(principal) ? CROWD.part : 1;
+    const part = this.isHeavy(name) ? HEAVY.part : 1;
     if (this.#count >= part * waitingMax || this.#bytes >= part * bytesMax) return undefined;
-    const senders = this.#principals.lineOf(principal, () => new Turns(nowMs));
-    senders.lineOf(waiting.from.port, () => new Fifo()).push(waiting);
+    const principal = this.#principals.get(name) ?? {
+      name,
+      share: new Share(this.#root),
+      senders: new Map<number, Sender>(),
+      sinceMs,
+      quanta: 0,
+    };
+    const sender = principal.senders.get(port) ?? { cost: 1, port, principal, waiting: new Fifo<Waiting>() };
+    if (sender.waiting.length === 0) {
+      this.#principals.set(name, principal);
+      principal.senders.set(port, sender);
+      principal.share.push(sender);
+    }
+    sender.waiting.push(waiting);
     this.#count++;
     this.#bytes += waiting.datagram.length;
-    return senders.roundMs(nowMs);
+    // One round over the principal's senders, at the speed so far.
+    return (
+      principal.senders.size *
+      Math.min(QUANTUM_MS_MAX, (sinceMs - principal.sinceMs) / (principal.quanta + 1))
+    );
   }
 
   shift(): Waiting | undefined {
-    const next = this.#principals.shift();
-    if (next === undefined) return undefined;
+    // The share counts only the first datagram of a quantum by itself.
+    this.#serving?.principal.share.charge(1);
+    const sender = this.#serving ?? this.#root.shift();
+    if (sender === undefined) return undefined;
+    const next = present(sender.waiting.shift(), "a sender exists only while something of it waits");
     this.#count--;
     this.#bytes -= next.datagram.length;
+    this.#serving = sender;
+    if (sender.waiting.length === 0 || ++this.#servedOfQuantum === QUANTUM_DATAGRAMS)
+      this.#endQuantum(sender);
     return next;
   }
-}
 
-interface Line {
-  /** 0 if nothing waits. */
-  readonly length: number;
-  shift(): Waiting | undefined;
-}
-
-/** Lines that take turns. A line exists only while something waits in it. */
-class Turns<Key, Inner extends Line> implements Line {
-  readonly #sinceMs: number;
-  readonly #lines = new Map<Key, Inner>();
-  readonly #order = new Fifo<Key>();
-  #servedInTurn = 0;
-  #ended = 0;
-
-  constructor(nowMs = 0) {
-    this.#sinceMs = nowMs;
-  }
-
-  get length(): number {
-    return this.#lines.size;
-  }
-
-  /** About how long it takes until each line has had a turn, at the speed so far. */
-  roundMs(nowMs: number): number {
-    return this.length * Math.min(TURN_MS_MAX, (nowMs - this.#sinceMs) / (this.#ended + 1));
-  }
-
-  find(key: Key): Inner | undefined {
-    return this.#lines.get(key);
-  }
-
-  /** The caller has to add something to the line. */
-  lineOf(key: Key, make: () => Inner): Inner {
-    const known = this.#lines.get(key);
-    if (known !== undefined) return known;
-    const line = make();
-    this.#lines.set(key, line);
-    this.#order.push(key);
-    return line;
-  }
-
-  shift(): Waiting | undefined {
-    const key = this.#order.peek();
-    const line = key === undefined ? undefined : this.#lines.get(key);
-    if (key === undefined || line === undefined) return undefined;
-    const next = line.shift();
-    if (line.length > 0 && ++this.#servedInTurn < TURN_DATAGRAMS) return next;
-    this.#servedInTurn = 0;
-    this.#ended++;
-    this.#order.shift();
-    if (line.length > 0) this.#order.push(key);
-    else this.#lines.delete(key);
-    return next;
+  #endQuantum(sender: Sender): void {
+    const { principal, port, waiting } = sender;
+    this.#serving = undefined;
+    this.#servedOfQuantum = 0;
+    principal.quanta++;
+    if (waiting.length > 0) return principal.share.push(sender);
+    principal.senders.delete(port);
+    if (principal.senders.size === 0) this.#principals.delete(principal.name);
   }
 }

@@ -16,7 +16,7 @@ import type { Arrival, Router } from "./requests/router.ts";
  * The messages of home that are handled without waiting for more datagrams, because those would share none of their work.
  * Only a heartbeat and its acknowledgement let a resting node go on resting.
  */
-export type UrgentMessage = "heartbeat" | "heartbeat-ack" | "accepted";
+export type QuickMessage = "heartbeat" | "heartbeat-ack" | "accepted";
 
 /** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
 export class Inbox {
@@ -36,7 +36,7 @@ export class Inbox {
     this.#context = context;
   }
 
-  take(link: LinkId, payload: Uint8Array): UrgentMessage | undefined {
+  take(link: LinkId, payload: Uint8Array): QuickMessage | undefined {
     const kind = isStreamLink(link) ? "request" : payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
@@ -68,7 +68,7 @@ export class Inbox {
     return hasRequest;
   }
 
-  #onPeerMessage(from: NodeId, payload: Uint8Array): UrgentMessage | undefined {
+  #onPeerMessage(from: NodeId, payload: Uint8Array): QuickMessage | undefined {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     const { peers, founding, disks } = this.#members;

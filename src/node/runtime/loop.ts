@@ -3,20 +3,19 @@ import type { Address, Clock, Timers } from "../../core/base/seams.ts";
 import { Ticker } from "../../core/base/ticker.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { principalOfHello } from "../../core/transport/handshake/sealed-handshake.ts";
+import { Pauses } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import type { PrincipalsCopy } from "./access/known-principals.ts";
 import type { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
 import type { Groups } from "./groups/groups.ts";
 import { Mover } from "./groups/mover.ts";
-import { Inbox, type UrgentMessage } from "./inbox.ts";
+import { Inbox, type QuickMessage } from "./inbox.ts";
 import { LogWriter } from "./log-writer.ts";
 import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Router } from "./requests/router.ts";
 
-/** A tick that comes later than this first takes the datagrams that wait: they may prove that a peer is alive. */
-const LATE_TICK_MS = 40;
 /** An idle leader wakes for its heartbeats. The margin is for timers that fire early. */
 const LEADER_REST_MS = HEARTBEAT_MS + TICK_MS / 2;
 /** An idle follower ticks with each heartbeat, and wakes by itself only when one is overdue. */
@@ -55,7 +54,7 @@ interface LoopParts {
  * | after                                         | the turn ends                                                  |
  * |-----------------------------------------------|----------------------------------------------------------------|
  * | a tick                                        | at once                                                        |
- * | a commit, or a datagram of `UrgentMessage`s   | at once, unless its end is scheduled, writes wait for a batch, |
+ * | a commit, or a datagram of `QuickMessage`s    | at once, unless its end is scheduled, writes wait for a batch, |
  * |                                               | or another group is awake; then as in the next row             |
  * | any other datagram, or a turn that left work  | after this pass of the event loop, or up to `PASSES_MAX`       |
  * |                                               | passes while many clients send                                 |
@@ -73,8 +72,8 @@ export class Loop {
   readonly #inbox: Inbox;
   readonly #mover: Mover;
   readonly #logWriter: LogWriter;
-  /** The last urgent message in the datagram that is being received, or "work" once it has held any other payload. */
-  #received: UrgentMessage | "work" | undefined;
+  /** The last quick message in the datagram that is being received, or "work" once it has held any other payload. */
+  #received: QuickMessage | "work" | undefined;
   #isStopped = false;
 
   constructor(context: NodeContext, parts: LoopParts) {
@@ -82,7 +81,10 @@ export class Loop {
     this.#context = context;
     this.#parts = parts;
     this.#groups = groups;
-    this.#ticker = new Ticker(context, (lateMs) => this.#onTimer(lateMs));
+    const pauses = new Pauses();
+    this.#ticker = new Ticker(context, (lateMs) =>
+      pauses.runTick(lateMs, context.timers, () => this.#tick()),
+    );
     this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
@@ -150,23 +152,22 @@ export class Loop {
     const nowMs = this.#context.clock.nowMs();
     this.#context.transport.receive(datagram, from, nowMs);
     if (this.#inbox.endDatagram()) this.#turns.onRequests();
-    const urgent = this.#received;
+    const quick = this.#received;
     this.#received = undefined;
-    if (urgent === undefined) this.#ticker.wake();
-    if (urgent === undefined || urgent === "work") return this.#turns.schedule();
+    if (quick === undefined) this.#ticker.wake();
+    if (quick === undefined || quick === "work") return this.#turns.schedule();
     // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
     if (!this.#turns.isScheduled) this.#context.transport.flush(nowMs);
     const { leftMs } = this.#context.homeRest;
-    if (urgent === "heartbeat" && !this.#groups.home.isLeading)
-      this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
-    if (urgent === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
+    if (quick === "heartbeat" && !this.#groups.home.isLeading) this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
+    if (quick === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
     this.#endTurnEarly();
   }
 
   onPayload(link: LinkId, payload: Uint8Array): void {
-    const urgent = this.#inbox.take(link, payload);
-    if (urgent === undefined || urgent === "accepted") this.wake();
-    if (this.#received !== "work") this.#received = urgent ?? "work";
+    const quick = this.#inbox.take(link, payload);
+    if (quick === undefined || quick === "accepted") this.wake();
+    if (this.#received !== "work") this.#received = quick ?? "work";
   }
 
   /** Nothing can be answered over this link any more. */
@@ -192,11 +193,6 @@ export class Loop {
   wake(): void {
     this.#ticker.wake();
     if (this.#context.homeRest.end()) this.#groups.home.peerSender.sendWake();
-  }
-
-  #onTimer(lateMs: number): void {
-    if (lateMs > LATE_TICK_MS) this.#context.timers.soon(() => this.#tick());
-    else this.#tick();
   }
 
   #tick(): void {

@@ -115,7 +115,7 @@ t.test("long calls of many connections end one after the other, not all at the e
   let answers = 0;
   const story = async () => {
     await cluster.host.sleep(2000);
-    const client = cluster.front(present(cluster.members[0], "it has members"));
+    const client = cluster.front(present(cluster.members[0], "it has members")).client;
     await client.put("k", new Uint8Array(10_000));
     const list = async () => {
       const options = { prefix: "k", timeoutMs: 20_000, requester: { ...newRequester(), connection: {} } };

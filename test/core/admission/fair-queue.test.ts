@@ -3,7 +3,7 @@ import {
   FairQueue,
   type Job,
   LIGHT,
-  type Place,
+  type Ticket,
   URGENT_MAX,
   WAITING_COST_MAX,
 } from "../../../src/core/admission/fair-queue.ts";
@@ -20,7 +20,7 @@ class Bench {
   /** The times of the refusals. */
   readonly refused: number[] = [];
   readonly blamed = new Set<string | undefined>();
-  readonly #places = new Map<Job, Place<Job>>();
+  readonly #places = new Map<Job, Ticket<Job>>();
   readonly #queue = new FairQueue<Job>(
     { nowMs: () => this.nowMs },
     { start: (job) => this.underWay.push(job), refuse: () => this.refused.push(this.nowMs) },
@@ -39,10 +39,10 @@ class Bench {
         deadlineMs: 1e9,
         ...fields,
       };
-      const place = this.#queue.add(job, this.nowMs, openMax);
-      if ("code" in place) continue;
-      this.#places.set(job, place);
-      if (place.state === "started") this.underWay.push(job);
+      const ticket = this.#queue.add(job, this.nowMs, openMax);
+      if ("code" in ticket) continue;
+      this.#places.set(job, ticket);
+      if (ticket.state === "started") this.underWay.push(job);
     }
     return this.#places.size - before;
   }
@@ -57,7 +57,7 @@ class Bench {
 
   end(job: Job, answerBytes = 0): void {
     this.served.push(job);
-    this.#queue.end(this.#places.get(job) as Place<Job>, answerBytes);
+    this.#queue.end(this.#places.get(job) as Ticket<Job>, answerBytes);
   }
 
   pass(ms: number): void {
@@ -68,7 +68,7 @@ class Bench {
 
   /** The wait that the queue expects for its newest job. */
   get waitMs(): number {
-    return this.#queue.waitOf([...this.#places.values()].at(-1) as Place<Job>);
+    return this.#queue.waitOf([...this.#places.values()].at(-1) as Ticket<Job>);
   }
 
   /** The part of the served jobs for which this holds, in tenths. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Admission } from "../../../src/front/gateway/access/access.ts";
+import type { Authentication } from "../../../src/front/gateway/access/access.ts";
 import { allowedMethods, allRoutes } from "../../../src/front/gateway/routes.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
@@ -50,7 +50,7 @@ t.test("a change whose answer never came is a 504 with the id to repeat it by", 
 t.test(
   "an unauthenticated request is refused before its body is read, except for health checks",
   async (t) => {
-    const refused: Admission = { kind: "refused", status: 401, message: "say who you are" };
+    const refused: Authentication = { kind: "refused", status: 401, message: "say who you are" };
     const { ask, world } = simulatedGateway(t, async () => refused);
     t.match(await ask("POST /kv/set?key=a&value=1"), {
       status: 401,
@@ -65,7 +65,7 @@ t.test(
 t.test("a principal is asked about every key that a request touches", async (t) => {
   const rights = { id: "p", role: "read-write", prefix: Buffer.from("a") } as const;
   const principal = { id: "p", rights, whenRevoked: () => undefined };
-  const admitted: Admission = { kind: "admitted", principal };
+  const admitted: Authentication = { kind: "accepted", principal };
   const { ask, world } = simulatedGateway(t, async () => admitted);
   t.match(await ask("POST /kv/set-multi", { body: '{"a":"1","b":"2"}' }), {
     status: 403,

@@ -27,7 +27,7 @@ t.test("every route is in the document, with all that it takes and answers", asy
   t.equal(document.openapi, "3.1.0");
   for (const route of allRoutes(OPTIONS)) {
     const path = route.path
-      .replace("*", `{${route.document.rest ?? "key"}}`)
+      .replace("*", `{${route.document.remainder ?? "key"}}`)
       .replace(":id", "{id}")
       .replace(":name", "{name}");
     for (const method of methodsOf(route)) {

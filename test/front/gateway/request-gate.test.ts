@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
 import { PASS_COST, WORK_COSTS } from "../../../src/core/admission/intake.ts";
 import { CAPACITY_BYTES } from "../../../src/core/admission/uploads.ts";
-import { admitAnonymous } from "../../../src/front/gateway/access/access.ts";
+import { acceptAnonymous } from "../../../src/front/gateway/access/access.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 const PASS_REQUESTS = PASS_COST / WORK_COSTS.request;
@@ -20,7 +20,7 @@ function setUp(t: Test) {
   const seen = { arrived: 0, begun: [] as string[] };
   const simulated = simulatedGateway(t, (credentials) => {
     seen.arrived++;
-    return admitAnonymous(credentials);
+    return acceptAnonymous(credentials);
   });
   simulated.gateway.app.addHook("preParsing", async ({ url }) => void seen.begun.push(url));
   const pass = (ms: number) => simulated.world.run(ms);

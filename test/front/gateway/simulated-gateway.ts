@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import { Intake } from "../../../src/core/admission/intake.ts";
 import type { Authenticate } from "../../../src/front/gateway/access/access.ts";
-import { admitAnonymous } from "../../../src/front/gateway/access/access.ts";
+import { acceptAnonymous } from "../../../src/front/gateway/access/access.ts";
 import { Gateway } from "../../../src/front/gateway/gateway.ts";
 import type { FakeNode, World } from "../../client/world.ts";
 import { threeNodes } from "../../client/world.ts";
@@ -34,7 +34,7 @@ export interface Simulated {
 }
 
 /** A gateway of node n2 in front of three simulated nodes, of which n1 leads. */
-export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnonymous): Simulated {
+export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAnonymous): Simulated {
   const { world } = threeNodes();
   const [, second] = world.nodes;
   const address = second?.address ?? { host: "127.0.0.1", port: 1 };

@@ -5,9 +5,9 @@ import {
   FULL_PASS_PART,
   HELLO_EVERY_MS,
   PASS_DATAGRAMS,
+  QUANTUM_DATAGRAMS,
+  QUANTUM_MS_MAX,
   SHARES,
-  TURN_DATAGRAMS,
-  TURN_MS_MAX,
 } from "../../../src/node/runtime/datagram-queue.ts";
 
 const FROM = { host: "127.0.0.1", port: 1 };
@@ -144,10 +144,10 @@ t.test("a client's packet does not wait behind the backlog of another client", a
   const before = numbers().length;
   pass(["packet"], () => ({ ...FROM, port: 2 }));
   const ahead = numbers().indexOf(20 * PASS_DATAGRAMS) - before;
-  t.ok(ahead > 0 && ahead <= TURN_DATAGRAMS, `${ahead} packets go first`);
+  t.ok(ahead > 0 && ahead <= QUANTUM_DATAGRAMS, `${ahead} packets go first`);
 });
 
-t.test("another principal neither waits behind a crowd nor finds the queue full", async (t) => {
+t.test("another principal neither waits behind a heavy one nor finds the queue full", async (t) => {
   for (const kind of ["packet", "hello"] as const) {
     const { pass, numbers, dropped } = setUp();
     let port = 0;
@@ -155,12 +155,12 @@ t.test("another principal neither waits behind a crowd nor finds the queue full"
     const [before, drops] = [numbers().length, dropped.length];
     pass([kind], () => ({ host: "other", port: 1 }));
     const ahead = numbers().indexOf(port) - before;
-    t.ok(ahead >= 0 && ahead <= TURN_DATAGRAMS, `${kind}: ${ahead} go first`);
+    t.ok(ahead >= 0 && ahead <= QUANTUM_DATAGRAMS, `${kind}: ${ahead} go first`);
     t.equal(dropped.length, drops);
   }
 });
 
-t.test("the guess of a wait follows the speed of the turns, but not a pause", async (t) => {
+t.test("the guess of a wait follows the speed of the service, but not a pause", async (t) => {
   const waitAfter = (passMs: number): number | undefined => {
     const { clock, pass, waits } = setUp();
     let port = 0;
@@ -171,7 +171,7 @@ t.test("the guess of a wait follows the speed of the turns, but not a pause", as
   // Nine passes have served 72 senders, and 248 wait.
   t.same(
     [0.73, 100].map(waitAfter).map((waitMs) => Math.round(waitMs ?? 0)),
-    [22, 248 * TURN_MS_MAX],
+    [22, 248 * QUANTUM_MS_MAX],
   );
 });
 

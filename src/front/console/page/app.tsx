@@ -16,15 +16,15 @@ import { PrincipalsView } from "./lists/principals-view.tsx";
 import { SpaceView } from "./lists/space-view.tsx";
 import { Notice } from "./notice.tsx";
 import { PastView } from "./past/past-view.tsx";
-import { ADMIN_VIEWS, linkTo, type Place, usePlace, VIEWS } from "./place.ts";
 import { type Polled, useAnswer, usePoll } from "./polling.ts";
+import { ADMIN_VIEWS, linkTo, type Route, useRoute, VIEWS } from "./route.ts";
 import { switchTheme } from "./theme.ts";
 import { useViewer } from "./viewer.ts";
 
 const POLL_MS = 500;
 /** The other views show only the health, and each poll makes the node ask all members. */
 const HEALTH_POLL_MS = 2_500;
-const SHORTCUTS: Readonly<Record<Place["view"], Readonly<Record<string, string>>>> = {
+const SHORTCUTS: Readonly<Record<Route["view"], Readonly<Record<string, string>>>> = {
   cluster: { p: "plots", "← →": "move in time" },
   keys: { "/": "search", "↑ ↓ ← →": "move", r: "reload", n: "new", e: "edit", d: "delete" },
   changes: { "/": "prefix", p: "pause" },
@@ -45,8 +45,8 @@ interface Health {
 /** The frame around the views. It shows the cluster's health in all of them. */
 export function App(): VNode {
   const { api, node, version, root, signOut } = useViewer();
-  const place = usePlace();
-  const { view } = place;
+  const route = useRoute();
+  const { view } = route;
   const periodMs = view === "cluster" ? POLL_MS : HEALTH_POLL_MS;
   const cluster = usePoll(() => api.cluster(), periodMs, periodMs);
   const { value: report, problem } = cluster;
@@ -57,7 +57,7 @@ export function App(): VNode {
     if (problem?.code === "unauthenticated") signOut(problem.detail);
   }, [health.text, problem]);
   // Only the cluster view depends on the report. The others are not drawn again for each.
-  const other = useMemo(() => otherView(place, root), [place]);
+  const other = useMemo(() => otherView(route, root), [route]);
   return (
     <>
       <Header view={view} health={health} />
@@ -79,23 +79,23 @@ export function App(): VNode {
   );
 }
 
-function otherView(place: Place, root: Uint8Array): VNode | undefined {
-  const { view, at } = place;
+function otherView(route: Route, root: Uint8Array): VNode | undefined {
+  const { view, at } = route;
   return {
     cluster: undefined,
     keys: <KeysView selected={at} />,
     changes: <ChangesView key={escaped(at ?? root)} prefix={at ?? root} />,
-    past: <PastView place={place} />,
-    space: <SpaceView place={place} />,
+    past: <PastView route={route} />,
+    space: <SpaceView route={route} />,
     locks: <LocksView />,
-    load: <LoadView place={place} />,
-    audit: <AuditView place={place} />,
+    load: <LoadView route={route} />,
+    audit: <AuditView route={route} />,
     principals: <PrincipalsView />,
-    kubernetes: <KubeView place={place} />,
+    kubernetes: <KubeView route={route} />,
   }[view];
 }
 
-function Header({ view, health }: { readonly view: Place["view"]; readonly health: Health }): VNode {
+function Header({ view, health }: { readonly view: Route["view"]; readonly health: Health }): VNode {
   const { api, root, node, principal, mayWrite, isAdmin, signOut } = useViewer();
   const { value: hasKubernetes } = useAnswer(
     async () => REGISTRY.startsWith(escaped(root)) && Boolean((await api.namespaces().next()).value?.length),

@@ -6,7 +6,7 @@ import { counted } from "../figures.ts";
 import { type Row, useFeed } from "./change-feed.ts";
 import { ChangeKind } from "./change-kind.tsx";
 import { Notice } from "./notice.tsx";
-import { linkTo } from "./place.ts";
+import { linkTo } from "./route.ts";
 import { By, linkBefore, Moment } from "./stamp.tsx";
 
 /** The live stream of the changes below a prefix. */

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { linkTo, type Place } from "./place.ts";
+import { linkTo, type Route } from "./route.ts";
 
 /** A control whose value stands in the address under its name. */
 export type Field = { readonly name: string; readonly label: string } & (
@@ -11,20 +11,20 @@ export type Field = { readonly name: string; readonly label: string } & (
 );
 
 interface FilterProps {
-  readonly place: Place;
+  readonly route: Route;
   readonly fields: readonly Field[];
   /** Makes the content. Its `key` changes whenever it should be loaded again. */
   readonly children: (key: string) => ComponentChildren;
 }
 
 /** A form above a view. Enter puts its values into the address, or reloads the view if they are there already. */
-export function Filter({ place, fields, children }: FilterProps): VNode {
-  const [values, setValues] = useState(place.settings);
+export function Filter({ route, fields, children }: FilterProps): VNode {
+  const [values, setValues] = useState(route.settings);
   const [reloads, setReloads] = useState(0);
-  useEffect(() => setValues(place.settings), [place]);
-  const address = linkTo(place.view, undefined, place.settings);
-  const show = (wanted: Place["settings"]): void => {
-    const next = linkTo(place.view, undefined, wanted);
+  useEffect(() => setValues(route.settings), [route]);
+  const address = linkTo(route.view, undefined, route.settings);
+  const show = (wanted: Route["settings"]): void => {
+    const next = linkTo(route.view, undefined, wanted);
     if (next === address) setReloads(reloads + 1);
     else location.hash = next;
   };

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { exactMoment, momentText } from "../figures.ts";
 import type { Author } from "../listings.ts";
-import { linkTo } from "./place.ts";
+import { linkTo } from "./route.ts";
 
 const CAUSES = { expiry: "expired", lease: "lease ended", anonymous: "" } as const;
 

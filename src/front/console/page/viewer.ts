@@ -4,7 +4,7 @@ import { present } from "../../../core/base/assert.ts";
 import type { Api } from "../api.ts";
 import type { SessionReport } from "../reports.ts";
 
-/** The person at the page, once the node has admitted them. */
+/** The person at the page, once the node has authenticated them. */
 export interface Viewer extends SessionReport {
   readonly api: Api;
   /** The prefix of all keys that they may touch. */
@@ -15,5 +15,5 @@ export interface Viewer extends SessionReport {
 export const ViewerContext = createContext<Viewer | undefined>(undefined);
 
 export function useViewer(): Viewer {
-  return present(useContext(ViewerContext), "the viewer is admitted");
+  return present(useContext(ViewerContext), "the viewer is authenticated");
 }

@@ -62,7 +62,7 @@ function storeMetrics({ status }: MemberFacts): readonly Metric[] {
     scalar("etcd_mvcc_db_total_size_in_use_in_bytes", "bytes of log and state in use", usedBytes),
     scalar(
       "etcd_server_quota_backend_bytes",
-      "size at which writes are refused: disk.quota, or what the disk has room for",
+      "size at which writes are refused: disk.quota, or what the disk can hold",
       figures?.get("disk_usable_bytes"),
     ),
     // The name is that of a counter, but the value can fall.

@@ -7,7 +7,12 @@ import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
 import { matchesPassword } from "../../../system/io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
-import { type Admission, ANONYMOUS, type Credentials, type Principal } from "../../gateway/access/access.ts";
+import {
+  ANONYMOUS,
+  type Authentication,
+  type Credentials,
+  type Principal,
+} from "../../gateway/access/access.ts";
 import {
   AGE_MS_MAX,
   Authenticator,
@@ -24,7 +29,7 @@ import { type Attempt, PasswordChecks } from "./password-checks.ts";
 /** How often a call that waits for that confirmation checks whether it should still wait. */
 const RECHECK_MS = 100;
 
-/** While the table is this fresh, a caller that it has admitted is not checked again. */
+/** While the table is this fresh, a caller that it has authenticated is not checked again. */
 const TRUSTED_MS = 400;
 
 /** What a connection shows about its other end. */
@@ -67,8 +72,8 @@ export class Callers {
   readonly #authenticator: Authenticator;
   readonly #passwords: PasswordChecks;
   #confirming: Promise<void> | undefined;
-  /** The callers that were admitted under `#view`, by their token or else by their connection. */
-  readonly #admitted = new Map<string | Peer, DoorCaller>();
+  /** The callers that were authenticated under `#view`, by their token or else by their connection. */
+  readonly #known = new Map<string | Peer, DoorCaller>();
   #view: NodeView | undefined;
   /** By the principal's stored record, so that a client goes when its principal does. */
   readonly #clients = new WeakMap<object, Client>();
@@ -147,7 +152,7 @@ export class Callers {
     this.#authenticator.sweep();
   }
 
-  /** Resolves once no other door admits a call by a table from before this call. */
+  /** Resolves once no other door authenticates a call by a table from before this call. */
   async outlastOtherTables(): Promise<void> {
     if (this.#node.view?.members.length !== 1) await pause(this.#timers, AGE_MS_MAX);
   }
@@ -185,45 +190,45 @@ export class Callers {
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
     if (ageMs > TRUSTED_MS) return undefined;
     return (
-      this.unchecked(peer) ?? (this.#view === this.#node.view ? this.#admitted.get(token ?? peer) : undefined)
+      this.unchecked(peer) ?? (this.#view === this.#node.view ? this.#known.get(token ?? peer) : undefined)
     );
   }
 
   /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
-  async admit(peer: Peer, token: string | undefined, isForStatus = false): Promise<DoorCaller> {
+  async authenticate(peer: Peer, token: string | undefined, isForStatus = false): Promise<DoorCaller> {
     if (!isForStatus && this.unchecked(peer) !== undefined)
       await this.#authenticator.becomeFresh().catch(() => Promise.reject(etcdError("noLeader")));
     const unchecked = this.unchecked(peer);
     if (unchecked !== undefined) return unchecked;
     const isNamed = peer.subject !== undefined && this.#options.clientCert !== "unnamed";
     if (token === undefined && !isNamed) throw etcdError("userEmpty");
-    let admission = await this.#authenticate(peer, token, isForStatus);
-    if (admission.kind === "refused") {
+    let verdict = await this.#verify(peer, token, isForStatus);
+    if (verdict.kind === "refused") {
       // The principal may be newer than the door's copy of the table. Clients take a refusal as final, so it must be certain.
       await this.refresh();
-      admission = await this.#authenticate(peer, token, isForStatus);
+      verdict = await this.#verify(peer, token, isForStatus);
     }
-    if (admission.kind === "refused") {
+    if (verdict.kind === "refused") {
       // etcd's clients know this text, and ask for a new token. For a certificate, a person has to learn the reason.
       if (token !== undefined) throw etcdError("invalidAuthToken");
-      throw new EtcdError("PermissionDenied", `kvd: ${admission.message}`);
+      throw new EtcdError("PermissionDenied", `kvd: ${verdict.message}`);
     }
-    const caller = { principal: admission.principal, client: this.#clientOf(admission.principal) };
-    if (this.#view !== this.#node.view) this.#admitted.clear();
+    const caller = { principal: verdict.principal, client: this.#clientOf(verdict.principal) };
+    if (this.#view !== this.#node.view) this.#known.clear();
     this.#view = this.#node.view;
-    this.#admitted.set(token ?? peer, caller);
+    this.#known.set(token ?? peer, caller);
     return caller;
   }
 
-  /** Admits the caller by a table that a leader has confirmed. Undefined if `shouldWait` turns false first. */
-  async admitConfirmed(
+  /** Authenticates the caller by a table that a leader has confirmed. Undefined if `shouldWait` turns false first. */
+  async authenticateConfirmed(
     peer: Peer,
     token: string | undefined,
     shouldWait: () => boolean,
   ): Promise<DoorCaller | undefined> {
     let attempt: Promise<DoorCaller | undefined> | undefined;
     while (shouldWait()) {
-      attempt ??= this.admit(peer, token).catch(async (error: unknown) => {
+      attempt ??= this.authenticate(peer, token).catch(async (error: unknown) => {
         if (!isEtcdError(error, "noLeader")) throw error;
         await pause(this.#timers, RECHECK_MS);
         attempt = undefined;
@@ -251,15 +256,15 @@ export class Callers {
   }
 
   /** The authenticator rejects only when no leader confirms the table. */
-  async #authenticate(peer: Peer, sent: string | undefined, isForStatus: boolean): Promise<Admission> {
+  async #verify(peer: Peer, sent: string | undefined, isForStatus: boolean): Promise<Authentication> {
     const token = sent && (bearerOf(sent) ?? sent);
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
     const login = loginOf(token ?? "", this.#node.view?.loginKeys ?? []);
-    const admission = await this.#authenticator
+    const verdict = await this.#authenticator
       .authenticate({ ...peer, headers, login, isForStatus })
       .catch(() => undefined);
-    if (admission === undefined) throw etcdError("noLeader");
-    return admission;
+    if (verdict === undefined) throw etcdError("noLeader");
+    return verdict;
   }
 
   #clientOf({ id, rights }: Principal): Client {

@@ -12,10 +12,10 @@ import type { HttpExchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
 import {
   CALLS_MAX,
-  CROWDED_SHARE,
   HELD_BYTES_MAX,
   limitFor,
   MESSAGE_BYTES_MAX,
+  NEARLY_FULL_SHARE,
   OPEN_MESSAGE_BYTES_MAX,
   STRANGER_CALLS_MAX,
 } from "./limits.ts";
@@ -45,7 +45,7 @@ export interface CallsOptions {
   readonly onFault: (error: unknown) => void;
 }
 
-/** Admits the calls of both transports, runs their methods, and ends those that have waited too long. */
+/** Takes the calls of both transports, runs their methods, and ends those that have waited too long. */
 export class Calls {
   readonly counts = new CallCounts();
   readonly #options: CallsOptions;
@@ -94,8 +94,8 @@ export class Calls {
   sweep(): void {
     const { callers, clock, node } = this.#options;
     const [nowMs, isLeaderless] = [clock.nowMs(), node.isLeaderless];
-    const isCrowded =
-      Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > CROWDED_SHARE;
+    const isNearlyFull =
+      Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > NEARLY_FULL_SHARE;
     if (node.isSilent) this.#endStreams();
     for (const call of this.#open) {
       // A unary call may have made its change, and "no leader" would deny that.
@@ -103,7 +103,7 @@ export class Calls {
       if (isLeaderless && needsLeader)
         call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
       if (callers.isFromBeforeAuth(call.caller) && method.streams !== "none") call.end(etcdError("timeout"));
-      call.expire(nowMs, isCrowded);
+      call.expire(nowMs, isNearlyFull);
     }
   }
 
@@ -131,7 +131,7 @@ export class Calls {
         (method.name === "MemberList" && exchange.isJson && callers.hasOpenMemberList);
       const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
       if (known === callers.stranger) this.#addStranger(call);
-      call.caller = known ?? (await callers.admit(peer, token, true));
+      call.caller = known ?? (await callers.authenticate(peer, token, true));
       if (!firstRevision.isSpent) await firstRevision.spend();
       if (call.isOver) return;
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
@@ -148,7 +148,7 @@ export class Calls {
   }
 
   /**
-   * The table that admitted the caller may be old. A node without a leader cannot do better, so it serves its own state by that
+   * The table that authenticated the caller may be old. A node without a leader cannot do better, so it serves its own state by that
    * table, if that was ever confirmed. Any other request waits for a leader's confirmation, because the principal may have
    * been revoked, or authentication enabled.
    */
@@ -159,7 +159,7 @@ export class Calls {
     const endMs =
       method.streams === "none" ? clock.nowMs() + call.options.timeoutMs : Number.POSITIVE_INFINITY;
     const shouldWait = (): boolean => !call.isOver && clock.nowMs() < endMs && !isExempt();
-    const caller = await callers.admitConfirmed(peer, token, shouldWait);
+    const caller = await callers.authenticateConfirmed(peer, token, shouldWait);
     if (call.isOver || (caller === undefined && !isExempt())) throw etcdError("noLeader");
     call.caller = caller ?? call.caller;
   }
@@ -198,7 +198,7 @@ export class Calls {
       const { rights, exchange } = call;
       if (!rights || !node.hasLeader || !isEtcdError(toEtcdError(error), "permissionDenied")) throw error;
       await callers.refresh();
-      call.caller = await callers.admit(exchange.peer, exchange.token);
+      call.caller = await callers.authenticate(exchange.peer, exchange.token);
       if (call.isOver || equalRights(rights, call.rights ?? rights)) throw error;
       return attempt();
     }

@@ -15,7 +15,7 @@ import type { HealthCheck } from "./health.ts";
 import type { ReportOptions } from "./json-gateway.ts";
 import { SILENT_MS } from "./limits.ts";
 import { Listener } from "./listener.ts";
-import { hasLeader, isFenced, isLearner, type LocalNode } from "./local-node.ts";
+import { hasLeader, isLearner, isQuarantined, type LocalNode } from "./local-node.ts";
 import { maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
 import { openServices } from "./services.ts";
@@ -173,7 +173,8 @@ export class DoorServer {
       await client.ping(this.#address, { timeoutMs: PROBE_MS });
       const { view } = this.#node;
       if (check === "space" && view?.isFull) return "ALARM NOSPACE";
-      if (check === "data_corruption" && view && isFenced(view.status)) return "alarm activated: CORRUPT";
+      if (check === "data_corruption" && view && isQuarantined(view.status))
+        return "alarm activated: CORRUPT";
       if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
       if (check !== "linearizable_read") return undefined;
       if (this.#node.isLeaderless) return "RAFT NO LEADER";

@@ -33,7 +33,7 @@ const LONG = 0x7f;
 /** Calls `onOpen` with what was read put back into the socket, or destroys a connection that does not open properly. */
 export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: Duplex) => void): void {
   const frames: Buffer[] = [];
-  let rest = Buffer.alloc(0);
+  let remainder = Buffer.alloc(0);
   let [readBytes, isAcknowledged, hasBegun, hasSettings, hasAnswered] = [0, false, false, false, false];
   let written: Promise<unknown> = Promise.resolve();
   const send = (frame: Buffer): void => {
@@ -41,7 +41,7 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   };
   const finish = (): void => {
     cancel();
-    const read = Buffer.concat([...frames, rest]);
+    const read = Buffer.concat([...frames, remainder]);
     socket.off("readable", onReadable).unshift(read);
     // Node's HTTP/2 writes past the socket's queue, and a second write at once on a TLS socket aborts the process.
     void written.then(() => {
@@ -51,18 +51,18 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   };
   const onReadable = (): void => {
     for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
-      rest = Buffer.concat([rest, chunk]);
+      remainder = Buffer.concat([remainder, chunk]);
       readBytes += chunk.length;
     }
     if (frames.length === 0) {
-      if (rest.length < PREFACE.length) return;
-      if (PREFACE.compare(rest, 0, PREFACE.length) !== 0) return void socket.destroy();
+      if (remainder.length < PREFACE.length) return;
+      if (PREFACE.compare(remainder, 0, PREFACE.length) !== 0) return void socket.destroy();
       frames.push(PREFACE);
-      rest = rest.subarray(PREFACE.length);
+      remainder = remainder.subarray(PREFACE.length);
     }
-    while (rest.length >= HEAD_BYTES && rest.length >= HEAD_BYTES + rest.readUIntBE(0, 3)) {
-      const frame = rest.subarray(0, HEAD_BYTES + rest.readUIntBE(0, 3));
-      rest = rest.subarray(frame.length);
+    while (remainder.length >= HEAD_BYTES && remainder.length >= HEAD_BYTES + remainder.readUIntBE(0, 3)) {
+      const frame = remainder.subarray(0, HEAD_BYTES + remainder.readUIntBE(0, 3));
+      remainder = remainder.subarray(frame.length);
       const type = frame[TYPE_AT];
       // Node would take the answer to these settings for a breach of the protocol.
       if (type === SETTINGS && frame[FLAGS_AT] === ACK) isAcknowledged = true;

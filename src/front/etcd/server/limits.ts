@@ -1,6 +1,6 @@
 /** etcd's own limit for a gRPC message: 1.5 MiB of data, and 512 KiB for what surrounds them. */
 export const MESSAGE_BYTES_MAX = 2 * 2 ** 20;
-/** A larger request waits for room before it is read. Flow control lets a caller send half as much unasked. */
+/** A larger request waits in the intake before it is read. Flow control lets a caller send half as much unasked. */
 export const SMALL_MESSAGE_BYTES_MAX = 128 * 1024;
 /** A response of a stream counts as one call for each so many bytes, since it takes about as long to encode and encrypt. */
 export const BYTES_PER_CALL = 16 * 1024;
@@ -18,23 +18,23 @@ export const CALLS_MAX = 16_384;
 export const STRANGER_CALLS_MAX = 1024;
 /** The requests that are being received, and the responses that are being built or have not been read yet. */
 export const HELD_BYTES_MAX = 512 * 2 ** 20;
-/** These keep leases alive, or ask for the member's health. They still find room when other calls have used up a limit. */
-const URGENT_METHODS = new Set(["LeaseKeepAlive", "Status", "Alarm", "Check"]);
-const URGENT_FACTOR = 5 / 4;
+/** These keep leases alive, or ask for the member's health. They still fit when other calls have used up a limit. */
+const METHODS_WITH_RESERVE = new Set(["LeaseKeepAlive", "Status", "Alarm", "Check"]);
+const RESERVE_FACTOR = 5 / 4;
 
 /** What a call of this method may reach, of `CALLS_MAX` or `HELD_BYTES_MAX`. */
 export function limitFor(method: { readonly name: string }, limit: number): number {
-  return URGENT_METHODS.has(method.name) ? URGENT_FACTOR * limit : limit;
+  return METHODS_WITH_RESERVE.has(method.name) ? RESERVE_FACTOR * limit : limit;
 }
 
 /** How long a new connection may take for its handshake, and an HTTP request for its head. */
 export const OPENING_MS = 10_000;
 /** How long a caller may take to send a request that it has begun, or to read a response. */
 export const STALL_MS = 60_000;
-/** The same for a call that was refused, and for all calls while the door is crowded. */
+/** The same for a call that was refused, and for all calls while the door is nearly full. */
 export const SHORT_STALL_MS = 2_000;
-/** The door is crowded while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
-export const CROWDED_SHARE = 0.75;
+/** The door is nearly full while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
+export const NEARLY_FULL_SHARE = 0.75;
 /** How long a request to the store may take. etcd gives up after the same time. */
 export const REQUEST_MS = 7_000;
 /** How long the node may lack a leader before calls that ask for one end. An election takes far less. */

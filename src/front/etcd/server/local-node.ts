@@ -156,6 +156,6 @@ export function isLearner({ status, members }: NodeView): boolean {
 }
 
 /** Whether the node has found its state to be wrong. */
-export function isFenced({ alarms }: NodeStatus): boolean {
+export function isQuarantined({ alarms }: NodeStatus): boolean {
   return alarms.some((text) => text.startsWith("fenced"));
 }

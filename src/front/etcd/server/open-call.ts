@@ -142,7 +142,7 @@ export class OpenCall implements DoorCall, Requester {
 
   hold(bytes: number): void {
     if (this.#isOver) throw new EtcdError("Canceled", "context canceled");
-    this.#demandRoom(bytes);
+    this.#demandCapacity(bytes);
     this.#holdResponse(this.#responseBytes + bytes);
   }
 
@@ -156,7 +156,7 @@ export class OpenCall implements DoorCall, Requester {
         try {
           this.#push(chunk, reader);
           const request = reader.next();
-          if (request === undefined) return this.#awaitRoom(reader.neededBytes);
+          if (request === undefined) return this.#awaitCapacity(reader.neededBytes);
           if (this.#upload !== undefined)
             this.#context.intake.uploads.onRead(this.#upload, this.#requestBytes);
           this.#receive(reader.inflatedBytes ?? 0);
@@ -224,8 +224,8 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   /** Ends the call if it has waited too long for anything. */
-  expire(nowMs: number, isCrowded: boolean): void {
-    const stallMs = isCrowded ? SHORT_STALL_MS : STALL_MS;
+  expire(nowMs: number, isNearlyFull: boolean): void {
+    const stallMs = isNearlyFull ? SHORT_STALL_MS : STALL_MS;
     if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? stallMs : SHORT_STALL_MS))
       this.exchange.destroy();
     else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
@@ -248,10 +248,10 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   /**
-   * Leaves the rest of a large request with its caller until it has a turn. Hundreds that arrive side by side would all
+   * Leaves the rest of a large request with its caller until the intake has capacity. Hundreds that arrive side by side would all
    * be complete only at their deadlines.
    */
-  #awaitRoom(bytes: number): void {
+  #awaitCapacity(bytes: number): void {
     if (bytes <= SMALL_MESSAGE_BYTES_MAX || this.#upload !== undefined) return;
     // A caller that tells no deadline may still have one, and its leaving is not noticed while its input is paused.
     const { input, sendsAllFirst, timeoutMs = DEFAULT_TIMEOUT_MS } = this.exchange;
@@ -268,7 +268,7 @@ export class OpenCall implements DoorCall, Requester {
       },
       refuse: () => {
         this.end(etcdError("overloaded"));
-        // A caller that went on sending would crowd out the others. `expire` resets its stream.
+        // A caller that went on sending would displace the others. `expire` resets its stream.
         if (!sendsAllFirst) input.pause();
       },
     };
@@ -309,11 +309,11 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   #receive(bytes: number): void {
-    this.#demandRoom(bytes);
+    this.#demandCapacity(bytes);
     this.#holdRequest(this.#requestBytes + bytes);
   }
 
-  #demandRoom(bytes: number): void {
+  #demandCapacity(bytes: number): void {
     if (this.#context.heldBytes + bytes > limitFor(this.exchange.method, HELD_BYTES_MAX))
       throw etcdError("tooManyRequests");
   }

@@ -5,10 +5,10 @@ import { EtcdError, etcdError } from "../protocol/errors.ts";
 /** An address may try this many wrong passwords for one user. From then on it gets one attempt per FAILURE_MS. */
 const FAILURES_MAX = 10;
 const FAILURE_MS = 6_000;
-/** Attempts that wait for their turn, from one address and from all. */
+/** Attempts that wait, from one address and from all. */
 const WAITING_PER_SOURCE_MAX = 256;
 const WAITING_MAX = 4_096;
-/** The size of each table. The oldest entry makes room. */
+/** The size of each table. A new entry displaces the oldest. */
 const REMEMBERED_MAX = 16_384;
 
 export interface Attempt {

@@ -1,4 +1,5 @@
 import { bytesOf, keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { throughOutages } from "../../../client/calls/outages.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { KeyChange } from "../../../client/replies.ts";
 import { concatBytes, equalBytes } from "../../../core/base/bytes.ts";
@@ -8,7 +9,6 @@ import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { EtcdError } from "../protocol/errors.ts";
 import type { Door, DoorCall } from "../protocol/service.ts";
 import { randomLeaseId } from "./key-value.ts";
-import { throughOutages } from "./outages.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
 const DEFAULT_TTL_MS = 60_000;

@@ -8,7 +8,7 @@ export interface Principal {
   readonly id: string;
   /** Undefined: it may do everything. */
   readonly rights: Rights | undefined;
-  /** Calls `end` once when the principal is no longer admitted or its rights have changed, unless `until` has fired. */
+  /** Calls `end` once when the principal is no longer valid or its rights have changed, unless `until` has fired. */
   readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
 }
 
@@ -35,15 +35,15 @@ export interface Credentials {
   readonly isForStatus?: boolean;
 }
 
-export type Admission =
-  | { readonly kind: "admitted"; readonly principal: Principal }
+export type Authentication =
+  | { readonly kind: "accepted"; readonly principal: Principal }
   | { readonly kind: "refused"; readonly status: 401 | 403; readonly message: string };
 
 /** Finds out who sent a request, before its body is read. */
-export type Authenticate = (credentials: Credentials) => Promise<Admission>;
+export type Authenticate = (credentials: Credentials) => Promise<Authentication>;
 
 /** The sender of a request that needs no token. */
 export const ANONYMOUS: Principal = { id: "", rights: undefined, whenRevoked: () => undefined };
 
-/** Admits every request with all rights. For loopback only. */
-export const admitAnonymous: Authenticate = async () => ({ kind: "admitted", principal: ANONYMOUS });
+/** Gives every request all rights. For loopback only. */
+export const acceptAnonymous: Authenticate = async () => ({ kind: "accepted", principal: ANONYMOUS });

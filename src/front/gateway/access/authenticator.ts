@@ -6,7 +6,7 @@ import type { PrincipalTable, Principal as StoredPrincipal } from "../../../core
 import { equalRights, type Rights, rightsOf } from "../../../core/kv/access/rights.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import { HttpError } from "../http/http-error.ts";
-import type { Admission, Authenticate, Credentials, Login, Principal } from "./access.ts";
+import type { Authenticate, Authentication, Credentials, Login, Principal } from "./access.ts";
 
 /** A request is refused if it arrives more than this long after its principal was revoked. */
 export const AGE_MS_MAX = 1_000;
@@ -14,7 +14,7 @@ export const AGE_MS_MAX = 1_000;
 export const CONFIRM_MS = 2_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
-/** How often it is checked that the principals of requests under way are still admitted. */
+/** How often it is checked that the principals of requests under way are still valid. */
 const SWEEP_MS = 250;
 /** Verifiers that are remembered; beyond it all are forgotten. */
 const VERIFIERS_MAX = 4_096;
@@ -37,7 +37,7 @@ export interface PrincipalSource {
 }
 
 /** A request that is under way for a principal. */
-interface Admitted {
+interface UnderWay {
   readonly rights: Rights;
   readonly verifier: Uint8Array;
   readonly hasLapsed: Credentials["hasLapsed"];
@@ -50,8 +50,8 @@ interface Admitted {
  */
 export class Authenticator {
   readonly #source: PrincipalSource;
-  readonly #underWay = new Set<Admitted>();
-  /** The verifiers of tokens that were admitted, by their digests. Deriving one costs as much as a whole request. */
+  readonly #underWay = new Set<UnderWay>();
+  /** The verifiers of tokens that were valid, by their digests. Deriving one costs as much as a whole request. */
   readonly #verifiers = new Map<string, Uint8Array>();
   /** Runs only while requests are under way. */
   #sweeping: Timer | undefined;
@@ -61,15 +61,15 @@ export class Authenticator {
     this.#source = source;
   }
 
-  /** Rejects with a 503 when this node cannot tell who may be admitted. */
+  /** Rejects with a 503 when this node cannot tell which principals are valid. */
   readonly authenticate: Authenticate = async (credentials) => {
     const {
       headers: { authorization },
       subject,
     } = credentials;
-    if (credentials.login !== undefined) return this.#admitLogin(credentials.login, credentials);
+    if (credentials.login !== undefined) return this.#byLogin(credentials.login, credentials);
     if (authorization === undefined)
-      return subject === undefined ? refused(401, NEEDED) : this.#admitCertified(subject, credentials);
+      return subject === undefined ? refused(401, NEEDED) : this.#byCertificate(subject, credentials);
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
     const token = parseToken(bearerOf(authorization) ?? "");
     if (token === undefined) return refused(401, NEEDED);
@@ -77,11 +77,11 @@ export class Authenticator {
     const { id } = token;
     const digest = digestOf(token);
     const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
-    const admission = this.#admit(id, verifier);
-    if (admission === undefined) return refused(401, UNKNOWN);
+    const verdict = this.#verify(id, verifier);
+    if (verdict === undefined) return refused(401, UNKNOWN);
     if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
     this.#verifiers.set(digest, verifier);
-    return admission;
+    return verdict;
   };
 
   close(): void {
@@ -89,35 +89,35 @@ export class Authenticator {
     this.#underWay.clear();
   }
 
-  async #admitLogin({ id, proves }: Login, { isForStatus }: Credentials): Promise<Admission> {
+  async #byLogin({ id, proves }: Login, { isForStatus }: Credentials): Promise<Authentication> {
     if (isForStatus !== true) await this.becomeFresh();
     const table = this.#source.table();
     // Everyone knows the verifier of a principal without a key, so it proves nothing.
     const verifier = verifiersOf(table.get(id), table.timeMs).find(
       (one) => !equalVerifiers(one, KEYLESS_VERIFIER) && proves(one),
     );
-    return (verifier && this.#admit(id, verifier)) ?? refused(401, UNKNOWN);
+    return (verifier && this.#verify(id, verifier)) ?? refused(401, UNKNOWN);
   }
 
-  async #admitCertified(
+  async #byCertificate(
     subject: Subject | string,
     { isForStatus, hasLapsed }: Credentials,
-  ): Promise<Admission> {
+  ): Promise<Authentication> {
     if (typeof subject === "string") return refusedCertificate(subject);
     if (isForStatus !== true) await this.becomeFresh();
     const id = typeof subject.CN === "string" ? subject.CN : "";
     const verifier = certifiedVerifier(subject, this.#source.table().get(id));
     return (
-      (verifier && this.#admit(id, verifier, hasLapsed)) ??
+      (verifier && this.#verify(id, verifier, hasLapsed)) ??
       refusedCertificate(refusalText(subject, UNKNOWN_CERTIFICATE))
     );
   }
 
-  #admit(id: string, verifier: Uint8Array, hasLapsed?: () => boolean): Admission | undefined {
+  #verify(id: string, verifier: Uint8Array, hasLapsed?: () => boolean): Authentication | undefined {
     const table = this.#source.table();
     const stored = table.get(id);
     if (!isGood(stored, verifier, table.timeMs)) return undefined;
-    return { kind: "admitted", principal: this.#principal(rightsOf(id, stored), verifier, hasLapsed) };
+    return { kind: "accepted", principal: this.#principal(rightsOf(id, stored), verifier, hasLapsed) };
   }
 
   #principal(rights: Rights, verifier: Uint8Array, hasLapsed?: () => boolean): Principal {
@@ -127,10 +127,10 @@ export class Authenticator {
       rights,
       whenRevoked: (end, until) => {
         if (until.aborted) return;
-        const admitted = { rights, verifier, hasLapsed, end };
-        this.#underWay.add(admitted);
+        const request = { rights, verifier, hasLapsed, end };
+        this.#underWay.add(request);
         this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.sweep());
-        until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
+        until.addEventListener("abort", () => this.#underWay.delete(request), { once: true });
       },
     };
   }
@@ -176,13 +176,13 @@ export class Authenticator {
       return;
     }
     const table = this.#source.table();
-    for (const admitted of this.#underWay) {
-      const { rights, verifier, hasLapsed, end } = admitted;
+    for (const request of this.#underWay) {
+      const { rights, verifier, hasLapsed, end } = request;
       const stored = table.get(rights.id);
-      const isAdmitted = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
-      if (isAdmitted && equalRights(rights, rightsOf(rights.id, stored))) continue;
-      this.#underWay.delete(admitted);
-      end(isAdmitted ? "changed" : "revoked");
+      const isValid = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
+      if (isValid && equalRights(rights, rightsOf(rights.id, stored))) continue;
+      this.#underWay.delete(request);
+      end(isValid ? "changed" : "revoked");
     }
     // Without requests nothing else renews the table, and open streams would be judged by an old one.
     if (this.#ageMs() > AGE_MS_RENEW) void this.#confirm();
@@ -193,7 +193,7 @@ export class Authenticator {
  * Where no token is needed, a token that comes over plain HTTP is still refused, so that its owner learns of
  * the leak.
  */
-export function tokenOverPlain({ headers, encrypted }: Credentials): Admission | undefined {
+export function tokenOverPlain({ headers, encrypted }: Credentials): Authentication | undefined {
   const isBearer = !encrypted && bearerOf(headers.authorization ?? "") !== undefined;
   return isBearer ? refused(403, PLAIN) : undefined;
 }
@@ -224,11 +224,11 @@ export function bearerOf(
   return /^Bearer +(\S+) *$/i.exec(authorization)?.[1];
 }
 
-function refusedCertificate(why: string): Admission {
+function refusedCertificate(why: string): Authentication {
   const remedy = "kvadm cert issue makes a new one; if the node has tls.ca, name that authority with --ca";
   return refused(401, `the client certificate is not valid (${why}); ${remedy}`);
 }
 
-function refused(status: 401 | 403, message: string): Admission {
+function refused(status: 401 | 403, message: string): Authentication {
   return { kind: "refused", status, message };
 }

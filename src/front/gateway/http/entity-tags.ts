@@ -29,8 +29,8 @@ export function namedTags(text: string | undefined, where: string, weak: boolean
   if (text === undefined) return undefined;
   if (text.trim() === "*") return { kind: "any" };
   const tags = text.match(/(?:W\/)?"[^"]*"/g) ?? [];
-  const rest = text.replaceAll(/(?:W\/)?"[^"]*"/g, "").replaceAll(/[\s,]/g, "");
-  if (tags.length === 0 || rest !== "")
+  const remainder = text.replaceAll(/(?:W\/)?"[^"]*"/g, "").replaceAll(/[\s,]/g, "");
+  if (tags.length === 0 || remainder !== "")
     throw badRequest(`${where}: ${text.slice(0, 60)}: entity tags are needed, such as "42", or *`);
   const usable = weak ? tags.map((tag) => tag.replace(/^W\//, "")) : tags;
   const revisions = usable.flatMap((tag) => {

@@ -5,14 +5,14 @@ import { percentDecoded } from "./octets.ts";
 
 const HISTORY = "/history";
 
-/** Whether a path asks for a key's history. `rest` is the part after `/v1/kv/`. */
-export function isHistoryPath(rest: string): boolean {
-  return rest.endsWith(HISTORY) && rest.length > HISTORY.length;
+/** Whether a path asks for a key's history. `remainder` is the part after `/v1/kv/`. */
+export function isHistoryPath(remainder: string): boolean {
+  return remainder.endsWith(HISTORY) && remainder.length > HISTORY.length;
 }
 
 /** The key whose history a path asks for. */
-export function historyKey(rest: string): Uint8Array {
-  return keyOf(rest.slice(0, -HISTORY.length));
+export function historyKey(remainder: string): Uint8Array {
+  return keyOf(remainder.slice(0, -HISTORY.length));
 }
 
 /**
@@ -20,25 +20,25 @@ export function historyKey(rest: string): Uint8Array {
  * they are. A key that ends in `/history` needs that slash encoded, since otherwise the path asks for a
  * history.
  */
-export function itemKey(rest: string): Uint8Array {
-  if (isHistoryPath(rest))
+export function itemKey(remainder: string): Uint8Array {
+  if (isHistoryPath(remainder))
     throw badRequest(
       "this path is a key's history, which can only be read; write the key's own slash as %2F",
     );
-  return keyOf(rest);
+  return keyOf(remainder);
 }
 
 /** The name of a lock or an election, from the rest of its path. */
-export function lockNameOf(rest: string): Uint8Array {
-  const name = percentDecoded(rest, "+");
+export function lockNameOf(remainder: string): Uint8Array {
+  const name = percentDecoded(remainder, "+");
   if (name === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
   if (name.length === 0) throw badRequest("a name is needed in the path");
   checkedKey(contenderKey(name, 1), "");
   return name;
 }
 
-function keyOf(rest: string): Uint8Array {
-  const key = percentDecoded(rest, "+");
+function keyOf(remainder: string): Uint8Array {
+  const key = percentDecoded(remainder, "+");
   if (key === undefined) throw badRequest("a % in the path has to be followed by two hexadecimal digits");
   return checkedKey(key, "say /v1/kv/KEY");
 }

@@ -28,7 +28,7 @@ export interface RouteDocument {
   /** Request headers that the route uses. */
   readonly headers?: Readonly<Record<string, string>>;
   /** The name of `*` in the path; `key` by default. */
-  readonly rest?: string;
+  readonly remainder?: string;
   /** Describes each variable part of the path: `*`, or the name after a colon. */
   readonly path?: Readonly<Record<string, string>>;
 }
@@ -39,7 +39,7 @@ export interface Route {
   /** `*` is the rest of the path, `:name` one segment of it. */
   readonly path: string;
   /**
-   * `none` needs no principal. `status` exposes no keys or values and must work in an outage, so it admits every
+   * `none` needs no principal. `status` exposes no keys or values and must work in an outage, so it accepts every
    * principal that this node knows, as a status request over UDP does.
    */
   readonly access: "none" | "status" | "read" | "write";
@@ -60,7 +60,7 @@ export interface Input {
   readonly query: Parameters;
   readonly headers: IncomingHttpHeaders;
   /** The text for `*` in the path, percent-encoded as it came. */
-  readonly rest: string;
+  readonly remainder: string;
   /** The text for each `:name` in the path. */
   readonly segments: Readonly<Record<string, string>>;
   readonly body: Body;

@@ -74,7 +74,7 @@ const FIGURES: readonly Figure[] = [
   },
   {
     name: "kvd_disk_quota_bytes",
-    help: "used bytes at which writes are refused: disk.quota, or what the disk has room for",
+    help: "used bytes at which writes are refused: disk.quota, or what the disk can hold",
     value: measured("disk_usable_bytes"),
   },
   {

@@ -29,10 +29,10 @@ type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
   const { kind, key, revision, previousRevision } = change;
   const told = { kind, ...octetsField("key", key) };
-  const place = { revision, previous_revision: previousRevision, ...stampFields(change) };
-  if (change.kind === "delete") return { ...told, ...place };
+  const position = { revision, previous_revision: previousRevision, ...stampFields(change) };
+  if (change.kind === "delete") return { ...told, ...position };
   const { record } = change;
-  return { ...told, ...octetsField("value", record.value), ...headOf(record), ...place };
+  return { ...told, ...octetsField("value", record.value), ...headOf(record), ...position };
 }
 
 export function stampFields({

@@ -50,8 +50,8 @@ export const ITEM_HISTORY: Route = {
 };
 
 function planHistory(input: Input): Plan {
-  const { rest, query } = input;
-  const key = historyKey(rest);
+  const { remainder, query } = input;
+  const key = historyKey(remainder);
   const limit = query.integer("limit", 1, CHANGES_MAX) ?? CHANGES;
   const before = query.integer("before", 1, Number.MAX_SAFE_INTEGER);
   return {
@@ -74,7 +74,7 @@ function planHistory(input: Input): Plan {
         last = change.revision;
         bytes += change.kind === "put" ? change.record.value.length : 0;
       }
-      const next = more ? `/v1/kv/${rest}?limit=${limit}&before=${last}` : null;
+      const next = more ? `/v1/kv/${remainder}?limit=${limit}&before=${last}` : null;
       const value = { ...octetsField("key", key), changes, count: changes.length, more, next };
       return { status: 200, headers: {}, body: { kind: "json", value } };
     },

@@ -53,7 +53,7 @@ export const ITEM_PATCH: Route = {
 async function planPatch(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
   refuseConditions(input, "use op: cas, which compares the value");
-  const key = itemKey(input.rest);
+  const key = itemKey(input.remainder);
   const { type } = input.body;
   if (type === MERGE_PATCH)
     return planModify({ key, change: { op: "json-merge", argument: await input.body.text() } });

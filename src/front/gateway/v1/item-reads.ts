@@ -50,7 +50,7 @@ export const ITEM_READ: Route = {
 };
 
 function planGet(input: Input): Plan {
-  const key = itemKey(input.rest);
+  const key = itemKey(input.remainder);
   const isRaw =
     input.query.flag("raw") || preferredType(input.headers.accept, JSON_MEDIA_TYPE, RAW_TYPE) === RAW_TYPE;
   return {

@@ -103,7 +103,7 @@ interface PutPlan {
 
 function planPut(input: Input): Plan {
   refuseWeakChange(input.query);
-  const key = itemKey(input.rest);
+  const key = itemKey(input.remainder);
   // `curl -X PUT --data-urlencode value=a+b`: here the body is the value, and `value=a%2Bb` was not meant.
   if (input.body.type === FORM_TYPE && namesValue(input.body.bytes))
     throw badRequest(
@@ -150,7 +150,7 @@ async function put({ client, change }: Context, plan: PutPlan): Promise<Stored> 
 
 function planDelete(input: Input): Plan {
   refuseWeakChange(input.query);
-  const key = itemKey(input.rest);
+  const key = itemKey(input.remainder);
   const previous = input.query.flag("prev");
   const condition = changeCondition(input);
   return {

@@ -69,7 +69,7 @@ async function searchLeases({ client, timing }: Context) {
         if (name.length > 0 && equalBytes(key, contenderKey(name, id))) names.add(keyText(name));
       }
     }
-    // The leases of a page share its room for keys, so the next page begins with the first one that got too little.
+    // The leases of a page share its limit of keys, so the next page begins with the first one that got too little.
     const [first, ...others] = page.leases;
     isCut ||= first !== undefined && first.keys.length < first.keyCount;
     const short = others.find(({ keys, keyCount }) => keys.length < keyCount);

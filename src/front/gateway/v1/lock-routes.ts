@@ -82,7 +82,7 @@ export const LOCK_ROUTES: readonly Route[] = [LOCKS, ELECTIONS].flatMap(routesOf
 
 function routesOf(words: Words): readonly Route[] {
   const common = { path: words.path } as const;
-  const document = { tag: words.tag, rest: "name", path: { "*": words.name } } as const;
+  const document = { tag: words.tag, remainder: "name", path: { "*": words.name } } as const;
   const change = { ...common, access: "write", parameters: CHANGE_PARAMETERS } as const;
   return [
     {
@@ -158,8 +158,8 @@ function routesOf(words: Words): readonly Route[] {
   ];
 }
 
-function planGet({ rest, headers }: Input): Plan {
-  const name = lockNameOf(rest);
+function planGet({ remainder, headers }: Input): Plan {
+  const name = lockNameOf(remainder);
   const touches = touchesOf("read", name);
   if (preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) === EVENTS_TYPE)
     return { touches, act: (context) => observed(context, name, headers["last-event-id"] !== undefined) };
@@ -172,9 +172,9 @@ function planGet({ rest, headers }: Input): Plan {
   };
 }
 
-async function planClaim({ rest, query, headers, body }: Input): Promise<Plan> {
+async function planClaim({ remainder, query, headers, body }: Input): Promise<Plan> {
   refuseWeakChange(query);
-  const name = lockNameOf(rest);
+  const name = lockNameOf(remainder);
   if (headers["idempotency-key"] !== undefined)
     throw badRequest(
       "Idempotency-Key does not apply here; name a lease instead: a retry with the same lease keeps its place in the queue",
@@ -193,9 +193,9 @@ async function planClaim({ rest, query, headers, body }: Input): Promise<Plan> {
   };
 }
 
-async function planKeep({ rest, query, body }: Input): Promise<Plan> {
+async function planKeep({ remainder, query, body }: Input): Promise<Plan> {
   refuseWeakChange(query);
-  const name = lockNameOf(rest);
+  const name = lockNameOf(remainder);
   const fields = new JsonFields(await body.json(), ["lease", "value"]);
   const leaseId = fields.need(fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max), "lease");
   const given = fields.bytes("value");
@@ -222,9 +222,9 @@ async function planKeep({ rest, query, body }: Input): Promise<Plan> {
   };
 }
 
-function planRelease({ rest, query }: Input): Plan {
+function planRelease({ remainder, query }: Input): Plan {
   refuseWeakChange(query);
-  const name = lockNameOf(rest);
+  const name = lockNameOf(remainder);
   const leaseId = query.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
   if (leaseId === undefined) throw badRequest("no lease is named; add ?lease=ID");
   return {

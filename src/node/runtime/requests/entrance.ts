@@ -1,5 +1,5 @@
 import { wasServed } from "../../../core/admission/cost.ts";
-import { FairQueue, type Job, type Place } from "../../../core/admission/fair-queue.ts";
+import { FairQueue, type Job, type Ticket } from "../../../core/admission/fair-queue.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import { GROUP_ZERO } from "../../../core/base/ids.ts";
@@ -38,7 +38,7 @@ export interface Entrant extends Job {
 }
 
 interface Held {
-  readonly place: Place<Entrant>;
+  readonly ticket: Ticket<Entrant>;
   /** Where the answer goes besides. */
   repeats: readonly Origin[];
 }
@@ -63,7 +63,7 @@ export class Entrance {
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
   readonly #writes = new Map<number, Held>();
   /** Answered calls that the front may not have read yet, with the sizes of their answers. */
-  readonly #unread: (readonly [Place<Entrant>, number])[] = [];
+  readonly #unread: (readonly [Ticket<Entrant>, number])[] = [];
 
   constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: EntranceHandler) {
     this.#context = context;
@@ -89,30 +89,30 @@ export class Entrance {
   /** True if the request may begin now. Otherwise it waits, or was refused. */
   enter(entrant: Entrant, nowMs: number): boolean {
     if (this.joinFirstAttempt(entrant)) return false;
-    const place = this.#queue.add(entrant, nowMs, entrant.origin.call && FRONT_CALLS_MAX);
-    if ("code" in place) {
-      this.#refuse(entrant, place);
+    const ticket = this.#queue.add(entrant, nowMs, entrant.origin.call && FRONT_CALLS_MAX);
+    if ("code" in ticket) {
+      this.#refuse(entrant, ticket);
       return false;
     }
     const { origin, command } = entrant;
-    const held: Held = { place, repeats: NO_REPEATS };
+    const held: Held = { ticket, repeats: NO_REPEATS };
     const ofLink = this.#byLink.get(origin.link);
     if (ofLink === undefined) this.#byLink.set(origin.link, new Map([[origin.id, held]]));
     else ofLink.set(origin.id, held);
     if (command !== undefined) this.#writes.set(hashOf(command), held);
     origin.onReplied = (reply, bytes) => this.#onReplied(held, reply, bytes);
-    if (place.state === "waiting" && origin.call === undefined)
-      this.#handler.onWait(origin.link, this.#queue.waitOf(place));
-    return place.state === "started";
+    if (ticket.state === "waiting" && origin.call === undefined)
+      this.#handler.onWait(origin.link, this.#queue.waitOf(ticket));
+    return ticket.state === "started";
   }
 
   /** True if this repeats a write that is held. It then gets that write's answer, and is not proposed again. */
   joinFirstAttempt({ origin, request, command, author }: Entrant): boolean {
     const held = command && this.#writes.get(hashOf(command));
     if (held === undefined || !isInGoodHands(held) || held.repeats.length >= REPEATS_MAX) return false;
-    const first = held.place.job.request;
+    const first = held.ticket.job.request;
     if (first.kind !== "mutate" || request.kind !== "mutate" || first.group !== request.group) return false;
-    if (held.place.job.author !== author || !equalBytes(first.command, request.command)) return false;
+    if (held.ticket.job.author !== author || !equalBytes(first.command, request.command)) return false;
     held.repeats = [...held.repeats, origin];
     this.#context.counters.add("request_repeat_joined");
     return true;
@@ -130,7 +130,7 @@ export class Entrance {
   cancel({ link, id }: Origin): void {
     const held = this.#byLink.get(link)?.get(id);
     if (held === undefined) return;
-    const { state, job } = held.place;
+    const { state, job } = held.ticket;
     const { call } = job.origin;
     // A cancelled watch gets no answer.
     if (state === "waiting" || job.request.kind === "watch") this.#drop(held);
@@ -142,7 +142,7 @@ export class Entrance {
   /** Drops the link's requests. A write that has begun goes on, and its client may ask for it over a new link. */
   onLinkDown(link: LinkId): void {
     for (const held of this.#byLink.get(link)?.values() ?? [])
-      if (held.place.state === "waiting" || held.place.job.command === undefined) this.#drop(held);
+      if (held.ticket.state === "waiting" || held.ticket.job.command === undefined) this.#drop(held);
     this.#byLink.delete(link);
   }
 
@@ -154,7 +154,7 @@ export class Entrance {
   /** Starts the requests for which answers have made room. */
   run(): void {
     if (this.awaitsFront && !this.#isFrontBehind())
-      for (const [place, bytes] of this.#unread.splice(0)) this.#queue.end(place, bytes);
+      for (const [ticket, bytes] of this.#unread.splice(0)) this.#queue.end(ticket, bytes);
     this.#queue.run();
   }
 
@@ -176,7 +176,7 @@ export class Entrance {
 
   #drop(held: Held): void {
     this.#forget(held, undefined);
-    for (const origin of held.repeats) this.#relay.refuse(origin, held.place.job.request, DROPPED);
+    for (const origin of held.repeats) this.#relay.refuse(origin, held.ticket.job.request, DROPPED);
   }
 
   #onReplied(held: Held, reply: Reply, bytes: number): void {
@@ -190,11 +190,11 @@ export class Entrance {
   }
 
   #forget(held: Held, answerBytes: number | undefined): void {
-    const { origin, command } = held.place.job;
+    const { origin, command } = held.ticket.job;
     origin.onReplied = undefined;
     if (origin.call !== undefined && answerBytes !== undefined && this.#isFrontBehind())
-      this.#unread.push([held.place, answerBytes]);
-    else this.#queue.end(held.place, answerBytes);
+      this.#unread.push([held.ticket, answerBytes]);
+    else this.#queue.end(held.ticket, answerBytes);
     this.#byLink.get(origin.link)?.delete(origin.id);
     if (command !== undefined) this.#writes.delete(hashOf(command));
   }
@@ -204,7 +204,7 @@ export class Entrance {
  * Whether a second attempt could not do better. It could for a read that waits for a quorum or for this replica to catch
  * up, and for a write of another group, because the relay learns late that such a group has a new leader.
  */
-function isInGoodHands({ place: { state, job } }: Held): boolean {
+function isInGoodHands({ ticket: { state, job } }: Held): boolean {
   if (state === "waiting" || job.origin.isAnswerable) return true;
   return job.command !== undefined && (job.request.group ?? GROUP_ZERO) === GROUP_ZERO;
 }

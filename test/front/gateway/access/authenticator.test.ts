@@ -49,7 +49,7 @@ t.test("a valid token gets its principal's rights", async (t) => {
   const token = enter("ada");
   for (const scheme of ["Bearer", "bearer", "BEARER "])
     t.match(await ask(`${scheme} ${token}`), {
-      kind: "admitted",
+      kind: "accepted",
       principal: { id: "ada", rights: { id: "ada", role: "read-write", prefix: NO_PREFIX } },
     });
 });
@@ -62,7 +62,7 @@ t.test("without a leader, a known token still opens the status, but no data", as
     const headers = { authorization: `Bearer ${text}` };
     return authenticator.authenticate({ headers, encrypted: true, remoteAddress: "::1", isForStatus: true });
   };
-  t.match(await askStatus(token), { kind: "admitted" });
+  t.match(await askStatus(token), { kind: "accepted" });
   t.match(await askStatus(formatToken(newToken("ada"))), { kind: "refused", status: 401 });
   await t.rejects(ask(`Bearer ${token}`), /cannot check tokens/);
 });
@@ -109,10 +109,10 @@ t.test("the secret before a rotation is good for the grace, and not a millisecon
   const { enter, ask, world } = bench();
   const [first, second] = [enter("ada"), enter("ada")];
   world.timeMs = 1499;
-  for (const token of [first, second]) t.match(await ask(`Bearer ${token}`), { kind: "admitted" });
+  for (const token of [first, second]) t.match(await ask(`Bearer ${token}`), { kind: "accepted" });
   world.timeMs = 1500;
   t.match(await ask(`Bearer ${first}`), { status: 401 });
-  t.match(await ask(`Bearer ${second}`), { kind: "admitted" });
+  t.match(await ask(`Bearer ${second}`), { kind: "accepted" });
 });
 
 t.test("a table that may be a second old is confirmed first, or the request is refused", async (t) => {
@@ -121,11 +121,11 @@ t.test("a table that may be a second old is confirmed first, or the request is r
   await ask(token);
   t.equal(world.confirmed, 0, "a fresh one is taken as it is");
   world.ageMs = 500;
-  t.match(await ask(token), { kind: "admitted" });
+  t.match(await ask(token), { kind: "accepted" });
   t.equal(world.confirmed, 1, "one that grows old is renewed beside the request");
   for (const old of [1001, undefined]) {
     world.ageMs = old;
-    t.match(await Promise.all([ask(token), ask(token)]), [{ kind: "admitted" }, { kind: "admitted" }]);
+    t.match(await Promise.all([ask(token), ask(token)]), [{ kind: "accepted" }, { kind: "accepted" }]);
   }
   t.equal(world.confirmed, 3, "one question serves all who wait");
   world.reachable = false;
@@ -134,7 +134,7 @@ t.test("a table that may be a second old is confirmed first, or the request is r
     await t.rejects(ask(token), { status: 503, code: "no_leader" });
   }
   world.ageMs = 900;
-  t.match(await ask(token), { kind: "admitted" }, "what was confirmed within the second still counts");
+  t.match(await ask(token), { kind: "accepted" }, "what was confirmed within the second still counts");
 });
 
 t.test("a process that reads each confirmation late still admits, but nobody who was revoked", async (t) => {
@@ -147,10 +147,10 @@ t.test("a process that reads each confirmation late still admits, but nobody who
   world.ageMs = 1001;
   const first = ask(ada);
   const later = Promise.all([ask(ada), ask(zoe)]);
-  t.match(await first, { kind: "admitted" });
+  t.match(await first, { kind: "accepted" });
   t.match(
     await later,
-    [{ kind: "admitted" }, { status: 401 }],
+    [{ kind: "accepted" }, { status: 401 }],
     "these arrived 1.5 s after the first confirmation",
   );
   t.equal(world.confirmed, 2);
@@ -162,7 +162,7 @@ t.test("a confirmation that fails does not refuse the requests that arrived mean
   Object.assign(world, { ageMs: 1001, reachable: false });
   const first = t.rejects(ask(token), { code: "no_leader" });
   world.reachable = true;
-  t.match(await ask(token), { kind: "admitted" });
+  t.match(await ask(token), { kind: "accepted" });
   await first;
 });
 
@@ -171,8 +171,8 @@ t.test("revoking or rotating a principal ends only its own requests", async (t) 
   const ended: string[] = [];
   const gone = new AbortController();
   const watch = async (token: string, name: string, until = new AbortController().signal) => {
-    const admission = await ask(`Bearer ${token}`);
-    if (admission.kind === "admitted") admission.principal.whenRevoked(() => ended.push(name), until);
+    const verdict = await ask(`Bearer ${token}`);
+    if (verdict.kind === "accepted") verdict.principal.whenRevoked(() => ended.push(name), until);
   };
   const old = enter("ada");
   await watch(old, "ada, old secret");
@@ -194,13 +194,13 @@ t.test("revoking or rotating a principal ends only its own requests", async (t) 
 
 t.test("an open stream keeps the table that it is let in by from growing old", async (t) => {
   const { enter, ask, sweep, world } = bench();
-  const admission = await ask(`Bearer ${enter("ada")}`);
+  const verdict = await ask(`Bearer ${enter("ada")}`);
   sweep();
   world.ageMs = 700;
   sweep();
   t.equal(world.confirmed, 0, "nobody is there");
-  if (admission.kind === "admitted")
-    admission.principal.whenRevoked(() => undefined, new AbortController().signal);
+  if (verdict.kind === "accepted")
+    verdict.principal.whenRevoked(() => undefined, new AbortController().signal);
   sweep();
   t.equal(world.confirmed, 1);
 });
@@ -215,16 +215,16 @@ t.test(
     enter("ada");
     const issued = subjectOf("ada", keyTagOf(stored.get("ada")?.verifier ?? NO_PREFIX));
     const kinds = () => Promise.all([issued, { CN: "ada", OU: "sales" }].map(kindFor));
-    t.same(await kinds(), ["admitted", "admitted"]);
+    t.same(await kinds(), ["accepted", "accepted"]);
     for (const subject of ["CERT_HAS_EXPIRED", {}, { CN: "zoe" }, { CN: ["ada", "zoe"] }])
       t.equal(await kindFor(subject), "refused");
     enter("ada");
-    t.same(await kinds(), ["admitted", "admitted"], "during the grace of a rotation");
+    t.same(await kinds(), ["accepted", "accepted"], "during the grace of a rotation");
     world.timeMs += 500;
-    t.same(await kinds(), ["refused", "admitted"], "after it");
+    t.same(await kinds(), ["refused", "accepted"], "after it");
     stored.delete("ada");
     t.same(await kinds(), ["refused", "refused"], "revoked");
     enter("ada");
-    t.same(await kinds(), ["refused", "admitted"], "a new principal with the same id");
+    t.same(await kinds(), ["refused", "accepted"], "a new principal with the same id");
   },
 );

@@ -57,9 +57,9 @@ async function serve(t: Test, ca: string) {
       crypto: world.crypto,
       onFault: (error) => t.error(error),
       async authenticate(credentials) {
-        const admission = await authenticator.authenticate(credentials);
-        if (admission.kind === "admitted") admitted.push(admission.principal);
-        return admission;
+        const verdict = await authenticator.authenticate(credentials);
+        if (verdict.kind === "accepted") admitted.push(verdict.principal);
+        return verdict;
       },
     },
   );

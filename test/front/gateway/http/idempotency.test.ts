@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import t from "tap";
-import type { Admission } from "../../../../src/front/gateway/access/access.ts";
+import type { Authentication } from "../../../../src/front/gateway/access/access.ts";
 import { ANONYMOUS } from "../../../../src/front/gateway/access/access.ts";
 import { HttpError } from "../../../../src/front/gateway/http/http-error.ts";
 import { idempotencyIdentity } from "../../../../src/front/gateway/http/idempotency.ts";
@@ -60,7 +60,7 @@ t.test("a range that is deleted under a key is deleted once", async (t) => {
 
 t.test("two principals with the same key are two requests", async (t) => {
   let id = "ada";
-  const admitted = (): Admission => ({ kind: "admitted", principal: { ...ANONYMOUS, id } });
+  const admitted = (): Authentication => ({ kind: "accepted", principal: { ...ANONYMOUS, id } });
   const { ask } = simulatedGateway(t, async () => admitted());
   t.match((await ask("POST /kv/rmw?key=n&op=incr", { headers: key("k") })).json, { new: "1" });
   id = "bob";
@@ -72,7 +72,7 @@ t.test("two principals with the same key are two requests", async (t) => {
 });
 
 t.test("a retry that is turned away does not say that the write was not applied", async (t) => {
-  let admit = (): Admission => ({ kind: "admitted", principal: ANONYMOUS });
+  let admit = (): Authentication => ({ kind: "accepted", principal: ANONYMOUS });
   const { ask, nodes } = simulatedGateway(t, async () => admit());
   const incr = (headers: Record<string, string> = key("k")) =>
     ask("POST /kv/rmw?key=n&op=incr&timeout=200ms", { headers });

@@ -4,7 +4,7 @@ import { equalBytes } from "../../../../core/base/bytes.ts";
 import { startsWith } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { ownShortcut } from "../keyboard.ts";
-import { linkTo } from "../place.ts";
+import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { EditingContext } from "./editing.ts";
 import { ListEnd, usePages } from "./paging.tsx";

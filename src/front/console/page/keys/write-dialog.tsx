@@ -5,7 +5,7 @@ import type { Api, Write } from "../../api.ts";
 import { figure } from "../../figures.ts";
 import { problemOf, refusal } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
-import { linkTo } from "../place.ts";
+import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import type { Intent } from "./editing.ts";
 import { Editor } from "./editor.tsx";

@@ -4,7 +4,7 @@ import { visible } from "../../../../tools/kube/objects/object-text.ts";
 import type { TimelineRow } from "../../reports.ts";
 import { type Field, Filter } from "../filter.tsx";
 import { ListEnd, usePages } from "../keys/paging.tsx";
-import { linkTo, type Place } from "../place.ts";
+import { linkTo, type Route } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { ObjectDialog } from "./object-dialog.tsx";
 import { SINCE, Timeline } from "./timeline.tsx";
@@ -18,7 +18,7 @@ const FIELDS: readonly Field[] = [
 ];
 
 /** What people have done to Kubernetes' objects, newest first, with the buttons that undo it. */
-export function KubeView({ place }: { readonly place: Place }): VNode {
+export function KubeView({ route }: { readonly route: Route }): VNode {
   const { mayWrite } = useViewer();
   const [chosen, setChosen] = useState<TimelineRow>();
   const [identity, setIdentity] = useState<string>();
@@ -37,7 +37,7 @@ export function KubeView({ place }: { readonly place: Place }): VNode {
         ]),
     );
   };
-  const lists = { settings: place.settings, onChoose: mayWrite ? setChosen : undefined };
+  const lists = { settings: route.settings, onChoose: mayWrite ? setChosen : undefined };
   const close = (hasWritten: boolean): void => {
     setChosen(undefined);
     if (!hasWritten) return;
@@ -46,7 +46,7 @@ export function KubeView({ place }: { readonly place: Place }): VNode {
   };
   return (
     <section class="card stack">
-      <Filter place={place} fields={FIELDS}>
+      <Filter route={route} fields={FIELDS}>
         {(key) => (
           <div key={`${key} ${generation}`} class="kube">
             <Namespaces {...lists} deleted={deleted} />
@@ -60,7 +60,7 @@ export function KubeView({ place }: { readonly place: Place }): VNode {
 }
 
 interface NamespacesProps {
-  readonly settings: Place["settings"];
+  readonly settings: Route["settings"];
   readonly deleted: ReadonlyMap<string, TimelineRow>;
   /** Undefined if the viewer may not write. */
   readonly onChoose: ((row: TimelineRow) => void) | undefined;

@@ -6,7 +6,7 @@ import { type Problem, problemOf } from "../../problem.ts";
 import type { TimelineReport, TimelineRow } from "../../reports.ts";
 import { ChangeKind } from "../change-kind.tsx";
 import { ListEnd } from "../keys/paging.tsx";
-import { linkTo, type Place } from "../place.ts";
+import { linkTo, type Route } from "../route.ts";
 import { Moment } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 
@@ -15,7 +15,7 @@ const ROWS = 30;
 const BUTTONS = { restore: "Restore…", roll_back: "Roll back…", undo: "Undo…" } as const;
 
 interface TimelineProps {
-  readonly settings: Place["settings"];
+  readonly settings: Route["settings"];
   /** The private key of an encrypted backup. */
   readonly identity: string | undefined;
   readonly onIdentity: (identity: string) => void;

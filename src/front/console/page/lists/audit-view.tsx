@@ -5,7 +5,7 @@ import type { Pages } from "../../pages.ts";
 import { pastMoment } from "../../past-point.ts";
 import { type Field, Filter } from "../filter.tsx";
 import { usePages } from "../keys/paging.tsx";
-import type { Place } from "../place.ts";
+import type { Route } from "../route.ts";
 import { linkBefore, Moment } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 import { type Column, Table } from "./table.tsx";
@@ -45,24 +45,24 @@ const COLUMNS: readonly Column<AuditRow>[] = [
 ];
 
 /** The audit trail, newest first, as `kvadm audit` shows it. */
-export function AuditView({ place }: { readonly place: Place }): VNode {
+export function AuditView({ route }: { readonly route: Route }): VNode {
   return (
     <section class="card stack">
-      <Filter place={place} fields={FIELDS}>
-        {(key) => <Trail key={key} settings={place.settings} />}
+      <Filter route={route} fields={FIELDS}>
+        {(key) => <Trail key={key} settings={route.settings} />}
       </Filter>
     </section>
   );
 }
 
-function Trail({ settings }: Pick<Place, "settings">): VNode {
+function Trail({ settings }: Pick<Route, "settings">): VNode {
   const { api } = useViewer();
   const paged = usePages(() => entriesOf(api, settings), ROWS, undefined);
   const empty = Object.keys(settings).length === 0 ? "The audit trail is empty." : "No entry matches.";
   return <Table label="Audit trail" columns={COLUMNS} paged={paged} empty={empty} />;
 }
 
-async function* entriesOf(api: Api, { who, what, since: typed }: Place["settings"]): Pages<AuditRow> {
+async function* entriesOf(api: Api, { who, what, since: typed }: Route["settings"]): Pages<AuditRow> {
   const since = typed === undefined ? undefined : pastMoment(typed, new Date());
   yield* api.audit({ who, what, since });
 }

@@ -4,8 +4,8 @@ import { figure, size } from "../../figures.ts";
 import type { Load, Rates } from "../../listings.ts";
 import { Facts } from "../facts.tsx";
 import { type Field, Filter } from "../filter.tsx";
-import { linkTo, type Place } from "../place.ts";
 import { usePoll } from "../polling.ts";
+import { linkTo, type Route } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { type Column, Legend, Share, Table } from "./table.tsx";
 
@@ -21,11 +21,11 @@ const FIGURES: Readonly<Record<string, (rates: Rates) => string>> = {
 };
 
 /** Who makes the cluster's load, as `kvadm top --by` shows it. */
-export function LoadView({ place }: { readonly place: Place }): VNode {
-  const { by = "principal", sort = "requests" } = place.settings;
+export function LoadView({ route }: { readonly route: Route }): VNode {
+  const { by = "principal", sort = "requests" } = route.settings;
   return (
     <section class="card stack">
-      <Filter place={place} fields={FIELDS}>
+      <Filter route={route} fields={FIELDS}>
         {(key) => <Busiest key={key} by={by} sort={sort} />}
       </Filter>
     </section>

@@ -4,8 +4,8 @@ import { escaped, excerpt } from "../../bytes-text.ts";
 import { counted, figure, span } from "../../figures.ts";
 import type { LeaseRow, LockRow } from "../../listings.ts";
 import { ListEnd, usePages } from "../keys/paging.tsx";
-import { linkTo } from "../place.ts";
 import { useAnswer, usePoll } from "../polling.ts";
+import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { type Column, Table } from "./table.tsx";
 

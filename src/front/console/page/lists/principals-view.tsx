@@ -2,8 +2,8 @@ import type { VNode } from "preact";
 import { escaped } from "../../bytes-text.ts";
 import { span } from "../../figures.ts";
 import type { PrincipalRow } from "../../listings.ts";
-import { linkTo } from "../place.ts";
 import { usePoll } from "../polling.ts";
+import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { type Column, Table } from "./table.tsx";
 

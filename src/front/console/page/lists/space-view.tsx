@@ -5,8 +5,8 @@ import type { Space } from "../../listings.ts";
 import { Facts } from "../facts.tsx";
 import { type Field, Filter } from "../filter.tsx";
 import { ListEnd } from "../keys/paging.tsx";
-import { linkTo, type Place } from "../place.ts";
 import { useAnswer } from "../polling.ts";
+import { linkTo, type Route } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { type Column, Legend, Share, Table } from "./table.tsx";
 
@@ -22,19 +22,19 @@ const FIELDS: readonly Field[] = [
 ];
 
 /** The largest folders below a prefix, as `kvcli du` shows them. */
-export function SpaceView({ place }: { readonly place: Place }): VNode {
+export function SpaceView({ route }: { readonly route: Route }): VNode {
   return (
     <section class="card stack">
-      <Filter place={place} fields={FIELDS}>
-        {(key) => <Folder key={key} place={place} />}
+      <Filter route={route} fields={FIELDS}>
+        {(key) => <Folder key={key} route={route} />}
       </Filter>
     </section>
   );
 }
 
-function Folder({ place }: { readonly place: Place }): VNode {
+function Folder({ route }: { readonly route: Route }): VNode {
   const { api, root } = useViewer();
-  const { at: prefix = root, settings } = place;
+  const { at: prefix = root, settings } = route;
   const separator = unescaped(settings["separator"] ?? "/");
   const wanted = { prefix, separator, keys: settings["keys"] !== undefined };
   const { value: space, problem } = useAnswer((signal) => api.space(wanted, signal));

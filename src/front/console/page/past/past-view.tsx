@@ -11,7 +11,7 @@ import { type Field, Filter } from "../filter.tsx";
 import { ListEnd, usePages } from "../keys/paging.tsx";
 import { Difference, Value } from "../keys/value.tsx";
 import { Notice } from "../notice.tsx";
-import { linkTo, type Place } from "../place.ts";
+import { linkTo, type Route } from "../route.ts";
 import { By, Moment } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
 import { RestoreDialog } from "./restore-dialog.tsx";
@@ -25,24 +25,24 @@ const FIELDS: readonly Field[] = [
 ];
 
 /** A folder at a moment of the past, compared with the present. */
-export function PastView({ place }: { readonly place: Place }): VNode {
+export function PastView({ route }: { readonly route: Route }): VNode {
   const { root } = useViewer();
-  const { from, all } = place.settings;
+  const { from, all } = route.settings;
   return (
     <section class="card stack">
-      <Filter place={place} fields={FIELDS}>
+      <Filter route={route} fields={FIELDS}>
         {(key) =>
           from === undefined ? (
             <p class="hint">
               Name a moment to see what has changed since, and to put it back. For example:{" "}
               {AGES.map((age) => (
-                <a key={age} class="example" href={linkTo("past", place.at, { from: age })}>
+                <a key={age} class="example" href={linkTo("past", route.at, { from: age })}>
                   {age} ago
                 </a>
               ))}
             </p>
           ) : (
-            <Resolved key={key} prefix={place.at ?? root} typed={from} withUnchanged={all !== undefined} />
+            <Resolved key={key} prefix={route.at ?? root} typed={from} withUnchanged={all !== undefined} />
           )
         }
       </Filter>

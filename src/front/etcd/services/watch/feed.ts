@@ -1,3 +1,4 @@
+import { pauseForOutage } from "../../../../client/calls/outages.ts";
 import { pause } from "../../../../client/calls/pause.ts";
 import type { ChangesPage } from "../../../../client/replies.ts";
 import { WAIT_MS } from "../../../../client/watches/watch-poll.ts";
@@ -6,7 +7,6 @@ import { KvdError } from "../../../../core/base/errors.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { Door } from "../../protocol/service.ts";
-import { RETRY_MS } from "../outages.ts";
 import type { Cursor, Scope } from "./cursor.ts";
 import { asKvdError, LAG_MS, readPage } from "./pages.ts";
 import { RecentChanges } from "./recent-changes.ts";
@@ -93,7 +93,7 @@ export class Feed {
       ).catch(asKvdError);
       if (signal.aborted) continue;
       if (page instanceof KvdError) {
-        await pause(timers, RETRY_MS);
+        await pauseForOutage(timers);
         if (!page.failure.retryable) await this.#listener.onBroken(this);
       } else if (page.next === from && page.changes.length === 0) await pause(timers, LAG_MS, signal);
       else this.#take(page);

@@ -1,4 +1,4 @@
-import { pause } from "../../../../client/calls/pause.ts";
+import { pauseForOutage, throughOutages } from "../../../../client/calls/outages.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timer } from "../../../../core/base/seams.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
@@ -6,7 +6,6 @@ import type { Event, WatchResponse } from "../../protocol/messages.generated.ts"
 import type { Sparse } from "../../protocol/schema.ts";
 import type { Door, DoorCall } from "../../protocol/service.ts";
 import { keyValueOf } from "../key-value.ts";
-import { RETRY_MS, throughOutages } from "../outages.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
 import { type Change, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
@@ -213,7 +212,7 @@ export class WatchStream {
     if (batch instanceof KvdError) {
       if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
       this.#due.add(watch);
-      return await pause(this.#door.timers, RETRY_MS, this.#call.signal);
+      return await pauseForOutage(this.#door.timers, this.#call.signal);
     }
     cursor.next = batch.next;
     if (cursor.next <= cursor.last) this.#due.add(watch);

@@ -15,14 +15,14 @@ export const VIEWS = [
 ] as const;
 
 /** The content of the address: a view, and the key or the prefix that it is about. */
-export interface Place {
+export interface Route {
   readonly view: (typeof VIEWS)[number];
   readonly at: Uint8Array | undefined;
   /** All parameters of the address that are not empty, `at` among them. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
-export function linkTo(view: Place["view"], at?: Uint8Array, settings: Place["settings"] = {}): string {
+export function linkTo(view: Route["view"], at?: Uint8Array, settings: Route["settings"] = {}): string {
   const query = Object.entries({ ...settings, ...(at && { at: escaped(at) }) })
     .filter(([, value]) => value !== "")
     .map(
@@ -31,18 +31,18 @@ export function linkTo(view: Place["view"], at?: Uint8Array, settings: Place["se
   return query.length === 0 ? `#${view}` : `#${view}?${query.sort().join("&")}`;
 }
 
-export function usePlace(): Place {
-  const [place, setPlace] = useState(currentPlace);
+export function useRoute(): Route {
+  const [route, setRoute] = useState(currentPlace);
   useEffect(() => {
-    const update = (): void => setPlace(currentPlace());
+    const update = (): void => setRoute(currentPlace());
     addEventListener("hashchange", update);
     update();
     return () => removeEventListener("hashchange", update);
   }, []);
-  return place;
+  return route;
 }
 
-function currentPlace(): Place {
+function currentPlace(): Route {
   const [name, query] = location.hash.slice(1).split("?");
   const settings = Object.fromEntries([...new URLSearchParams(query)].filter(([, value]) => value !== ""));
   const at = settings["at"] === undefined ? undefined : unescaped(settings["at"]);
