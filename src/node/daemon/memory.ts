@@ -1,6 +1,12 @@
+import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { libc } from "../../system/io/kernel/libc.ts";
 
+/**
+ * Each of the young generation's two halves. Under load Node 20 would let them grow to 16 MiB, and Node 24 to 32 or more.
+ * Half this size saves no memory, because more buffers then outlive it.
+ */
+const SEMI_SPACE_BYTES = 8 * 1024 * 1024;
 const CHECK_MS = 10_000;
 /** A collection is due when the memory in use has grown by this factor. */
 const GROWTH_MAX = 1.2;
@@ -8,16 +14,18 @@ const GROWTH_MAX = 1.2;
 const PRESSURE_BYTES = 80 * 1024 * 1024;
 
 /**
- * Makes full collections rare under heavy load, and timely under light load.
+ * Bounds the garbage of this process and its threads, however it was started.
  *
- * V8 counts new buffers against the limit of a node's small heap, so under load it would mark the whole heap about once a
- * second. The heap may therefore grow fourfold, which is V8's own upper bound. Light load takes minutes to reach that
- * limit, so a timer has the garbage collected earlier, and returns the freed pages that the C library would keep.
+ * Most of that garbage is buffers, and the C library keeps the pages of their peak. V8 counts buffers against the limit of
+ * a small heap, and by itself would mark all of it about once a second under load. So the heap may double between full
+ * collections. Fourfold growth would halve their number again, but cost the front 40 MiB. Light load takes minutes to
+ * reach the limit, so a timer has the garbage collected earlier, and returns the freed pages.
  *
  * Call after all code is loaded, because cached bytecode is valid only under the flags that it was made with.
  */
 export function paceCollections(): void {
-  setFlagsFromString("--heap-growing-percent=300");
+  setFlagsFromString("--heap-growing-percent=100");
+  boundYoungGeneration();
   /** The least that was in use since the timer last began a collection. Undefined until the check after that. */
   let leastBytes: number | undefined = usedBytes();
   setInterval(() => {
@@ -28,6 +36,23 @@ export function paceCollections(): void {
     leastBytes = undefined;
     beginCollection();
   }, CHECK_MS).unref();
+}
+
+/**
+ * V8 reads `--max-semi-space-size` only when the process starts, but the factor of growth each time it grows. It also
+ * shrinks an idle generation, which must be able to grow back, so the factor follows the size after each collection.
+ */
+function boundYoungGeneration(): void {
+  let factor: number | undefined;
+  const adjust = (): void => {
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    const bytes = (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0);
+    const wanted = 2 * bytes <= SEMI_SPACE_BYTES ? 2 : 1;
+    if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`);
+    factor = wanted;
+  };
+  adjust();
+  new PerformanceObserver(adjust).observe({ type: "gc" });
 }
 
 /** Leaves out young objects, which go without a full collection. */

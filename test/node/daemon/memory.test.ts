@@ -29,3 +29,25 @@ t.test("old garbage far below the heap's limit is collected, and its pages are r
   const printed = execFileSync(process.execPath, flags, { encoding: "utf8" });
   t.equal(printed, "at rest: trims 0\nafter growth: trims 1, collected true\n");
 });
+
+/** Keeps objects alive for a while, as requests do, and prints the MiB to which the young generation has grown. */
+const YOUNG_SCRIPT = `
+  import { setImmediate } from "node:timers/promises";
+  import { getHeapSpaceStatistics } from "node:v8";
+  import { paceCollections } from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
+  paceCollections();
+  const kept = [];
+  let peak = 0;
+  for (let at = 0; at < 1_500_000; at++) {
+    kept[at % 60_000] = { at, list: [at] };
+    if (at % 5000 > 0) continue;
+    await setImmediate();
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    peak = Math.max(peak, young.space_used_size + young.space_available_size);
+  }
+  console.log(Math.round(peak / 2 ** 20));`;
+
+t.test("under load the young generation grows to its bound and no further, without a flag", async (t) => {
+  const flags = ["--input-type=module", "--eval", YOUNG_SCRIPT];
+  t.equal(execFileSync(process.execPath, flags, { encoding: "utf8" }), "8\n");
+});
