@@ -149,7 +149,8 @@ export const EVENT_ROW_BYTES_MAX = 1900;
  * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
  */
 export const SLICE_ROWS_MAX = 16_384;
-export const SLICE_BYTES_MAX = 16 * MIB;
+/** A busy node holds this four times: open, sealed, copied for the state's thread, and the last one written. */
+export const SLICE_BYTES_MAX = 8 * MIB;
 /**
  * Applied effects that are not yet on disk. At this many bytes a node stops applying, and a leader refuses
  * new requests.

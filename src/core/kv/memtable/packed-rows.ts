@@ -12,8 +12,11 @@ import {
 import type { KeyRecord } from "../key-record.ts";
 import type { EventRow, KeyRow } from "../state.ts";
 
-/** A block of changes is larger only if it holds a single change. */
-export const BLOCK_BYTES_MAX = 128 * 1024;
+/**
+ * A block of changes is larger only if it holds a single change. Values of up to an eighth of this fill it well enough to
+ * use spare blocks; each larger one may take new memory, and again for its copy.
+ */
+export const BLOCK_BYTES_MAX = 1024 * 1024;
 
 /** A place in the blocks: the block's number times BLOCK_BYTES_MAX, plus the offset. */
 export type Position = number;

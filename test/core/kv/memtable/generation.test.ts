@@ -35,7 +35,7 @@ t.test(
   },
 );
 
-t.test("a flush closes at the first slot boundary past 16,384 rows or 16 MiB", async (t) => {
+t.test("a flush closes at the first slot boundary past 16,384 rows or 8 MiB", async (t) => {
   const rows = new Overlay(new TestState(), at(1));
   const large = new Overlay(new TestState(), at(1));
   for (let slot = 1; slot <= 40; slot++) {
@@ -46,7 +46,7 @@ t.test("a flush closes at the first slot boundary past 16,384 rows or 16 MiB", a
     large.add(effects(slot, ...changeRows("same", record(slot, 1024 * 1024))));
   }
   t.match(rows.nextSlice(at(100)), { watermark: 18 }, "17,000 rows: a slot is never cut");
-  t.match(large.nextSlice(at(100)), { watermark: 17 }, "overwritten rows count: their changes are kept");
+  t.match(large.nextSlice(at(100)), { watermark: 9 }, "overwritten rows count: their changes are kept");
 });
 
 t.test("a row that is overwritten before its flush closes is written once", async (t) => {

@@ -1,3 +1,4 @@
+import { serialize } from "node:v8";
 import t from "tap";
 import { SLICE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
@@ -19,7 +20,7 @@ t.test("what was read from an overlay stays the same when its blocks are used ag
   const fill = (slot: number) => {
     const kept = (index: number) => ({
       ...record(slot * 1000 + index),
-      value: new Uint8Array(1000).fill(slot),
+      value: new Uint8Array(5000).fill(slot),
     });
     const rows = Array.from({ length: 500 }, (_, index) => changeRows(`${slot}/${index}`, kept(index)));
     overlay.add(effects(slot, ...rows.flat()));
@@ -34,10 +35,10 @@ t.test("what was read from an overlay stays the same when its blocks are used ag
     [...overlay.eventRows(0)].map((row) => row.events),
     rows.map((row) => row.encoded),
   ];
-  const before = JSON.stringify(read);
+  const before = serialize(read);
   overlay.flushed(at(2));
   fill(2);
   overlay.flushed(at(3));
   t.ok(fill(3)?.changes.blocks.some((block) => first?.changes.blocks.includes(block)));
-  t.ok(JSON.stringify(read) === before);
+  t.ok(serialize(read).equals(before));
 });
