@@ -22,6 +22,7 @@ const MACHINE = [
   "migration",
   "dev",
   "processes",
+  "process",
   "daemon",
   "diagnosis",
   "cli",

@@ -74,6 +74,7 @@ export interface JobHandler<Work> {
   refuse(job: Work, reason: Failure): void;
 }
 
+/** Lets a bounded amount of work begin, and keeps the other jobs waiting in a fair order. */
 export class FairQueue<Work extends Job> {
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #handler: JobHandler<Work>;

@@ -41,6 +41,7 @@ interface Work {
   readonly begin: () => void;
 }
 
+/** Spreads the beginnings of work over the passes of the event loop. */
 export class Intake {
   /** Large bodies wait here too, after their heads. */
   readonly uploads: Uploads;

@@ -38,8 +38,8 @@ import type {
   EndpointServices,
   LinkId,
   LinkStats,
+  Priority,
   TransportService,
-  Urgency,
   Withdrawable,
 } from "./service.ts";
 
@@ -158,8 +158,8 @@ export class Endpoint implements TransportService {
     else link.sendDatagram(payload);
   }
 
-  sendMessage(id: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean {
-    return this.#byId.get(id)?.sendMessage(payload, about, urgency) ?? false;
+  sendMessage(id: LinkId, payload: Uint8Array, about?: Withdrawable, priority?: Priority): boolean {
+    return this.#byId.get(id)?.sendMessage(payload, about, priority) ?? false;
   }
 
   isOnItsWay(id: LinkId, about: Withdrawable): boolean {

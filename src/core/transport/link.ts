@@ -26,7 +26,7 @@ import { datagramBytesWithin } from "./path/path.ts";
 import { PathSize } from "./path/path-size.ts";
 import { PathTally } from "./path/path-tally.ts";
 import { Windows } from "./path/windows.ts";
-import type { DownReason, LinkHandler, LinkId, LinkStats, Urgency, Withdrawable } from "./service.ts";
+import type { DownReason, LinkHandler, LinkId, LinkStats, Priority, Withdrawable } from "./service.ts";
 
 /** Source: RFC 6479; larger than any reordering that a path shows. */
 const REPLAY_PACKETS = 2048;
@@ -183,8 +183,8 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
-  sendMessage(payload: Uint8Array, about: Withdrawable | undefined, urgency: Urgency | undefined): boolean {
-    if (!this.#outbox.submit(payload, about, urgency)) return false;
+  sendMessage(payload: Uint8Array, about: Withdrawable | undefined, priority: Priority | undefined): boolean {
+    if (!this.#outbox.submit(payload, about, priority)) return false;
     this.#context.wantsFlush(this);
     return true;
   }
@@ -342,7 +342,7 @@ export class Link {
     this.#isChallengeDue = false;
   }
 
-  readonly #hasWork = (urgency: Urgency): boolean => this.#outbox.hasWork(urgency);
+  readonly #hasWork = (priority: Priority): boolean => this.#outbox.hasWork(priority);
 
   readonly #onAcked = (packet: SentPacket): void => {
     const { ackBlock, stalledUntilMs } = this.#context;

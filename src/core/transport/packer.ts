@@ -23,7 +23,7 @@ import { chargeOf } from "./path/path.ts";
 import type { PathSize } from "./path/path-size.ts";
 import type { PathTally } from "./path/path-tally.ts";
 import type { Windows } from "./path/windows.ts";
-import type { Urgency } from "./service.ts";
+import type { Priority } from "./service.ts";
 
 const DATAGRAMS_QUEUED_MAX = 64;
 const MEASURING_PACKETS_MAX = 64;
@@ -211,11 +211,11 @@ export class Packer {
     return this.#probePackets > 0 ? !hasPrompt : this.#parts.windows.isBackgroundNext(hasPrompt);
   }
 
-  #pack(cursor: FrameCursor, record: SentPacket, urgency: Urgency): void {
+  #pack(cursor: FrameCursor, record: SentPacket, priority: Priority): void {
     const { windows, outbox } = this.#parts;
-    windows.onPacked(urgency);
-    record.isBackground = urgency === "background";
-    if (urgency === "prompt") outbox.pack(cursor, record);
+    windows.onPacked(priority);
+    record.isBackground = priority === "background";
+    if (priority === "prompt") outbox.pack(cursor, record);
     else outbox.packBackground(cursor, record);
   }
 

@@ -19,7 +19,7 @@ export interface Withdrawable {
 }
 
 /** Background messages leave after prompt ones, and use only a part of the windows. */
-export type Urgency = "prompt" | "background";
+export type Priority = "prompt" | "background";
 
 /** Why a link ended, or never came up. */
 export type DownReason =
@@ -169,7 +169,7 @@ export interface TransportService {
    * delivered: the same array may be given to several links. A message about the same epoch and position as one that is
    * still on its way is a repeat: it is not sent again, and the call returns true.
    */
-  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean;
+  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, priority?: Priority): boolean;
   /** The next flush asks the peer for a sign of life. */
   ping(link: LinkId): void;
   /** Sends one small datagram at once, which reaches the peer's `onNudge`. It needs no link. */

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import type { Address, MessageStream } from "../base/seams.ts";
 import type { Credentials, Remote } from "./handshake/keyring.ts";
-import type { LinkHandler, LinkId, LinkStats, TransportService, Urgency, Withdrawable } from "./service.ts";
+import type { LinkHandler, LinkId, LinkStats, Priority, TransportService, Withdrawable } from "./service.ts";
 
 /** The first byte of each message on the stream. */
 export const [HELLO, WELCOME, PAYLOAD] = [1, 2, 3];
@@ -55,8 +55,8 @@ export class StreamTransport implements TransportService {
     else this.#datagrams.sendDatagram(link, payload);
   }
 
-  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean {
-    if (!this.#isUp(link)) return this.#datagrams.sendMessage(link, payload, about, urgency);
+  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, priority?: Priority): boolean {
+    if (!this.#isUp(link)) return this.#datagrams.sendMessage(link, payload, about, priority);
     const { stream } = this.#peer;
     if (stream.unsentBytes + payload.length > UNSENT_BYTES_MAX) return false;
     stream.send(PAYLOAD_HEAD, payload);

@@ -27,5 +27,14 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
       .listenForMetrics(metricsListen)
       .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
   front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
-  return server;
+  return {
+    get figures() {
+      const { user, system } = process.cpuUsage();
+      return new Map(server.figures)
+        .set("etcd_cpu_ms", (user + system) / 1_000)
+        .set("etcd_rss_bytes", process.memoryUsage.rss());
+    },
+    renewTls: (pair) => server.renewTls(pair),
+    close: () => server.close(),
+  };
 }

@@ -20,15 +20,13 @@ import {
   type Answers,
   type FromFront,
   type FrontSetup,
+  lookMsOf,
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
 } from "./messages.ts";
 import type { Front, Port } from "./port.ts";
 import { readTls, watchTls } from "./tls-files.ts";
-
-/** How often the front looks at its node. The node takes these questions as signs of life. */
-const LOOK_MS = 500;
 
 const system = {
   clock: new SystemClock(),
@@ -67,7 +65,8 @@ async function open(setup: FrontSetup): Promise<void> {
   const stream = SocketStream.onDescriptor(STREAM_DESCRIPTOR);
   const { client, unsharded } = streamClients(stream, address, system);
   const shared = { ...system, setup, node, intake: new Intake(system.timers), log, ask };
-  system.timers.every(LOOK_MS, () => node.tick(LOOK_MS));
+  const lookMs = lookMsOf(setup);
+  system.timers.every(lookMs, () => node.tick(lookMs));
   node.catchUp();
   if (etcd !== undefined) {
     const { openDoor } = await import("./door-port.ts");

@@ -23,6 +23,14 @@ export interface FrontSetup {
   readonly key: string | undefined;
 }
 
+/**
+ * How often the front asks for a view, which the node takes as a sign of life. The door follows the node's state closely.
+ * HTTP asks by itself when it needs a current view, and each question wakes both processes.
+ */
+export function lookMsOf({ etcd }: FrontSetup): number {
+  return etcd === undefined ? 2_000 : 500;
+}
+
 /** The figures of the node's process that only it can read. */
 export interface ProcessReport {
   readonly pid: number;

@@ -5,9 +5,9 @@ import type {
   EndpointServices,
   LinkId,
   LinkStats,
+  Priority,
   TransportFactory,
   TransportService,
-  Urgency,
   Withdrawable,
 } from "../../core/transport/service.ts";
 
@@ -84,10 +84,10 @@ class WatchedTransport implements TransportService {
     this.#transport.sendDatagram(link, payload);
   }
 
-  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean {
+  sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, priority?: Priority): boolean {
     this.#watcher.onSend?.(payload, link);
     if (this.#watcher.isSwallowed?.(payload)) return true;
-    const isQueued = this.#transport.sendMessage(link, payload, about, urgency);
+    const isQueued = this.#transport.sendMessage(link, payload, about, priority);
     if (isQueued) this.#watcher.onQueued?.(payload, link, about);
     return isQueued;
   }

@@ -10,6 +10,7 @@ import {
   type Answers,
   type FromFront,
   type FrontSetup,
+  lookMsOf,
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
@@ -24,10 +25,10 @@ const LOADER = fileURLToPath(new URL("../../../bin/load-bundle.js", import.meta.
 /** Above this the front crashes and starts again, instead of taking the memory of the node. */
 const HEAP_MIB_MAX = 1024;
 const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
-/** A front asks for a view twice a second. Seconds are counted, not measured, because the node may have been frozen. */
+/** A front that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
 const SILENT_SECONDS_MAX = 30;
-/** A front that was silent for longer than this is reported as frozen. */
-const FROZEN_SECONDS = 3;
+/** A front whose next question is later than this is reported as frozen. */
+const OVERDUE_MS_MAX = 2_500;
 /** HTTP gives the requests that are under way five seconds. */
 const STOP_MS = 6_000;
 const LAST_WORDS_MAX = 4_000;
@@ -77,10 +78,10 @@ export class FrontSupervisor {
   /** For the node's status. The front's own counts begin again with each process. */
   get figures(): ReadonlyMap<string, number> {
     const life = this.#life;
-    const isUp = life?.isListening === true && !isFrozen(life);
+    const isUp = life?.isListening === true && !isFrozen(life, this.#setup);
     const states = {
       up: Number(isUp),
-      frozen: Number(life !== undefined && isFrozen(life)),
+      frozen: Number(life !== undefined && isFrozen(life, this.#setup)),
       restarts: this.#restarts,
     };
     const prefixes = this.#setup.etcd === undefined ? ["front"] : ["front", "etcd"];
@@ -118,7 +119,9 @@ export class FrontSupervisor {
     this.#timer?.cancel();
     const life = this.#life;
     if (life === undefined) return;
-    this.#timer = this.#timers.after(isFrozen(life) ? 0 : STOP_MS, () => life.child.kill("SIGKILL"));
+    this.#timer = this.#timers.after(isFrozen(life, this.#setup) ? 0 : STOP_MS, () =>
+      life.child.kill("SIGKILL"),
+    );
     send(life, { kind: "close" });
     await new Promise((onEnd) => {
       this.#waiter = { onEnd };
@@ -216,8 +219,8 @@ export class FrontSupervisor {
   }
 }
 
-function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
-  return isListening && seconds - heardSeconds > FROZEN_SECONDS;
+function isFrozen({ isListening, seconds, heardSeconds }: Life, setup: FrontSetup): boolean {
+  return isListening && 1_000 * (seconds - heardSeconds) > lookMsOf(setup) + OVERDUE_MS_MAX;
 }
 
 /** Leaves out the principals if this process has them already. */

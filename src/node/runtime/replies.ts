@@ -114,8 +114,8 @@ export class Replies {
       told = { ...reply, body: { kind: "failure", failure: last } };
     }
     const payload = encodeReply(told);
-    const urgency = reply.body.kind === "chunk" ? "background" : "prompt";
-    const isSent = this.#context.transport.sendMessage(link, payload, undefined, urgency);
+    const priority = reply.body.kind === "chunk" ? "background" : "prompt";
+    const isSent = this.#context.transport.sendMessage(link, payload, undefined, priority);
     meter?.addBytes(payload.length);
     onReplied?.(reply, payload.length);
     return isSent;

@@ -283,7 +283,7 @@ t.test("a window that a sender does not fill does not grow", async (t) => {
   t.ok(inFlightMax(world, a, 5) <= 11 * 1200);
 });
 
-t.test("urgent messages overtake background ones, which never fill the windows", async (t) => {
+t.test("prompt messages overtake background ones, which never fill the windows", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [10, 10] };
   const { a, b } = world.pair();

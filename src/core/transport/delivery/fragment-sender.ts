@@ -8,7 +8,7 @@ import {
   writeAbandon,
   writeFragment,
 } from "../packets/frame.ts";
-import type { Urgency } from "../service.ts";
+import type { Priority } from "../service.ts";
 import {
   BACKGROUND_SHARES_MAX,
   BULK_ACTIVE_MAX,
@@ -79,12 +79,12 @@ export class FragmentSender {
     this.#laneOf(message).waiting.push(message);
   }
 
-  /** Whether a piece of this urgency waits to be sent. Abandon frames count as prompt. */
-  hasWork(urgency: Urgency): boolean {
+  /** Whether a piece of this priority waits to be sent. Abandon frames count as prompt. */
+  hasWork(priority: Priority): boolean {
     if (this.#isEmpty()) return false;
-    if (this.#abandons.length > 0 && urgency === "prompt") return true;
+    if (this.#abandons.length > 0 && priority === "prompt") return true;
     this.#activate();
-    return this.#active.some((message) => message.urgency === urgency && nextPiece(message) >= 0);
+    return this.#active.some((message) => message.priority === priority && nextPiece(message) >= 0);
   }
 
   /** Abandons the active messages that were withdrawn. */
@@ -105,16 +105,16 @@ export class FragmentSender {
     }
   }
 
-  /** Writes the next piece of this urgency, if one is due and fits. */
-  packOne(cursor: FrameCursor, packet: SentPacket, urgency: Urgency): boolean {
+  /** Writes the next piece of this priority, if one is due and fits. */
+  packOne(cursor: FrameCursor, packet: SentPacket, priority: Priority): boolean {
     if (this.#isEmpty()) return false;
     this.#activate();
     const active = this.#active;
     for (let step = 0; step < active.length; step++) {
       // Background messages go one after the other, since only a complete chunk is useful.
-      const at = urgency === "background" ? step : (this.#nextAt + step) % active.length;
+      const at = priority === "background" ? step : (this.#nextAt + step) % active.length;
       const message = active[at] as Outgoing;
-      const index = message.urgency === urgency ? nextPiece(message) : -1;
+      const index = message.priority === priority ? nextPiece(message) : -1;
       if (index < 0) continue;
       const pieces = message.pieces as Pieces;
       const bodyBytes = Math.min(pieces.bytes, message.length - index * pieces.bytes);
@@ -129,7 +129,7 @@ export class FragmentSender {
         fragmentAt(message.payload, index, pieces.bytes),
       );
       packet.carry(message, index);
-      if (urgency === "prompt") this.#nextAt = at + 1;
+      if (priority === "prompt") this.#nextAt = at + 1;
       return true;
     }
     return false;
@@ -234,8 +234,8 @@ export class FragmentSender {
 }
 
 /** A message too long for the background lane uses the bulk lane, but keeps its low priority. */
-function isOfBackground({ urgency, length }: Outgoing): boolean {
-  return urgency === "background" && length <= BACKGROUND_SHARES_MAX * MEDIUM_BYTES_MAX;
+function isOfBackground({ priority, length }: Outgoing): boolean {
+  return priority === "background" && length <= BACKGROUND_SHARES_MAX * MEDIUM_BYTES_MAX;
 }
 
 /** It need not be a whole number. SHARE_BYTES is a power of two, so sums of it are exact. */

@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { Fifo } from "../fifo.ts";
 import { type FrameCursor, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
-import type { Urgency, Withdrawable } from "../service.ts";
+import type { Priority, Withdrawable } from "../service.ts";
 import { FragmentSender } from "./fragment-sender.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { MESSAGE_OVERHEAD_BYTES, Outgoing } from "./outgoing.ts";
@@ -75,7 +75,7 @@ export class Outbox {
   }
 
   /** False, and nothing queued, when the message is too long or the memory of the link is used up. */
-  submit(payload: Uint8Array, about: Withdrawable | undefined, urgency: Urgency = "prompt"): boolean {
+  submit(payload: Uint8Array, about: Withdrawable | undefined, priority: Priority = "prompt"): boolean {
     if (payload.length > this.#limits.messageBytesMax) return false;
     // Callers repeat unanswered messages, and on a slow path the copies would pile up faster than they leave.
     if (about !== undefined && this.isOnItsWay(about)) return true;
@@ -85,7 +85,7 @@ export class Outbox {
       if (this.#heldBytes + heldBytes > this.#limits.heldBytesMax) return false;
     }
     if (!this.#limits.memory.take(heldBytes)) return false;
-    const message = new Outgoing(payload, this.#orderNext++, about, urgency);
+    const message = new Outgoing(payload, this.#orderNext++, about, priority);
     this.#heldBytes += heldBytes;
     if (about !== undefined) this.#byPosition.set(positionKey(about), message);
     if (payload.length <= this.#wholeBytesMax) this.#whole.push(message);
@@ -109,10 +109,10 @@ export class Outbox {
     this.#fragmented.onWithdrawn();
   }
 
-  /** Whether a message of this urgency waits. Messages that fit one packet are always prompt. */
-  hasWork(urgency: Urgency): boolean {
-    if (urgency === "prompt" && this.#nextWhole() !== undefined) return true;
-    return this.#fragmented.hasWork(urgency);
+  /** Whether a message of this priority waits. Messages that fit one packet are always prompt. */
+  hasWork(priority: Priority): boolean {
+    if (priority === "prompt" && this.#nextWhole() !== undefined) return true;
+    return this.#fragmented.hasWork(priority);
   }
 
   /** Fills `cursor` with a piece from the background. */

@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { Urgency, Withdrawable } from "../service.ts";
+import type { Priority, Withdrawable } from "../service.ts";
 
 /** Bookkeeping that each message costs, beside its payload, when memory is counted. */
 export const MESSAGE_OVERHEAD_BYTES = 128;
@@ -29,7 +29,7 @@ export class Outgoing {
   /** Ascending in the order of `sendMessage`. */
   readonly order: number;
   readonly about: Withdrawable | undefined;
-  readonly urgency: Urgency;
+  readonly priority: Priority;
   /** The payload's length, which outlives the payload. */
   readonly length: number;
   payload: Uint8Array;
@@ -45,12 +45,12 @@ export class Outgoing {
     payload: Uint8Array,
     order: number,
     about: Withdrawable | undefined,
-    urgency: Urgency = "prompt",
+    priority: Priority = "prompt",
   ) {
     this.payload = payload;
     this.order = order;
     this.about = about;
-    this.urgency = urgency;
+    this.priority = priority;
     this.length = payload.length;
   }
 

@@ -1,7 +1,7 @@
 import { TICK_MS } from "../../base/limits.ts";
 import type { SentPacket, SentPackets } from "../delivery/retransmit.ts";
 import type { RttEstimator } from "../delivery/rtt.ts";
-import type { Urgency } from "../service.ts";
+import type { Priority } from "../service.ts";
 import { CongestionWindow } from "./congestion.ts";
 import { Deliveries } from "./deliveries.ts";
 import { Pace } from "./pace.ts";
@@ -90,13 +90,13 @@ export class Windows {
   }
 
   /** Call for each packet that is filled with messages. */
-  onPacked(urgency: Urgency): void {
-    this.#promptRun = urgency === "prompt" ? this.#promptRun + 1 : 0;
-    if (urgency === "background") this.#pace.spend(this.#datagramBytes);
+  onPacked(priority: Priority): void {
+    this.#promptRun = priority === "prompt" ? this.#promptRun + 1 : 0;
+    if (priority === "background") this.#pace.spend(this.#datagramBytes);
   }
 
   /** Call after a flush. Notes whether the congestion window held messages back. */
-  onFlushed(hasWork: (urgency: Urgency) => boolean): void {
+  onFlushed(hasWork: (priority: Priority) => boolean): void {
     const used = this.#sent.bytes / this.#congestion.windowBytes;
     const isPromptHeldBack = used >= 1 && hasWork("prompt");
     if (!isPromptHeldBack && !(used >= BACKGROUND_SHARE && hasWork("background"))) return;

@@ -96,10 +96,7 @@ export class DoorServer {
 
   /** Counts and sizes for the node's status. */
   get figures(): ReadonlyMap<string, number> {
-    const { user, system } = process.cpuUsage();
-    return new Map([...this.#listener.figures, ...this.#calls.figures])
-      .set("etcd_cpu_ms", (user + system) / 1_000)
-      .set("etcd_rss_bytes", process.memoryUsage.rss());
+    return new Map([...this.#listener.figures, ...this.#calls.figures]);
   }
 
   /** Rejects with the system's error. */

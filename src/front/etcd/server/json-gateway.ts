@@ -197,9 +197,9 @@ class JsonReader implements RequestReader {
   readonly #announcedBytes: number | undefined;
   /** The beginning of the next object, which was scanned, and the bytes after that. */
   #scanned: Buffer[] = [];
-  #rest: Buffer = Buffer.alloc(0);
+  #remainder: Buffer = Buffer.alloc(0);
   #depth = 0;
-  #place: "outside" | "string" | "escape" = "outside";
+  #state: "outside" | "string" | "escape" = "outside";
 
   constructor(name: MessageName, bytesMax: number, announcedBytes: number | undefined) {
     this.#name = name;
@@ -214,39 +214,39 @@ class JsonReader implements RequestReader {
   }
 
   push(chunk: Buffer): void {
-    this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+    this.#remainder = this.#remainder.length === 0 ? chunk : Buffer.concat([this.#remainder, chunk]);
     this.heldBytes += chunk.length;
   }
 
   next(): unknown {
     if (this.#depth === 0 && !this.#findStart()) return undefined;
     const end = this.#findEnd();
-    this.#scanned.push(this.#rest.subarray(0, end));
-    this.#rest = this.#rest.subarray(end);
-    if (this.heldBytes - this.#rest.length > this.#bytesMax) throw etcdError("requestTooLarge");
+    this.#scanned.push(this.#remainder.subarray(0, end));
+    this.#remainder = this.#remainder.subarray(end);
+    if (this.heldBytes - this.#remainder.length > this.#bytesMax) throw etcdError("requestTooLarge");
     if (this.#depth > 0) return undefined;
     const text = Buffer.concat(this.#scanned).toString();
-    [this.#scanned, this.heldBytes] = [[], this.#rest.length];
+    [this.#scanned, this.heldBytes] = [[], this.#remainder.length];
     return fromJson(this.#name, parsed(text), PARTS_MAX);
   }
 
   /** Drops white space. True if an object begins. */
   #findStart(): boolean {
-    const start = this.#rest.findIndex((byte) => byte > SPACE);
-    this.#rest = this.#rest.subarray(start === -1 ? this.#rest.length : start);
-    this.heldBytes = this.#rest.length;
-    if (start !== -1 && this.#rest[0] !== OPEN) throw invalid("the request must be a JSON object");
+    const start = this.#remainder.findIndex((byte) => byte > SPACE);
+    this.#remainder = this.#remainder.subarray(start === -1 ? this.#remainder.length : start);
+    this.heldBytes = this.#remainder.length;
+    if (start !== -1 && this.#remainder[0] !== OPEN) throw invalid("the request must be a JSON object");
     return start !== -1;
   }
 
   /** The position after the object, or the end of the bytes if it goes on. */
   #findEnd(): number {
-    const bytes = this.#rest;
+    const bytes = this.#remainder;
     for (let at = 0; at < bytes.length; at++) {
       const byte = bytes[at];
-      if (this.#place === "escape") this.#place = "string";
-      else if (byte === QUOTE) this.#place = this.#place === "string" ? "outside" : "string";
-      else if (this.#place === "string") this.#place = byte === BACKSLASH ? "escape" : "string";
+      if (this.#state === "escape") this.#state = "string";
+      else if (byte === QUOTE) this.#state = this.#state === "string" ? "outside" : "string";
+      else if (this.#state === "string") this.#state = byte === BACKSLASH ? "escape" : "string";
       else if (byte === OPEN) this.#depth++;
       else if (byte === CLOSE && --this.#depth === 0) return at + 1;
     }

@@ -72,8 +72,8 @@ export class PeerSender {
     const payload = encodeSnapshotMessage(this.#context.group, message);
     const link = this.#countedLink(to, payload);
     if (link === undefined) return;
-    const urgency = message.kind === "chunk" ? "background" : "prompt";
-    this.#context.transport.sendMessage(link, payload, undefined, urgency);
+    const priority = message.kind === "chunk" ? "background" : "prompt";
+    this.#context.transport.sendMessage(link, payload, undefined, priority);
   }
 
   /** Sends a packet that says nothing. The member's port refuses it if the process is dead. */

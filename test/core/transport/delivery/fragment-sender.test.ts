@@ -9,7 +9,7 @@ import { FragmentSender } from "../../../../src/core/transport/delivery/fragment
 import { Outgoing } from "../../../../src/core/transport/delivery/outgoing.ts";
 import { PART_ABANDON, SentPacket } from "../../../../src/core/transport/delivery/retransmit.ts";
 import { WithdrawMarks } from "../../../../src/core/transport/delivery/withdraw-marks.ts";
-import type { Urgency } from "../../../../src/core/transport/service.ts";
+import type { Priority } from "../../../../src/core/transport/service.ts";
 
 class Bench {
   readonly marks = new WithdrawMarks();
@@ -17,8 +17,8 @@ class Bench {
   readonly sender = new FragmentSender(1000, this.marks, (message) => this.released.push(message.order));
   #order = 0;
 
-  submit(bytes: number, position = 0, urgency: Urgency = "prompt"): void {
-    this.sender.submit(new Outgoing(new Uint8Array(bytes), this.#order++, { epoch: 0, position }, urgency));
+  submit(bytes: number, position = 0, priority: Priority = "prompt"): void {
+    this.sender.submit(new Outgoing(new Uint8Array(bytes), this.#order++, { epoch: 0, position }, priority));
   }
 
   withdraw(position: number): void {
@@ -27,11 +27,11 @@ class Bench {
   }
 
   /** The order of the message whose piece is sent next, and the piece; undefined when there is none. */
-  next(urgency: Urgency = "prompt"): { order: number; part: number; packet: SentPacket } | undefined {
+  next(priority: Priority = "prompt"): { order: number; part: number; packet: SentPacket } | undefined {
     const packet = new SentPacket();
     const cursor = { bytes: new Uint8Array(1100), offset: 0, end: 1100 };
     this.sender.packAbandons(cursor, packet);
-    if (packet.messages.length === 0) this.sender.packOne(cursor, packet, urgency);
+    if (packet.messages.length === 0) this.sender.packOne(cursor, packet, priority);
     const message = packet.messages[0];
     return message === undefined
       ? undefined
@@ -126,7 +126,8 @@ t.test("background messages leave room for others, and get their share", async (
   for (let count = 0; count < 30; count++) bench.submit(chunk, 0, "background");
   for (let count = 0; count < 100; count++) bench.submit(2000);
   bench.submit(MEDIUM_BYTES_MAX + 1);
-  const drain = (urgency: Urgency) => new Set(Array.from({ length: 6000 }, () => bench.next(urgency)?.order));
+  const drain = (priority: Priority) =>
+    new Set(Array.from({ length: 6000 }, () => bench.next(priority)?.order));
   const prompt = drain("prompt");
   const background = drain("background");
   t.equal(prompt.size - 1, MEDIUM_ACTIVE_MAX - BACKGROUND_SHARES_MAX + 1, "medium ones and the bulk one");
