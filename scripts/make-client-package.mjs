@@ -23,13 +23,8 @@ const manifest = {
   type: "module",
   engines: kvd.engines,
   exports: { ".": { types: `./${ENTRY}.d.ts`, default: `./${ENTRY}.js` } },
+  // The library also uses koffi and sodium-native if the program has them, but it needs no native code.
   dependencies: { protobufjs: kvd.dependencies.protobufjs },
-  // These make a busy client faster. It works without them, and so without any native code.
-  peerDependencies: {
-    koffi: `^${kvd.dependencies.koffi}`,
-    "sodium-native": `^${kvd.optionalDependencies["sodium-native"]}`,
-  },
-  peerDependenciesMeta: { koffi: { optional: true }, "sodium-native": { optional: true } },
 };
 
 const code = reachable(".js");
