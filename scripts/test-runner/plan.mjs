@@ -17,7 +17,7 @@ const SLOW = new RegExp(
     "bench/command",
     "hosts/",
     "bench/(?:micro|open-loop)",
-    "client/calls/(?:backlog|quorum-reads)",
+    "client/calls/(?:call-stream|quorum-reads)",
     "lab/(?:overload|chi/examples|storage-trial)",
     "node/runtime/(?:access/link-lifetimes|groups/(?:home-rest|lost-groups))",
   ].join("|"),

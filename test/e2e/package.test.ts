@@ -55,7 +55,7 @@ function shellIn(folder: string) {
     promisify(execFile)(program, args, { cwd: folder, env: { ...env, ...more } });
 }
 
-/** Packs the folders, installs them in a new project, and compiles PROGRAM there with `library` as its import. */
+/** Packs the folders, installs them in this order in a new project, and compiles PROGRAM there for `library`. */
 async function project(t: Test, folder: string, packages: readonly string[], library: string) {
   const run = shellIn(folder);
   writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
@@ -75,9 +75,9 @@ async function project(t: Test, folder: string, packages: readonly string[], lib
   await once(registry, "listening");
   const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}`;
   const flags = ["--no-audit", "--no-update-notifier", "--registry", url];
-  const installed = await run("npm", ["install", ...flags, ...packed.stdout.trim().split("\n")]);
+  for (const archive of packed.stdout.trim().split("\n"))
+    t.equal((await run("npm", ["install", ...flags, archive])).stderr, "", "no warning");
   t.strictSame(asked, [], "nothing is asked of a registry");
-  t.equal(installed.stderr, "", "no warning");
   writeFileSync(join(folder, "program.ts"), PROGRAM.replace("kvd/client", library));
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(STRICT));
   await run(process.execPath, [resolve("node_modules/typescript/bin/tsc"), "-p", "."]);
@@ -88,7 +88,7 @@ async function project(t: Test, folder: string, packages: readonly string[], lib
 t.test("both npm packages work in an empty folder, without a registry", { timeout: 600_000 }, async (t) => {
   await withDirectory(async (folder) => {
     const whole = await project(t, join(folder, "whole"), ["."], "kvd/client");
-    const needed = ["build/client", "node_modules/protobufjs", "node_modules/long"];
+    const needed = ["node_modules/long", "node_modules/protobufjs", "build/client"];
     const alone = await project(t, join(folder, "alone"), needed, "kvd-client");
     const run = (program: string, ...args: string[]) => whole(`node_modules/.bin/${program}`, args);
     for (const program of ["kvd", "kvadm", "kvcli", "kvlab"])
