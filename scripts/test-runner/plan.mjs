@@ -27,6 +27,7 @@ const isLong = (path) => LONG.test(path) || SLOW.test(path);
 const MERGE = new RegExp(
   [
     "^(?:compat|runbook|node/storage|tools/migration)/",
+    "client/calls/call-stream",
     "lab/(?:swarm\\.|overload/service-trial)",
     "cli/kvadm/verbs/(?:backup/backup|setup/move)",
     "e2e/(?:catch-up|consistency|durability|etcd-door|exactly-once|failover|http|killed-leader|users|watch)\\.",

@@ -143,6 +143,7 @@ export function rangeReplyBody(
   };
 }
 
+/** The answer of a range, a count or a sum by folder. */
 export function rangeField({
   items,
   more,
