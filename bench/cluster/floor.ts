@@ -3,7 +3,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { closeSync, fdatasyncSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextPass } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { open } from "lmdb";
 import type { Clock } from "../../src/core/base/seams.ts";
@@ -114,7 +114,7 @@ async function fdatasync(directory: string, clock: Clock): Promise<StepTimes> {
       fdatasyncSync(file);
       next += 1;
       // Now and then, so that this process still hears of signals.
-      if (next % 1000 === 0) await nextTurn();
+      if (next % 1000 === 0) await nextPass();
     });
   } finally {
     closeSync(file);

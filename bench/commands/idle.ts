@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RESTING_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-rest.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-quiescence.ts";
 import { median } from "../cluster/cell.ts";
 import { ECHO_PROGRAM } from "../cluster/floor.ts";
 import { activityOf, memoryOf } from "../cluster/process-usage.ts";
@@ -64,7 +64,7 @@ async function startEcho() {
   const echo = fork(ECHO_PROGRAM);
   const [port] = (await once(echo, "message")) as [number];
   const socket = createSocket("udp4");
-  const beating = setInterval(() => socket.send("beat", port, "127.0.0.1"), RESTING_HEARTBEAT_MS);
+  const beating = setInterval(() => socket.send("beat", port, "127.0.0.1"), QUIESCENT_HEARTBEAT_MS);
   const stop = (): void => {
     clearInterval(beating);
     socket.close();

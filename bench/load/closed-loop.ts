@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextPass, setTimeout as sleep } from "node:timers/promises";
 import { Latencies, type Loop, type LoopResult } from "./loop.ts";
 
 /**
@@ -26,7 +26,7 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
         firstError ??= error;
         if (phase !== "warm-up") errors += 1;
         // A request that is refused at once must not keep the timers from running.
-        await nextTurn();
+        await nextPass();
         sentMs = clock.nowMs();
       }
     }

@@ -51,9 +51,9 @@ class Applier {
     if (this.#overlay.slots < SLOTS_UNFLUSHED_MAX) return;
     this.#overlay.seal();
     for (
-      let slice = this.#overlay.nextSlice(this.#next);
+      let slice = this.#overlay.nextFlush(this.#next);
       slice;
-      slice = this.#overlay.nextSlice(this.#next)
+      slice = this.#overlay.nextFlush(this.#next)
     ) {
       this.#overlay.flushed(slice.watermark);
     }

@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ballot, HOME_GROUP, nodeId, slot } from "../../src/core/base/ids.ts";
 import type { Message } from "../../src/core/paxos/messages.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/core/wire/client-codec.ts";
 import {
@@ -74,9 +74,9 @@ function decodes<T>(decode: (bytes: Uint8Array) => T | string, bytes: Uint8Array
 }
 
 function pair(name: string, message: Message): readonly MicroCase[] {
-  const bytes = encodePeer(GROUP_ZERO, message);
+  const bytes = encodePeer(HOME_GROUP, message);
   return [
-    times(`encode ${name}, ${bytes.length} B`, () => encodePeer(GROUP_ZERO, message)),
+    times(`encode ${name}, ${bytes.length} B`, () => encodePeer(HOME_GROUP, message)),
     times(`decode ${name}, ${bytes.length} B`, decodes(decodePeer, bytes)),
   ];
 }

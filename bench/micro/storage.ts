@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ballot, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import { ballot, HOME_GROUP, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
 import type { Fatal } from "../../src/core/base/seams.ts";
 import { NO_CHANGES } from "../../src/core/kv/memtable/packed-rows.ts";
 import type { Row } from "../../src/core/kv/slot-effects.ts";
@@ -74,10 +74,10 @@ class Disk {
       this.#firstKept = offsetSlot(this.#next, -SLOTS_KEPT / 2);
       writes.push({ kind: "truncate", below: this.#firstKept });
     }
-    this.#storage.writeLog([{ kind: "group", group: GROUP_ZERO, writes }], done);
+    this.#storage.writeLog([{ kind: "group", group: HOME_GROUP, writes }], done);
   }
 
-  /** One slice of `count` random keys into the state. */
+  /** One flush of `count` random keys into the state. */
   flush(count: number, value: Uint8Array, done: () => void): void {
     const rows: Row[] = [];
     for (const index of this.#indexes(count)) {
@@ -100,7 +100,7 @@ class Disk {
       changes: NO_CHANGES,
       membership,
     };
-    this.#storage.state(GROUP_ZERO).flush(slice, done);
+    this.#storage.state(HOME_GROUP).flush(slice, done);
   }
 
   async close(): Promise<void> {
@@ -108,7 +108,7 @@ class Disk {
     rmSync(this.#directory, { recursive: true });
   }
 
-  /** Distinct, ascending: a slice holds each row once. */
+  /** Distinct, ascending: a flush holds each row once. */
   #indexes(count: number): readonly number[] {
     const indexes = new Set<number>();
     while (indexes.size < count) indexes.add(this.#random.below(KEYS));

@@ -78,7 +78,7 @@ class Loopback {
 
   #handler(): LinkHandler {
     return {
-      admit: () => ({ kind: "accept", reply: NOTHING, replaces: [] }),
+      judge: () => ({ kind: "accept", reply: NOTHING, replaces: [] }),
       onUp: (link, _body, _from, initiator) => {
         if (initiator) this.#link = link;
       },

@@ -19,7 +19,7 @@ const SLOW = new RegExp(
     "bench/(?:micro|open-loop)",
     "client/calls/(?:call-stream|quorum-reads)",
     "lab/(?:overload|chi/examples|storage-trial)",
-    "node/runtime/(?:access/link-lifetimes|groups/(?:home-rest|lost-groups))",
+    "node/runtime/(?:access/link-lifetimes|groups/(?:home-quiescence|lost-groups))",
   ].join("|"),
 );
 const isLong = (path) => LONG.test(path) || SLOW.test(path);

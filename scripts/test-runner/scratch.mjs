@@ -9,7 +9,7 @@ const MEMORY_FREE_BYTES_MIN = 8 * 2 ** 30;
 
 /**
  * On a disk, one test that writes much stalls the syncs of all others, and their clusters elect new leaders. So the
- * tests keep their files in memory if there is room, programs may run from there, and TMPDIR names no other place.
+ * tests keep their files in memory if there is space, programs may run from there, and TMPDIR names no other place.
  */
 function scratchParent() {
   if (process.env.TMPDIR !== undefined || !existsSync("/proc/mounts")) return tmpdir();

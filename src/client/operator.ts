@@ -160,7 +160,7 @@ export class Operator {
     return sideLogPage(this.#caller, wholeNumber(from, "from"), options);
   }
 
-  /** Makes a fenced node replace its state with another member's. */
+  /** Makes a quarantined node replace its state with another member's. */
   async refetch(address: Address, options: RequestOptions = {}): Promise<void> {
     const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);

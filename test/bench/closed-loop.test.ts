@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
 import { runClosedLoop } from "../../bench/load/closed-loop.ts";
 
@@ -22,7 +22,7 @@ t.test("as many requests wait at once as were asked for, never more", async (t) 
     request: async () => {
       waiting += 1;
       most = Math.max(most, waiting);
-      await nextTurn();
+      await nextPass();
       waiting -= 1;
     },
   });
@@ -46,7 +46,7 @@ t.test("only what was answered within the window counts", async (t) => {
       phase = "after";
     },
     request: async () => {
-      await nextTurn();
+      await nextPass();
       answered += 1;
       if (phase === "window") inWindow += 1;
     },
@@ -84,13 +84,13 @@ t.test("a stall that outlasts the window counts, whether it ends in an answer or
       isStalled = true;
     },
     onEnd: async () => {
-      while (stalled.length < 2) await nextTurn();
+      while (stalled.length < 2) await nextPass();
       nowMs += 3000;
       stalled[0]?.resolve();
       stalled[1]?.reject(new Error("no answer"));
     },
     request: () =>
-      isStalled ? new Promise<void>((resolve, reject) => stalled.push({ resolve, reject })) : nextTurn(),
+      isStalled ? new Promise<void>((resolve, reject) => stalled.push({ resolve, reject })) : nextPass(),
   });
   t.equal(result.errors, 1);
   t.ok(Math.abs(result.max - 3000) < 5, `${result.max} is 3,000 ms but for the histogram's grain`);
@@ -105,7 +105,7 @@ t.test("percentiles are of the time from sending to the answer", async (t) => {
     windowMs: 10,
     clock: { nowMs: () => nowMs, wallMs: () => 0 },
     request: async () => {
-      await nextTurn();
+      await nextPass();
       nowMs += 4;
     },
   });

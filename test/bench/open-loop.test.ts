@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
 import { runOpenLoop } from "../../bench/load/open-loop.ts";
 
@@ -15,7 +15,7 @@ function offer(answers: (nowMs: number) => boolean) {
     request: () => new Promise<void>((resolve) => waiting.push(resolve)),
     tick: () => {
       if (answers(++nowMs)) for (const answer of waiting.splice(0)) answer();
-      return nextTurn();
+      return nextPass();
     },
     onStart: () => undefined,
     onEnd: () => undefined,

@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import { BALLOT_ZERO, HOME_GROUP, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
 import { ChainDigest } from "../../src/core/paxos/log/digest.ts";
 import type { Membership } from "../../src/core/paxos/membership/membership.ts";
 import type { Value } from "../../src/core/paxos/value.ts";
@@ -83,15 +83,15 @@ export async function makeLeft(path: string, left: Left): Promise<void> {
   await write(storage, promise(Math.max(1, ...rounds)), ...entries, ...(learned > 1 ? [mark] : []));
   await replayed(storage, slot(flushed), (at) => left.applied?.[at - 1]?.value ?? valueAt(at));
   if (left.firstKept !== undefined) await write(storage, truncate(left.firstKept));
-  if (left.hasSnapshot === true) await new Promise((resolve) => storage.snapshots(GROUP_ZERO).write(resolve));
+  if (left.hasSnapshot === true) await new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
   await storage.close();
 }
 
 function replayed(storage: Storage, end: Slot, valueAt: (at: Slot) => Value): Promise<void> {
   return new Promise((resolve, reject) => {
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     const onEnd = (error?: unknown): void => (error === undefined ? resolve() : reject(error));
-    new Replay({ group: GROUP_ZERO, ...deps, state, end, valueAt, onApplied: () => undefined, onEnd });
+    new Replay({ group: HOME_GROUP, ...deps, state, end, valueAt, onApplied: () => undefined, onEnd });
   });
 }
 

@@ -5,7 +5,7 @@ import { present } from "../../src/core/base/assert.ts";
 import { copyBytes } from "../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
 import type { Failure } from "../../src/core/base/errors.ts";
-import { GROUP_ZERO, NOBODY, type NodeId, nodeId, type Slot } from "../../src/core/base/ids.ts";
+import { HOME_GROUP, NOBODY, type NodeId, nodeId, type Slot } from "../../src/core/base/ids.ts";
 import type {
   Address,
   Clock,
@@ -278,7 +278,7 @@ export class FakeNode {
           get events() {
             return world.events;
           },
-          machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) },
+          machine: { ownedShards: new OwnedShards(HOME_GROUP, undefined) },
         },
         replies: {
           answer: (origin, body) => this.#reply(origin, body),
@@ -305,7 +305,7 @@ export class FakeNode {
         crypto: world.crypto,
         transmit: (to, datagram) => network.send(to, datagram),
         handler: {
-          admit: () => ({ kind: "accept", reply: this.#welcome(), replaces: [] }),
+          judge: () => ({ kind: "accept", reply: this.#welcome(), replaces: [] }),
           onUp: () => undefined,
           onDown: () => undefined,
           onPayload: (link, payload) => this.#onPayload(link, payload),

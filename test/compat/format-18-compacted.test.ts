@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import { EventHistory } from "../../src/core/kv/history/event-history.ts";
 import { PastRecord } from "../../src/core/kv/history/past-record.ts";
 import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
@@ -24,7 +24,7 @@ t.test(
     const directory = dirname(scratch(t));
     execFileSync("tar", ["xzf", ARCHIVE, "-C", directory]);
     const storage = await openDataDirectory(join(directory, "n2"), deps);
-    const disk = storage.state(GROUP_ZERO);
+    const disk = storage.state(HOME_GROUP);
     const { watermark, meta, digest, stateHash, membership } = disk.recovered;
     t.match(meta, { revision: 7, compacted: 3 });
     const state = new Overlay(disk, watermark);
@@ -35,9 +35,9 @@ t.test(
         .effects,
     );
     state.seal();
-    const slice = state.nextSlice(slot(watermark + 1));
-    if (slice === undefined) throw new Error("it is sealed");
-    await flush(disk, { ...slice, digest, stateHash, membership });
+    const flushBatch = state.nextFlush(slot(watermark + 1));
+    if (flushBatch === undefined) throw new Error("it is sealed");
+    await flush(disk, { ...flushBatch, digest, stateHash, membership });
 
     const source = { state: disk, events: new EventHistory(disk, machine) };
     const at = (key: string, revision: number): string => {

@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import { GROUP_ZERO } from "../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
 import type { Row } from "../../src/core/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/core/kv/state.ts";
@@ -9,16 +9,16 @@ import {
   comparable,
   entryWrite,
   flush,
+  flushOf,
   learned,
   pattern,
   promise,
   record,
-  sliceOf,
   write,
 } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
-/** The most rows that a slice trims if it adds none. */
+/** The most rows that a flush trims if it adds none. */
 const TRIMMED_MAX = 1024;
 
 /** The contract of every storage for the changes of keys. */
@@ -35,8 +35,8 @@ export function changeContract(t: Test, make: MakeStorage): void {
       eventRow(1, changed("e", 12), changed("f", 12)),
       eventRow(2, large),
     ];
-    await flush(first.state(GROUP_ZERO), changeSlice(1, rows.slice(0, 2)));
-    await flush(first.state(GROUP_ZERO), changeSlice(2, rows.slice(2)));
+    await flush(first.state(HOME_GROUP), changeFlush(1, rows.slice(0, 2)));
+    await flush(first.state(HOME_GROUP), changeFlush(2, rows.slice(2)));
     const check = (state: StateStorage): void => {
       const from = (revision: number) => comparable([...state.eventRows(revision)]);
       t.same(from(1), comparable(rows));
@@ -46,10 +46,10 @@ export function changeContract(t: Test, make: MakeStorage): void {
       t.same(from(2 ** 33), comparable(rows.slice(4)));
       t.same(from(2 ** 33 + 1), []);
     };
-    check(first.state(GROUP_ZERO));
+    check(first.state(HOME_GROUP));
     await first.close();
     const second = await subject.open();
-    check(second.state(GROUP_ZERO));
+    check(second.state(HOME_GROUP));
     await second.close();
     await subject.dispose();
   });
@@ -58,15 +58,15 @@ export function changeContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 10);
-    await flush(first.state(GROUP_ZERO), changeSlice(1, [tombstone("a", 2 ** 40), tombstone("b", 6)]));
+    await flush(first.state(HOME_GROUP), changeFlush(1, [tombstone("a", 2 ** 40), tombstone("b", 6)]));
     await flush(
-      first.state(GROUP_ZERO),
-      changeSlice(2, [tombstone("b", undefined), tombstone("c", undefined)]),
+      first.state(HOME_GROUP),
+      changeFlush(2, [tombstone("b", undefined), tombstone("c", undefined)]),
     );
-    await flush(first.state(GROUP_ZERO), changeSlice(3, [tombstone("a", 2 ** 40 + 1)]));
+    await flush(first.state(HOME_GROUP), changeFlush(3, [tombstone("a", 2 ** 40 + 1)]));
     await first.close();
     const second = await subject.open();
-    const state = second.state(GROUP_ZERO);
+    const state = second.state(HOME_GROUP);
     t.same(
       ["a", "b", "c"].map((key) => state.tombstone(bytesOf(key))),
       [2 ** 40 + 1, undefined, undefined],
@@ -85,17 +85,17 @@ export function changeContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 20);
-    const state = first.state(GROUP_ZERO);
-    await flush(state, changeSlice(1, backlog()));
+    const state = first.state(HOME_GROUP);
+    await flush(state, changeFlush(1, backlog()));
     // The tombstone of a key that was recreated and deleted again has the later revision.
     await flush(
       state,
-      changeSlice(2, [eventRow(0, changed("k10", 3000, "deleted")), tombstone("k10", 3000)]),
+      changeFlush(2, [eventRow(0, changed("k10", 3000, "deleted")), tombstone("k10", 3000)]),
     );
     let left = [...state.eventRows(1)].length;
     t.equal(left, 2501, "nothing is forgotten yet");
     for (let slot = 3; slot <= 6; slot++) {
-      await flush(state, changeSlice(slot, [], 2200));
+      await flush(state, changeFlush(slot, [], 2200));
       const now = [...state.eventRows(1)].length;
       t.ok(left - now <= TRIMMED_MAX, `${left - now} at once`);
       left = now;
@@ -105,24 +105,24 @@ export function changeContract(t: Test, make: MakeStorage): void {
     t.same(keys, [3000, undefined, undefined, 2210]);
     await first.close();
     const second = await subject.open();
-    t.equal(second.state(GROUP_ZERO).recovered.watermark, 7, "and what is left is all that there should be");
+    t.equal(second.state(HOME_GROUP).recovered.watermark, 7, "and what is left is all that there should be");
     await second.close();
     await subject.dispose();
   });
 
-  t.test("a slice may remove a tombstone with its change, and write it again", async (t) => {
+  t.test("a flush may remove a tombstone with its change, and write it again", async (t) => {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 10);
-    const state = first.state(GROUP_ZERO);
-    await flush(state, changeSlice(1, [eventRow(0, changed("k", 4, "deleted")), tombstone("k", 4)]));
-    await flush(state, changeSlice(2, [eventRow(0, changed("k", 9, "deleted")), tombstone("k", 9)], 4));
+    const state = first.state(HOME_GROUP);
+    await flush(state, changeFlush(1, [eventRow(0, changed("k", 4, "deleted")), tombstone("k", 4)]));
+    await flush(state, changeFlush(2, [eventRow(0, changed("k", 9, "deleted")), tombstone("k", 9)], 4));
     t.equal(state.tombstone(bytesOf("k")), 9);
     t.equal([...state.eventRows(1)].length, 1);
     await first.close();
     const second = await subject.open();
-    t.equal(second.state(GROUP_ZERO).tombstone(bytesOf("k")), 9);
-    t.equal(second.state(GROUP_ZERO).recovered.watermark, 3);
+    t.equal(second.state(HOME_GROUP).tombstone(bytesOf("k")), 9);
+    t.equal(second.state(HOME_GROUP).recovered.watermark, 3);
     await second.close();
     await subject.dispose();
   });
@@ -155,8 +155,8 @@ function tombstone(key: string, revision: number | undefined): Row {
 }
 
 /** One slot, which leaves no key. */
-function changeSlice(at: number, rows: readonly Row[], compacted = 0) {
-  return { ...sliceOf(at, at + 1, rows, 0), meta: { ...FRESH_META, compacted } };
+function changeFlush(at: number, rows: readonly Row[], compacted = 0) {
+  return { ...flushOf(at, at + 1, rows, 0), meta: { ...FRESH_META, compacted } };
 }
 
 async function learn(storage: Storage, end: number): Promise<void> {

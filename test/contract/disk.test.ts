@@ -53,7 +53,7 @@ function diskContract(t: Test, make: (t: Test) => readonly [Disk, string, FlipKe
     t.same([disk.list(path), disk.exists(`${path}/b/file`), disk.isFull(path)], [[], false, false]);
   });
 
-  t.test("a file is overwritten in place, and a write ends in a later turn", async (t) => {
+  t.test("a file is overwritten in place, and a write ends in a later iteration", async (t) => {
     const [disk, path] = make(t);
     disk.overwrite(path, [Uint8Array.of(1, 2), Uint8Array.of(3, 4)]);
     disk.overwrite(path, [key(5)]);
@@ -183,7 +183,7 @@ t.test("the simulated disk", async (t) =>
   }),
 );
 
-t.test("a full disk refuses to grow, keeps its commits, and works again when there is room", async (t) => {
+t.test("a full disk refuses to grow, keeps its commits, and works again when there is space", async (t) => {
   const child = [process.execPath, join(import.meta.dirname, "fill-disk.js")] as const;
   const check = (t: Test, [program, ...args]: readonly [string, ...string[]]) => {
     const { stdout, stderr } = spawnSync(program, args, { encoding: "utf8", timeout: 60_000 });

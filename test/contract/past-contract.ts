@@ -3,7 +3,7 @@ import type { Test } from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST, type ClusterVersion } from "../../src/core/base/cluster-version.ts";
-import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
 import { EventHistory } from "../../src/core/kv/history/event-history.ts";
 import { PastCount } from "../../src/core/kv/history/past-count.ts";
@@ -21,7 +21,7 @@ import { openChunk, RowJoiner } from "../../src/node/storage/format/snapshot-chu
 import type { StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import { batch, command, del, TestState, text } from "../core/kv/test-state.ts";
 import { installFrom, learn, snapshotOf } from "./snapshot-contract.ts";
-import { crypto, flush, pattern, sliceOf } from "./storage-fixture.ts";
+import { crypto, flush, flushOf, pattern } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
 const KEYS = 12;
@@ -36,7 +36,7 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const storage = await subject.open();
     await learn(storage, 200);
     const random = new SeededRandom(30);
-    const store = new PastStore(storage.state(GROUP_ZERO));
+    const store = new PastStore(storage.state(HOME_GROUP));
     for (let round = 0; round < 150; round++) {
       for (let left = random.between(1, 3); left > 0; left--) {
         const key = random.below(1 + random.below(KEYS));
@@ -56,12 +56,12 @@ export function pastContract(t: Test, make: MakeStorage): void {
     await subject.dispose();
   });
 
-  t.test("a trim that lags behind the slices loses no record", async (t) => {
+  t.test("a trim that lags behind the flushes loses no record", async (t) => {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 20);
-    const store = new PastStore(storage.state(GROUP_ZERO));
-    // One slice trims about 4 MiB, so the first rounds take two more slices to go.
+    const store = new PastStore(storage.state(HOME_GROUP));
+    // One flush trims about 4 MiB, so the first rounds take two more flushes to go.
     for (let round = 0; round < 6; round++) {
       store.plan(put(0, 5, round), put(1, 100, round));
       for (const key of round < 4 ? [2, 3, 4] : []) store.plan(put(key, 900_000, round));
@@ -88,10 +88,10 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const store = await withOldKeysChanged(first, true);
     await first.close();
     const [second, copy] = [await source.open(), await target.open()];
-    store.restartOn(second.state(GROUP_ZERO));
+    store.restartOn(second.state(HOME_GROUP));
     t.doesNotThrow(() => store.check());
     await installFrom(second, copy, await snapshotOf(second));
-    store.restartOn(copy.state(GROUP_ZERO));
+    store.restartOn(copy.state(HOME_GROUP));
     t.doesNotThrow(() => store.check());
     for (const storage of [second, copy]) await storage.close();
     for (const subject of [source, target]) await subject.dispose();
@@ -102,12 +102,12 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const [storage, copy] = [await source.open(), await target.open()];
     const store = await withOldKeysChanged(storage, false);
     const manifest = await snapshotOf(storage);
-    const chunk = present(storage.snapshots(GROUP_ZERO).readChunk(0), "it is sound");
+    const chunk = present(storage.snapshots(HOME_GROUP).readChunk(0), "it is sound");
     const rows = new RowJoiner().add(present(openChunk(crypto, 0, chunk), "it is sound"));
     t.equal(manifest.chunks, 1);
     t.ok(rows.every(({ table }) => ROW_TABLES.indexOf(table) <= ROW_TABLES.indexOf("tombstones")));
     await installFrom(storage, copy, manifest);
-    store.restartOn(copy.state(GROUP_ZERO));
+    store.restartOn(copy.state(HOME_GROUP));
     t.same(store.rangeAt(store.compacted), { kind: "forgotten", since: store.compacted + 1 });
     t.equal(store.countAt(store.compacted), 3, "a count needs no record");
     for (const one of [storage, copy]) await one.close();
@@ -122,7 +122,7 @@ function put(key: number, bytes: number, seed: number): Operation {
 /** Three keys leave the history, and are then overwritten or deleted. */
 async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promise<PastStore> {
   await learn(storage, 10);
-  const store = new PastStore(storage.state(GROUP_ZERO));
+  const store = new PastStore(storage.state(HOME_GROUP));
   store.plan(...VALUE_BYTES.map((bytes, key) => put(key, bytes, 1)));
   store.planCompaction(0);
   store.apply();
@@ -184,9 +184,9 @@ export class PastStore {
   async flush(): Promise<void> {
     this.#overlay.seal();
     while (this.#overlay.slots > 0) {
-      const slice = present(this.#overlay.nextSlice(slot(this.#next)), "it is sealed");
-      await flush(this.disk, { ...sliceOf(slice.from, slice.watermark, [], 0), ...slice });
-      this.#overlay.flushed(slice.watermark);
+      const flushBatch = present(this.#overlay.nextFlush(slot(this.#next)), "it is sealed");
+      await flush(this.disk, { ...flushOf(flushBatch.from, flushBatch.watermark, [], 0), ...flushBatch });
+      this.#overlay.flushed(flushBatch.watermark);
     }
   }
 
@@ -200,7 +200,7 @@ export class PastStore {
     return new PastRange(this.#source(), { ...EVERY_KEY, ...page, revision }).run(new WorkBudget(2 ** 30));
   }
 
-  /** Counts in the smallest turns, and in several requests. */
+  /** Counts in the smallest iterations, and in several requests. */
   countAt(revision: number, Count: typeof PastCount | typeof RecentCount = PastCount, workMax = 5): number {
     let keys = 0;
     for (let start: Uint8Array | undefined = EMPTY_BYTES; start !== undefined; ) {

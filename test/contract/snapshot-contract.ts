@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
 import type { Row } from "../../src/core/kv/slot-effects.ts";
 import type { MachineMeta } from "../../src/core/kv/state.ts";
@@ -15,13 +15,13 @@ import {
   comparable,
   entryWrite,
   flush,
+  flushOf,
   IDENTITY,
   keyRow,
   learned,
   pattern,
   promise,
   record,
-  sliceOf,
   slotsOf,
   truncate,
   write,
@@ -34,28 +34,28 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const source = await make(t);
     const storage = await source.open();
     await learn(storage, 200);
-    const changes = new Changes(storage.state(GROUP_ZERO), 1);
+    const changes = new Changes(storage.state(HOME_GROUP), 1);
     for (let round = 1; round <= 3; round++) {
       for (let count = 0; count < 20; count++) await changes.flushOne();
       let manifest: SnapshotManifest | undefined;
-      storage.snapshots(GROUP_ZERO).write((made) => {
+      storage.snapshots(HOME_GROUP).write((made) => {
         manifest = made;
       });
-      t.equal(storage.snapshots(GROUP_ZERO).isWriting, true);
+      t.equal(storage.snapshots(HOME_GROUP).isWriting, true);
       // The snapshot may end at any of these watermarks.
-      const contents = new Map([[changes.watermark, contentOf(storage.state(GROUP_ZERO))]]);
+      const contents = new Map([[changes.watermark, contentOf(storage.state(HOME_GROUP))]]);
       while (manifest === undefined) {
         await changes.flushOne();
-        contents.set(changes.watermark, contentOf(storage.state(GROUP_ZERO)));
+        contents.set(changes.watermark, contentOf(storage.state(HOME_GROUP)));
       }
-      t.equal(storage.snapshots(GROUP_ZERO).isWriting, false);
-      t.same(comparable(storage.snapshots(GROUP_ZERO).latest), comparable(manifest));
+      t.equal(storage.snapshots(HOME_GROUP).isWriting, false);
+      t.same(comparable(storage.snapshots(HOME_GROUP).latest), comparable(manifest));
       t.equal(manifest.digest, manifest.watermark * 31);
 
       const target = await make(t);
       const copy = await target.open();
       await installFrom(storage, copy, manifest);
-      const isSame = contentOf(copy.state(GROUP_ZERO)) === contents.get(manifest.watermark);
+      const isSame = contentOf(copy.state(HOME_GROUP)) === contents.get(manifest.watermark);
       t.ok(isSame, `round ${round}: ${contents.size} slices, ${manifest.chunks} chunks`);
       await copy.close();
       await target.dispose();
@@ -68,14 +68,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const source = await make(t);
     const storage = await source.open();
     await learn(storage, 400);
-    const changes = new Changes(storage.state(GROUP_ZERO), 2);
+    const changes = new Changes(storage.state(HOME_GROUP), 2);
     for (let count = 0; count < 40; count++) await changes.flushOne();
     const target = await make(t);
     const copy = await target.open();
-    const snapshots = storage.snapshots(GROUP_ZERO);
-    const receiver = copy.snapshots(GROUP_ZERO).receive(undefined);
+    const snapshots = storage.snapshots(HOME_GROUP);
+    const receiver = copy.snapshots(HOME_GROUP).receive(undefined);
     const building = new Promise<BuiltState>((resolve) => receiver.build(resolve));
-    const contents = new Map([[changes.watermark, contentOf(storage.state(GROUP_ZERO))]]);
+    const contents = new Map([[changes.watermark, contentOf(storage.state(HOME_GROUP))]]);
     const writing = snapshotOf(storage);
     let promised = 0;
     for (let { draft } = snapshots; draft !== undefined; { draft } = snapshots) {
@@ -83,7 +83,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       for (let index = receiver.nextMissing(0); index < draft.chunks; index++)
         t.ok(receiver.add(index, draft.readChunk(index) ?? new Uint8Array(0), () => undefined));
       await changes.flushOne();
-      contents.set(changes.watermark, contentOf(storage.state(GROUP_ZERO)));
+      contents.set(changes.watermark, contentOf(storage.state(HOME_GROUP)));
     }
     t.ok(receiver.nextMissing(0) > 0, "chunks came before the manifest");
     const manifest = await writing;
@@ -91,7 +91,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     receiver.describe(manifest);
     await addAll(storage, receiver);
     await install(copy, manifest, await building);
-    t.ok(contentOf(copy.state(GROUP_ZERO)) === contents.get(manifest.watermark));
+    t.ok(contentOf(copy.state(HOME_GROUP)) === contents.get(manifest.watermark));
     await copy.close();
     await target.dispose();
     await storage.close();
@@ -105,22 +105,22 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await write(copy, promise(7), entryWrite(2, pattern(9, 2)), entryWrite(49, pattern(9, 3)));
     await write(copy, entryWrite(50, pattern(9, 4)), entryWrite(60, pattern(3000, 5), { round: 6 }));
     await installFrom(storage, copy, manifest);
-    const { recovered } = copy.state(GROUP_ZERO);
+    const { recovered } = copy.state(HOME_GROUP);
     t.equal(recovered.watermark, 50);
     t.equal(recovered.digest, 50 * 31);
     t.same(comparable(recovered.membership), comparable(IDENTITY.genesis));
-    t.equal(copy.logReader(GROUP_ZERO).read(slot(49)), undefined);
-    t.type(copy.logReader(GROUP_ZERO).read(slot(60)), "object");
+    t.equal(copy.logReader(HOME_GROUP).read(slot(49)), undefined);
+    t.type(copy.logReader(HOME_GROUP).read(slot(60)), "object");
     await write(copy, entryWrite(51, pattern(10, 6), { round: 7 }), learned(51));
-    await flush(copy.state(GROUP_ZERO), sliceOf(50, 51, [], 20));
+    await flush(copy.state(HOME_GROUP), flushOf(50, 51, [], 20));
     await copy.close();
     const again = await target.open();
-    const log = again.recoverLog(GROUP_ZERO);
+    const log = again.recoverLog(HOME_GROUP);
     t.match(log, { promised: bal(7), firstKept: 50, learned: 51, digest: 51 * 31, end: 61, damaged: [] });
     t.same(slotsOf(acceptedOf(again)), [51, 60]);
-    t.equal(again.state(GROUP_ZERO).recovered.watermark, 51);
+    t.equal(again.state(HOME_GROUP).recovered.watermark, 51);
     t.same(
-      comparable(again.snapshots(GROUP_ZERO).latest?.hash),
+      comparable(again.snapshots(HOME_GROUP).latest?.hash),
       comparable(manifest.hash),
       "and is one to give away",
     );
@@ -135,7 +135,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.ok(manifest.chunks > 3);
     const target = await make(t);
     const first = await target.open();
-    const snapshots = first.snapshots(GROUP_ZERO);
+    const snapshots = first.snapshots(HOME_GROUP);
     const parsed = snapshots.manifestOf(manifest.encoded);
     t.same(comparable(parsed), comparable(manifest));
     const receiver = snapshots.receive(manifest);
@@ -146,21 +146,21 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await first.close();
 
     const second = await target.open();
-    const { receiving } = second.snapshots(GROUP_ZERO);
+    const { receiving } = second.snapshots(HOME_GROUP);
     if (receiving === undefined) throw new Error("nothing is being received");
     t.same(comparable(receiving.manifest), comparable(manifest));
     t.equal(receiving.nextMissing(0), 1);
-    t.equal(second.snapshots(GROUP_ZERO).receive(manifest), receiving, "the same one goes on");
+    t.equal(second.snapshots(HOME_GROUP).receive(manifest), receiving, "the same one goes on");
     await addAll(storage, receiving);
     const built = await new Promise((resolve) => receiving.build(resolve));
     t.match(built, { kind: "built" });
     await second.close();
 
     const third = await target.open();
-    t.equal(third.state(GROUP_ZERO).recovered.watermark, 1, "nothing was installed");
+    t.equal(third.state(HOME_GROUP).recovered.watermark, 1, "nothing was installed");
     await installFrom(storage, third, manifest);
-    t.equal(third.state(GROUP_ZERO).recovered.watermark, 50);
-    t.equal(third.snapshots(GROUP_ZERO).receiving, undefined);
+    t.equal(third.state(HOME_GROUP).recovered.watermark, 50);
+    t.equal(third.snapshots(HOME_GROUP).receiving, undefined);
     await third.close();
     await target.dispose();
     await storage.close();
@@ -171,9 +171,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     const target = await make(t);
     const copy = await target.open();
-    const snapshots = copy.snapshots(GROUP_ZERO);
+    const snapshots = copy.snapshots(HOME_GROUP);
     const receiver = snapshots.receive(manifest);
-    const chunk = storage.snapshots(GROUP_ZERO).readChunk(0) ?? new Uint8Array(0);
+    const chunk = storage.snapshots(HOME_GROUP).readChunk(0) ?? new Uint8Array(0);
     const never = (): void => {
       t.fail("done");
     };
@@ -185,7 +185,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.equal(receiver.add(0, chunk, never), false, "again");
     t.equal(snapshots.manifestOf(new Uint8Array(7)), undefined);
     t.equal(snapshots.manifestOf(manifest.encoded.with(7, 1)), undefined, "of another cluster");
-    await flush(storage.state(GROUP_ZERO), sliceOf(50, 51, [keyRow(bytesOf("k"), undefined)], 3000));
+    await flush(storage.state(HOME_GROUP), flushOf(50, 51, [keyRow(bytesOf("k"), undefined)], 3000));
     const next = await snapshotOf(storage);
     const other = snapshots.receive(next);
     t.equal(other.nextMissing(0), 0);
@@ -200,15 +200,15 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     const target = await make(t);
     const copy = await target.open();
-    const receiver = copy.snapshots(GROUP_ZERO).receive(manifest);
+    const receiver = copy.snapshots(HOME_GROUP).receive(manifest);
     await addAll(storage, receiver, 1);
     // Only the hash shows that the value differs.
     const rows = [keyRow(keyAt(0), record(pattern(300, 77)))];
-    await flush(storage.state(GROUP_ZERO), sliceOf(50, 51, rows, 3000));
+    await flush(storage.state(HOME_GROUP), flushOf(50, 51, rows, 3000));
     await snapshotOf(storage);
     await add(storage, receiver, 0);
     t.same(await new Promise((resolve) => receiver.build(resolve)), { kind: "damaged" });
-    t.equal(copy.snapshots(GROUP_ZERO).receiving, undefined, "all of it is dropped");
+    t.equal(copy.snapshots(HOME_GROUP).receiving, undefined, "all of it is dropped");
     await copy.close();
     await target.dispose();
     await storage.close();
@@ -223,8 +223,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await installFrom(storage, copy, manifest);
     await copy.close();
     const again = await target.open();
-    t.equal(contentOf(again.state(GROUP_ZERO)), contentOf(storage.state(GROUP_ZERO)));
-    t.equal(again.recoverLog(GROUP_ZERO).firstKept, 5);
+    t.equal(contentOf(again.state(HOME_GROUP)), contentOf(storage.state(HOME_GROUP)));
+    t.equal(again.recoverLog(HOME_GROUP).firstKept, 5);
     await again.close();
     await target.dispose();
     await storage.close();
@@ -236,16 +236,16 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const target = await make(t);
     const copy = await target.open();
     await learn(copy, 70);
-    const receiver = copy.snapshots(GROUP_ZERO).receive(manifest);
+    const receiver = copy.snapshots(HOME_GROUP).receive(manifest);
     await addAll(storage, receiver);
     const built = await new Promise<BuiltState>((resolve) => receiver.build(resolve));
     if (built.kind !== "built") throw new Error("it was not built");
     const { watermark, digest } = manifest;
     await write(copy, { kind: "install", watermark, digest, state: built.state });
-    t.equal(contentOf(copy.state(GROUP_ZERO)), contentOf(storage.state(GROUP_ZERO)));
+    t.equal(contentOf(copy.state(HOME_GROUP)), contentOf(storage.state(HOME_GROUP)));
     await copy.close();
     const again = await target.open();
-    const { firstKept, learned: learnedNow, damaged } = again.recoverLog(GROUP_ZERO);
+    const { firstKept, learned: learnedNow, damaged } = again.recoverLog(HOME_GROUP);
     t.same([firstKept, learnedNow, damaged], [watermark, 70, []]);
     await again.close();
     await target.dispose();
@@ -256,20 +256,20 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
   t.test("a damaged state is made again of the snapshot and the log above it", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50);
     await flush(
-      storage.state(GROUP_ZERO),
-      sliceOf(50, 60, [keyRow(bytesOf("later"), record(pattern(5)))], 21),
+      storage.state(HOME_GROUP),
+      flushOf(50, 60, [keyRow(bytesOf("later"), record(pattern(5)))], 21),
     );
     await write(storage, truncate(50));
     await storage.close();
     const second = await source.open();
-    await source.damageKey(GROUP_ZERO, bytesOf("later"));
-    t.throws(() => second.state(GROUP_ZERO).get(bytesOf("later")), /a record fails its checks/);
+    await source.damageKey(HOME_GROUP, bytesOf("later"));
+    t.throws(() => second.state(HOME_GROUP).get(bytesOf("later")), /a record fails its checks/);
     await second.close();
     const third = await source.open();
-    const state = third.state(GROUP_ZERO);
+    const state = third.state(HOME_GROUP);
     t.equal(state.recovered.watermark, 50);
     t.equal([...state.range(new Uint8Array(0), undefined)].length, 20);
-    await flush(state, sliceOf(50, 55, [], 20));
+    await flush(state, flushOf(50, 55, [], 20));
     await third.close();
     await source.dispose();
   });
@@ -281,23 +281,23 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       const target = await make(t);
       const copy = await target.open();
       await learn(copy, 70);
-      await flush(copy.state(GROUP_ZERO), sliceOf(1, 55, [keyRow(keyAt(3), record(pattern(9)))], 1));
+      await flush(copy.state(HOME_GROUP), flushOf(1, 55, [keyRow(keyAt(3), record(pattern(9)))], 1));
       await write(copy, truncate(50), promise(4));
       await copy.close();
       const second = await target.open();
-      await target.damageKey(GROUP_ZERO, keyAt(3));
-      t.equal(second.state(GROUP_ZERO).isLost, false, "nobody has noticed");
-      t.throws(() => second.state(GROUP_ZERO).get(keyAt(3)), /a record fails its checks/);
+      await target.damageKey(HOME_GROUP, keyAt(3));
+      t.equal(second.state(HOME_GROUP).isLost, false, "nobody has noticed");
+      t.throws(() => second.state(HOME_GROUP).get(keyAt(3)), /a record fails its checks/);
       await second.close();
       for (const time of ["once", "again"]) {
         const third = await target.open();
-        const state = third.state(GROUP_ZERO);
+        const state = third.state(HOME_GROUP);
         t.equal(state.isLost, true, time);
         t.equal(state.recovered.watermark, 1);
         t.equal(contentOf(state), contentOf(new AbsentState(IDENTITY.genesis)));
-        t.throws(() => state.flush(sliceOf(1, 2, [], 0), () => undefined), /I18/);
+        t.throws(() => state.flush(flushOf(1, 2, [], 0), () => undefined), /I18/);
         t.match(
-          third.recoverLog(GROUP_ZERO),
+          third.recoverLog(HOME_GROUP),
           { promised: bal(4), firstKept: 50, learned: 70 },
           "all of the log",
         );
@@ -305,14 +305,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       }
       const last = await target.open();
       await installFrom(storage, last, manifest);
-      const installed = last.state(GROUP_ZERO);
+      const installed = last.state(HOME_GROUP);
       t.equal(installed.isLost, false);
-      t.equal(contentOf(installed), contentOf(storage.state(GROUP_ZERO)));
-      await flush(installed, sliceOf(60, 65, [], 20));
+      t.equal(contentOf(installed), contentOf(storage.state(HOME_GROUP)));
+      await flush(installed, flushOf(60, 65, [], 20));
       await last.close();
       const after = await target.open();
-      t.equal(after.state(GROUP_ZERO).recovered.watermark, 65);
-      t.match(after.recoverLog(GROUP_ZERO), { promised: bal(4), firstKept: 60, learned: 70, damaged: [] });
+      t.equal(after.state(HOME_GROUP).recovered.watermark, 65);
+      t.match(after.recoverLog(HOME_GROUP), { promised: bal(4), firstKept: 60, learned: 70, damaged: [] });
       await after.close();
       await target.dispose();
       await storage.close();
@@ -322,11 +322,11 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
 
   t.test("a storage is closed while a snapshot is being written", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50, 3000);
-    const before = storage.snapshots(GROUP_ZERO).latest?.watermark;
-    storage.snapshots(GROUP_ZERO).write(() => t.fail("it is given up"));
+    const before = storage.snapshots(HOME_GROUP).latest?.watermark;
+    storage.snapshots(HOME_GROUP).write(() => t.fail("it is given up"));
     await storage.close();
     const again = await source.open();
-    t.equal(again.snapshots(GROUP_ZERO).latest?.watermark, before, "the one before is still there");
+    t.equal(again.snapshots(HOME_GROUP).latest?.watermark, before, "the one before is still there");
     t.equal((await snapshotOf(again)).watermark, 50, "and another can be made");
     await again.close();
     await source.dispose();
@@ -335,9 +335,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
   t.test("a damaged chunk is not served, and its snapshot is dropped", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     await storage.close();
-    await source.damageChunk(GROUP_ZERO, 1);
+    await source.damageChunk(HOME_GROUP, 1);
     const again = await source.open();
-    const snapshots = again.snapshots(GROUP_ZERO);
+    const snapshots = again.snapshots(HOME_GROUP);
     t.same(comparable(snapshots.latest?.hash), comparable(manifest.hash), "it is found only when it is read");
     t.type(snapshots.readChunk(0), "object");
     t.equal(snapshots.readChunk(1), undefined);
@@ -350,7 +350,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
 
 const KEYS = 1500;
 
-/** Random changes of all tables, slice by slice. */
+/** Random changes of all tables, flush by flush. */
 class Changes {
   readonly #state: StateStorage;
   readonly #random: SeededRandom;
@@ -368,12 +368,12 @@ class Changes {
   }
 
   async flushOne(): Promise<void> {
-    const slice = this.#slice();
-    await flush(this.#state, slice);
-    this.watermark = slice.watermark;
+    const flushBatch = this.#flushBatch();
+    await flush(this.#state, flushBatch);
+    this.watermark = flushBatch.watermark;
   }
 
-  #slice(): MarkedBatch {
+  #flushBatch(): MarkedBatch {
     const random = this.#random;
     const revision = this.watermark * 10;
     const rows: Row[] = [];
@@ -395,7 +395,7 @@ class Changes {
       principalCount: this.#principals.size,
       compacted: this.#compacted,
     };
-    return { ...sliceOf(this.watermark, this.watermark + 1, rows, 0), meta };
+    return { ...flushOf(this.watermark, this.watermark + 1, rows, 0), meta };
   }
 
   #change(index: number, revision: number, rows: Row[], events: ChangeRecord[]): void {
@@ -471,7 +471,7 @@ export async function learn(storage: Storage, end: number): Promise<void> {
 }
 
 export function snapshotOf(storage: Storage): Promise<SnapshotManifest> {
-  return new Promise((resolve) => storage.snapshots(GROUP_ZERO).write(resolve));
+  return new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
 }
 
 /** A storage with a snapshot at the watermark, of `count` keys. */
@@ -480,12 +480,12 @@ async function snapshotAt(t: Test, make: MakeStorage, watermark: number, count =
   const storage = await source.open();
   await learn(storage, 100);
   const rows = Array.from({ length: count }, (_, index) => keyRow(keyAt(index), record(pattern(300, index))));
-  await flush(storage.state(GROUP_ZERO), sliceOf(1, watermark, rows, count));
+  await flush(storage.state(HOME_GROUP), flushOf(1, watermark, rows, count));
   return { source, storage, manifest: await snapshotOf(storage) };
 }
 
 function add(from: Storage, receiver: SnapshotReceiver, index: number): Promise<void> {
-  const chunk = from.snapshots(GROUP_ZERO).readChunk(index);
+  const chunk = from.snapshots(HOME_GROUP).readChunk(index);
   return new Promise((resolve, reject) => {
     if (chunk === undefined) reject(new Error(`no chunk ${index}`));
     else if (!receiver.add(index, chunk, resolve)) reject(new Error(`chunk ${index} is not taken`));
@@ -503,7 +503,7 @@ async function addAll(from: Storage, receiver: SnapshotReceiver, first = 0): Pro
 
 /** Receives, builds and installs the snapshot, which replaces the state of `to`. */
 export async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
-  const receiver = to.snapshots(GROUP_ZERO).receive(manifest);
+  const receiver = to.snapshots(HOME_GROUP).receive(manifest);
   await addAll(from, receiver);
   await install(to, manifest, await new Promise<BuiltState>((resolve) => receiver.build(resolve)));
 }

@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import type { Conflict } from "../../src/core/base/errors.ts";
-import { GROUP_ZERO, slot } from "../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { Principal } from "../../src/core/kv/access/principal.ts";
 import type { Result } from "../../src/core/kv/command.ts";
 import type { KeyRecord } from "../../src/core/kv/key-record.ts";
@@ -12,12 +12,12 @@ import {
   comparable,
   entryWrite,
   flush,
+  flushOf,
   keyRow,
   learned,
   pattern,
   promise,
   record,
-  sliceOf,
   write,
 } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
@@ -28,7 +28,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     const lease: Lease = { ttlMs: 30_000, expiresMs: 1_700_000_030_000 };
     const ttl: Expiry = { kind: "ttl", expiresMs: 1_700_000_000_100 };
     const leased: Expiry = { kind: "lease", leaseId: 300 };
@@ -41,15 +41,15 @@ export function stateContract(t: Test, make: MakeStorage): void {
       { table: "expiries", key: Uint8Array.of(0xff, 0), expiry: ttl },
       { table: "expiries", key: bytesOf("a"), expiry: gone },
     ];
-    await flush(state, { ...sliceOf(1, 2, rows, 0), meta: countsOf(3, 3) });
+    await flush(state, { ...flushOf(1, 2, rows, 0), meta: countsOf(3, 3) });
     const removed: Row[] = [
       { table: "leases", id: 7, lease: undefined },
       { table: "expiries", key: bytesOf("a"), expiry: undefined },
     ];
-    await flush(state, { ...sliceOf(2, 3, removed, 0), meta: countsOf(2, 2) });
+    await flush(state, { ...flushOf(2, 3, removed, 0), meta: countsOf(2, 2) });
     await storage.close();
     const second = await subject.open();
-    const { recovered } = second.state(GROUP_ZERO);
+    const { recovered } = second.state(HOME_GROUP);
     t.same(recovered.meta, countsOf(2, 2));
     t.same(comparable([...recovered.leases()]), [
       { id: 300, lease: { ...lease, owner: "ada" } },
@@ -76,13 +76,13 @@ export function stateContract(t: Test, make: MakeStorage): void {
       { table: "principals", id: "gone", principal: plainOne },
       { table: "principals", id: "ada", principal: plainOne },
     ];
-    const state = storage.state(GROUP_ZERO);
-    await flush(state, { ...sliceOf(1, 2, rows, 0), meta: { ...FRESH_META, principalCount: 3 } });
+    const state = storage.state(HOME_GROUP);
+    await flush(state, { ...flushOf(1, 2, rows, 0), meta: { ...FRESH_META, principalCount: 3 } });
     const removed: Row[] = [{ table: "principals", id: "gone", principal: undefined }];
-    await flush(state, { ...sliceOf(2, 3, removed, 0), meta: { ...FRESH_META, principalCount: 2 } });
+    await flush(state, { ...flushOf(2, 3, removed, 0), meta: { ...FRESH_META, principalCount: 2 } });
     await storage.close();
     const second = await subject.open();
-    const { recovered } = second.state(GROUP_ZERO);
+    const { recovered } = second.state(HOME_GROUP);
     t.equal(recovered.meta.principalCount, 2);
     t.same(
       comparable([...recovered.principals()]),
@@ -99,17 +99,17 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     const key = bytesOf("k");
-    await flush(state, sliceOf(1, 2, [keyRow(key, record(bytesOf("old"), 1))], 1));
+    await flush(state, flushOf(1, 2, [keyRow(key, record(bytesOf("old"), 1))], 1));
     let ended = false;
     const second = new Promise<void>((resolve) => {
       const rows = [keyRow(key, record(bytesOf("new"), 2)), keyRow(bytesOf("l"), record(bytesOf("x"), 2))];
-      // Enough that the commit takes longer than a turn.
+      // Enough that the commit takes longer than an iteration.
       const more = Array.from({ length: 300 }, (_, at) =>
         keyRow(Uint8Array.of(0xff, at >> 8, at), record(pattern(5000))),
       );
-      state.flush(sliceOf(2, 3, [...rows, ...more], 302), () => {
+      state.flush(flushOf(2, 3, [...rows, ...more], 302), () => {
         ended = true;
         t.equal(new TextDecoder().decode(state.get(key)?.value), "new", "at done");
         t.equal([...state.range(bytesOf("a"), bytesOf("m"))].length, 2);
@@ -144,15 +144,15 @@ export function stateContract(t: Test, make: MakeStorage): void {
     ];
     const lengths = [0, 1, 2027, 4096, 1_048_576];
     const rows = keys.map((key, index) => keyRow(key, record(pattern(lengths[index] ?? 3, index), index)));
-    await flush(first.state(GROUP_ZERO), sliceOf(1, 4, rows, rows.length));
+    await flush(first.state(HOME_GROUP), flushOf(1, 4, rows, rows.length));
     await flush(
-      first.state(GROUP_ZERO),
-      sliceOf(4, 5, [keyRow(Uint8Array.of(9), undefined)], rows.length - 1),
+      first.state(HOME_GROUP),
+      flushOf(4, 5, [keyRow(Uint8Array.of(9), undefined)], rows.length - 1),
     );
     await first.close();
 
     const second = await subject.open();
-    const state = second.state(GROUP_ZERO);
+    const state = second.state(HOME_GROUP);
     t.equal(state.recovered.watermark, 5);
     t.same(state.recovered.meta, {
       ...FRESH_META,
@@ -184,13 +184,13 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     const rows = Array.from({ length: 100 }, (_, at) => keyRow(Uint8Array.of(at), record(pattern(5000, at))));
-    await flush(state, sliceOf(1, 2, rows, 100));
+    await flush(state, flushOf(1, 2, rows, 100));
     for (let round = 0; round < 300; round++) {
       for (const [key] of state.range(new Uint8Array(0), undefined)) if (key[0] === 3) break;
     }
-    await flush(state, sliceOf(2, 3, [keyRow(Uint8Array.of(1), undefined)], 99));
+    await flush(state, flushOf(2, 3, [keyRow(Uint8Array.of(1), undefined)], 99));
     t.equal([...state.range(new Uint8Array(0), undefined)].length, 99);
     await storage.close();
     await subject.dispose();
@@ -205,12 +205,12 @@ export function stateContract(t: Test, make: MakeStorage): void {
       slot: slot(at),
       records: executedRecords(at),
     }));
-    await flush(first.state(GROUP_ZERO), sliceOf(1, 8, rows, 0));
+    await flush(first.state(HOME_GROUP), flushOf(1, 8, rows, 0));
     const gone = [{ table: "executed" as const, slot: slot(5), records: undefined }];
-    await flush(first.state(GROUP_ZERO), sliceOf(8, 9, gone, 0));
+    await flush(first.state(HOME_GROUP), flushOf(8, 9, gone, 0));
     await first.close();
     const second = await subject.open();
-    const found = [...second.state(GROUP_ZERO).recovered.executed()];
+    const found = [...second.state(HOME_GROUP).recovered.executed()];
     t.same(comparable(found), comparable([3, 7].map((at) => ({ slot: at, records: executedRecords(at) }))));
     await second.close();
     await subject.dispose();
@@ -221,12 +221,12 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const first = await subject.open();
     await learn(first, 10);
     const rows = [1, 2].map((at) => keyRow(Uint8Array.of(at), record(pattern(50, at))));
-    await flush(first.state(GROUP_ZERO), sliceOf(1, 5, rows, 2));
+    await flush(first.state(HOME_GROUP), flushOf(1, 5, rows, 2));
     await first.close();
 
     const second = await subject.open();
-    await subject.damageKey(GROUP_ZERO, Uint8Array.of(2));
-    const state = second.state(GROUP_ZERO);
+    await subject.damageKey(HOME_GROUP, Uint8Array.of(2));
+    const state = second.state(HOME_GROUP);
     t.equal(state.recovered.watermark, 5, "it is found only when it is read");
     t.type(state.get(Uint8Array.of(1)), "object");
     t.throws(() => state.get(Uint8Array.of(2)), /a record fails its checks/);
@@ -234,22 +234,22 @@ export function stateContract(t: Test, make: MakeStorage): void {
     await second.close();
 
     const third = await subject.open();
-    t.equal(third.state(GROUP_ZERO).recovered.watermark, 1);
-    t.equal(third.state(GROUP_ZERO).get(Uint8Array.of(1)), undefined);
-    t.equal(third.recoverLog(GROUP_ZERO).learned, 10, "the log has all that it came from");
+    t.equal(third.state(HOME_GROUP).recovered.watermark, 1);
+    t.equal(third.state(HOME_GROUP).get(Uint8Array.of(1)), undefined);
+    t.equal(third.recoverLog(HOME_GROUP).learned, 10, "the log has all that it came from");
     await third.close();
     await subject.dispose();
   });
 
-  t.test("a slice must continue the last one", async (t) => {
+  t.test("a flush must continue the last one", async (t) => {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(GROUP_ZERO);
-    t.throws(() => state.flush(sliceOf(2, 3, [], 0), () => t.fail("done")), { name: "AssertionError" });
-    t.throws(() => state.flush(sliceOf(1, 1, [], 0), () => t.fail("done")), { name: "AssertionError" });
-    await flush(state, sliceOf(1, 3, [], 0));
-    t.throws(() => state.flush(sliceOf(1, 4, [], 0), () => t.fail("done")), { name: "AssertionError" });
+    const state = storage.state(HOME_GROUP);
+    t.throws(() => state.flush(flushOf(2, 3, [], 0), () => t.fail("done")), { name: "AssertionError" });
+    t.throws(() => state.flush(flushOf(1, 1, [], 0), () => t.fail("done")), { name: "AssertionError" });
+    await flush(state, flushOf(1, 3, [], 0));
+    t.throws(() => state.flush(flushOf(1, 4, [], 0), () => t.fail("done")), { name: "AssertionError" });
     await storage.close();
     await subject.dispose();
   });

@@ -1,4 +1,4 @@
-import { type Ballot, ballot, GROUP_ZERO, nodeId, type Slot, slot } from "../../src/core/base/ids.ts";
+import { type Ballot, ballot, HOME_GROUP, nodeId, type Slot, slot } from "../../src/core/base/ids.ts";
 import type { Fatal, Timers } from "../../src/core/base/seams.ts";
 import type { KeyRecord } from "../../src/core/kv/key-record.ts";
 import { NO_CHANGES } from "../../src/core/kv/memtable/packed-rows.ts";
@@ -89,15 +89,15 @@ export function truncate(at: number): Write {
 }
 
 export function group(...writes: Write[]): LogWrite {
-  return { kind: "group", group: GROUP_ZERO, writes };
+  return { kind: "group", group: HOME_GROUP, writes };
 }
 
 export function write(storage: Storage, ...writes: Write[]): Promise<void> {
   return new Promise((resolve) => storage.writeLog([group(...writes)], resolve));
 }
 
-export function flush(state: StateStorage, slice: MarkedBatch): Promise<void> {
-  return new Promise((resolve) => state.flush(slice, resolve));
+export function flush(state: StateStorage, flushBatch: MarkedBatch): Promise<void> {
+  return new Promise((resolve) => state.flush(flushBatch, resolve));
 }
 
 export function record(value: Uint8Array, revision = 1): KeyRecord {
@@ -108,7 +108,7 @@ export function keyRow(key: Uint8Array, value: KeyRecord | undefined): Row {
   return { table: "keys", key, record: value };
 }
 
-export function sliceOf(from: number, to: number, rows: readonly Row[], keyCount: number): MarkedBatch {
+export function flushOf(from: number, to: number, rows: readonly Row[], keyCount: number): MarkedBatch {
   const meta = { ...FRESH_META, revision: to * 10, timeMs: 1_700_000_000_000.25 + to, keyCount };
   const { genesis: membership } = IDENTITY;
   const hashes = { digest: to * 31, stateHash: to * 37 };
@@ -116,7 +116,7 @@ export function sliceOf(from: number, to: number, rows: readonly Row[], keyCount
 }
 
 /** The sound entries that the storage has found at and above the learned watermark. */
-export function acceptedOf(storage: Storage, group = GROUP_ZERO): LogEntry[] {
+export function acceptedOf(storage: Storage, group = HOME_GROUP): LogEntry[] {
   const { learned, end } = storage.recoverLog(group);
   const reads = Array.from({ length: end - learned }, (_, index) =>
     storage.logReader(group).read(slot(learned + index)),

@@ -108,7 +108,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
     t.ok(a.endpoint.sendMessage(a.link, new Uint8Array(10_000)));
   });
 
-  t.test("a repeated hello is admitted once and makes no second link", async (t) => {
+  t.test("a repeated hello is accepted once and makes no second link", async (t) => {
     const world = new LossyWorld(1, open);
     const sent: Uint8Array[] = [];
     world.filter = (_from, _to, datagram) => {
@@ -166,7 +166,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
       return true;
     };
     const { a, b } = world.pair();
-    b.admission = () => ({ kind: "accept", reply: new Uint8Array(0), replaces: [b.link] });
+    b.verdict = () => ({ kind: "accept", reply: new Uint8Array(0), replaces: [b.link] });
     b.endpoint.receive(hellos[0] as Uint8Array, { host: "10.6.6.6", port: 1 }, world.nowMs);
     world.run(1000);
     t.same(b.downs, []);
@@ -189,12 +189,12 @@ export function transportContract(t: Test, open: TransportFactory): void {
     const world = new LossyWorld(1, open);
     const a = world.host();
     const b = world.host();
-    b.admission = () => ({ kind: "refuse", reply: Uint8Array.of(4, 2) });
+    b.verdict = () => ({ kind: "refuse", reply: Uint8Array.of(4, 2) });
     a.endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
     world.run(50);
     t.equal(a.downs[0]?.reason, "refused");
     t.same(a.downs[0]?.detail, Uint8Array.of(4, 2));
-    b.admission = () => ({ kind: "ignore" });
+    b.verdict = () => ({ kind: "ignore" });
     a.endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
     world.run(4000);
     t.equal(a.downs[1]?.reason, "no_answer");
@@ -270,7 +270,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
       world.run(4000);
       t.equal(b.ups.length, 2);
       t.ok((b.endpoint.drops().get("links_full") ?? 0) > 0);
-      b.admission = () => ({ kind: "accept", reply: Uint8Array.of(9), replaces: [], isReserved: true });
+      b.verdict = () => ({ kind: "accept", reply: Uint8Array.of(9), replaces: [], isReserved: true });
       world.host().endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
       world.run(100);
       t.equal(b.ups.length, 3);

@@ -14,7 +14,7 @@ export const FAILING_FAULTS: readonly Fault[] = [
   failsAs("a sync fails (EIO), follower", "sync EIO", "follower"),
   failsAs("a sync fails (EIO), leader", "sync EIO", "leader"),
   failsAs("a write fails (EIO)", "write EIO", "follower"),
-  failsAs("a write finds no room (ENOSPC)", "write ENOSPC", "follower"),
+  failsAs("a write finds no space (ENOSPC)", "write ENOSPC", "follower"),
   failsAs("a sync never ends", "sync 60000", "follower"),
   {
     name: "a slow disk under the leader",

@@ -23,7 +23,7 @@ const WRITERS = 32;
 const KEYS_EACH = 300;
 /** The largest goes to LMDB directly, and the others through the journal. */
 const VALUE_BYTES = [...Array(60).fill(200), 30, 4096, 4096, 200_000];
-/** Long enough for slices and snapshots; the history is so short that it is trimmed meanwhile. */
+/** Long enough for flushes and snapshots; the history is so short that it is trimmed meanwhile. */
 const LOAD_MS_MAX = 8000;
 const START_MS_MAX = 800;
 const START_ARGUMENTS = ["--history-age", "5s"];

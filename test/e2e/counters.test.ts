@@ -68,7 +68,7 @@ async function withLossyCluster(use: (lossy: LossyCluster) => Promise<void>): Pr
       const { advertised } = relay;
       const cluster = await DevCluster.create({ dir: join(directory, "nodes"), names: NAMES, advertised });
       relay.connect(cluster.addresses());
-      relay.admitClients();
+      relay.acceptClients();
       try {
         for (const name of NAMES) cluster.start(name);
         await cluster.waitForLeader();

@@ -105,7 +105,7 @@ async function usageOf(cluster: DevCluster, client: Client) {
       return status !== undefined && status.stateDurable === status.applied;
     });
   await flushed();
-  // The node caches the last slice that it wrote, whose size depends on timing. Replace it with a small one.
+  // The node caches the last flush that it wrote, whose size depends on timing. Replace it with a small one.
   await client.put("small", "", { timeoutMs: 60_000 });
   await flushed();
   const reports = () => readFileSync(log, "utf8").match(/(?<=live bytes: )\d+/g) ?? [];

@@ -5,7 +5,7 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
-import { markFenced } from "../../src/node/storage/directory/directory-contents.ts";
+import { markQuarantined } from "../../src/node/storage/directory/directory-contents.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { until } from "../until.ts";
@@ -126,7 +126,7 @@ t.test("a fenced node still admits the admin, who can make it refetch the state"
       const reads = () => codeOf(admin.principals({ endpoint, timeoutMs: 3_000 }));
       await until("n3 knows the admin", async () => existsSync(join(join(directory, "n3"), "principals")));
       await cluster.stop("n3");
-      markFenced(join(directory, "n3"), "a test");
+      markQuarantined(join(directory, "n3"), "a test");
       cluster.start("n3");
       await until("n3 lets the admin in", () =>
         admin.status(endpoint, { timeoutMs: 3_000 }).then(

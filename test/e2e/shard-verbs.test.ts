@@ -6,10 +6,10 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
-import { GROUP_ZERO, type GroupId, nodeId } from "../../src/core/base/ids.ts";
+import { type GroupId, HOME_GROUP, nodeId } from "../../src/core/base/ids.ts";
 import { textBytes } from "../../src/core/kv/key-text.ts";
 import { ALL_HOME } from "../../src/core/kv/shards/map.ts";
-import { markFenced } from "../../src/node/storage/directory/directory-contents.ts";
+import { markQuarantined } from "../../src/node/storage/directory/directory-contents.ts";
 import { decodeManifest } from "../../src/node/storage/format/snapshot-manifest.ts";
 import { groupPath } from "../../src/node/storage/group-directory.ts";
 import { WholeFile } from "../../src/system/files/whole-file.ts";
@@ -173,7 +173,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
 
   await t.test("the snapshot of one group is not restored", async (t) => {
     const address = present(cluster.addresses()[0], "n1");
-    const refusals = [GROUP_ZERO, 1 as GroupId].map(async (group) => {
+    const refusals = [HOME_GROUP, 1 as GroupId].map(async (group) => {
       const operator = admin.shards.operator(group);
       const raw = await operator.snapshot(address, { least: await operator.watermarkAt(address) });
       await writeSnapshot(
@@ -208,7 +208,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
   await t.test("a member that is fenced in one group fetches that state again", async (t) => {
     await cluster.stop("n3");
     t.match(await kvadm("group add"), { status: 8, stderr: /needs 3 members that answer/ });
-    markFenced(groupPath(join(directory, "n3"), 1 as GroupId), "a test says so");
+    markQuarantined(groupPath(join(directory, "n3"), 1 as GroupId), "a test says so");
     t.match(await kvadm("inspect @/n3"), { status: 7, stdout: /^group 1 .*unusable: fenced/m });
     t.match(await kvadm("inspect @/n3 --group 2"), { status: 0, stdout: /^member +n1 +127/m });
     cluster.start("n3");

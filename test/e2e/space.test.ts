@@ -56,7 +56,7 @@ t.test(
           await client
             .compact(1)
             .catch((error: unknown) => t.match(error, { failure: { code: /^(?!no_space)/ } }));
-          // After a compaction, a write first waits to see whether that has made room.
+          // After a compaction, a write first waits to see whether that has made space.
           const answer = await fetch(`${cluster.urls()[0]}/kv/set?key=c&value=1&timeout=30s`, {
             method: "POST",
           });
@@ -77,14 +77,14 @@ t.test(
 );
 
 t.test(
-  "deletes and a compaction give their room back, although no write follows",
+  "deletes and a compaction give their space back, although no write follows",
   { timeout: 300_000 },
   async () => {
     await withDirectory(async (directory) => {
       await withNode(join(directory, "nodes"), [], async (client, cluster) => {
         const stateBytes = async () =>
           (await client.status(present(cluster.addresses()[0], "runs"))).stateBytes;
-        // One slice trims only the oldest changes, and their keys stay.
+        // One flush trims only the oldest changes, and their keys stay.
         for (let batch = 0; batch < 100; batch++) {
           const prefix = `${batch < 40 ? "kept" : "gone"}/${batch}`;
           await client.putAll(

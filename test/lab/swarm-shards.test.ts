@@ -3,7 +3,7 @@ import { ADVICE, KEPT_SEEDS, missedBy } from "./kept-seeds.ts";
 import { runShardSeed } from "./swarm-run.ts";
 
 const SEEDS = KEPT_SEEDS.filter(({ run }) => run === "shard-swarm");
-/** Room for a machine that has other things to do. */
+/** Enough for a machine that has other things to do. */
 t.setTimeout(SEEDS.length * 60_000);
 
 for (const kept of SEEDS) {

@@ -8,7 +8,7 @@ const ASKED = process.env["SEEDS"];
 const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
 /** These need a damaged state, a snapshot on a full disk, or a large old value, so a few clusters may miss them. */
 const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
-/** Room for a machine that has other things to do. */
+/** Enough for a machine that has other things to do. */
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */

@@ -35,7 +35,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "forgotten-means-absent",
     breaks: "a read of the past shows a forgotten record as absent",
     invariants: [22],
-    // A node lacks such a record only after a snapshot for 0.2.0, or when its disk had no room for the copy.
+    // A node lacks such a record only after a snapshot for 0.2.0, or when its disk had no space for the copy.
     detectors: [testFile("node/storage/state/replaced-records")],
     apply() {
       override(PastRecord.prototype, "run", (run) => (budget) => {

@@ -62,7 +62,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     invariants: [14],
     detectors: [SWARM],
     apply() {
-      override(Overlay.prototype, "nextSlice", (nextSlice) => () => nextSlice(slot(2 ** 40)));
+      override(Overlay.prototype, "nextFlush", (nextFlush) => () => nextFlush(slot(2 ** 40)));
     },
   },
   {

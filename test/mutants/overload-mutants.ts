@@ -5,7 +5,7 @@ import { Share } from "../../src/core/admission/share.ts";
 import { Window } from "../../src/core/admission/window.ts";
 import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
 import { LateAccepts } from "../../src/node/runtime/members/late-accepts.ts";
-import { Entrance } from "../../src/node/runtime/requests/entrance.ts";
+import { AdmissionControl } from "../../src/node/runtime/requests/admission-control.ts";
 import { FrontCall } from "../../src/node/runtime/requests/front-calls.ts";
 import { Reads } from "../../src/node/runtime/requests/reads/reads.ts";
 import { WaitNotices } from "../../src/node/runtime/requests/wait-notices.ts";
@@ -61,25 +61,25 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     name: "held-request-is-sent-again",
     breaks: "a node does not tell its client which requests it holds",
     detectors: [TRIAL],
-    apply: () => override(Entrance.prototype, "heldFrom", () => () => undefined),
+    apply: () => override(AdmissionControl.prototype, "heldFrom", () => () => undefined),
   },
   {
     name: "held-request-is-proposed-again",
     breaks: "a repeat is proposed while its first attempt is held",
     detectors: [TRIAL],
-    apply: () => override(Entrance.prototype, "joinFirstAttempt", () => () => false),
+    apply: () => override(AdmissionControl.prototype, "joinFirstAttempt", () => () => false),
   },
   {
     name: "deserted-work-is-served",
     breaks: "a node serves a waiting request whose caller has gone",
     detectors: [TRIAL],
-    apply: () => override(Entrance.prototype, "cancel", () => () => {}),
+    apply: () => override(AdmissionControl.prototype, "cancel", () => () => {}),
   },
   {
     name: "reads-hold-the-loop",
     breaks: "a node answers all its reads before it does anything else",
     detectors: [TRIAL],
-    apply: () => overrideGetter(Reads.prototype, "isTurnSpent", () => false),
+    apply: () => overrideGetter(Reads.prototype, "isIterationSpent", () => false),
   },
   {
     name: "late-follower-must-fetch",

@@ -86,7 +86,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
     name: "lost-group-not-fenced",
     breaks: "the shards of a lost group are served elsewhere while its members may still serve them",
     detectors: [testFile("node/runtime/groups/lost-groups")],
-    apply: () => override(Groups.prototype, "isFenced", () => () => true),
+    apply: () => override(Groups.prototype, "isGraceOver", () => () => true),
   },
   {
     name: "results-left-behind",

@@ -25,8 +25,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     invariants: [18],
     detectors: [SWARM],
     apply() {
-      override(Generation.prototype, "slice", (slice) => () => {
-        const whole = slice();
+      override(Generation.prototype, "flushBatch", (flushBatch) => () => {
+        const whole = flushBatch();
         return { ...whole, rows: whole.rows.filter(({ table }) => table !== "expiries") };
       });
     },
@@ -196,7 +196,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "turn-unbounded",
-    breaks: "a read of the past does all of its work in one turn",
+    breaks: "a read of the past does all of its work in one iteration",
     invariants: [43],
     detectors: [testFile("core/kv/history/past-range")],
     apply() {

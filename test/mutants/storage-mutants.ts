@@ -22,7 +22,7 @@ import { during, override, overrideGetter } from "./override.ts";
 export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: "pieces-without-undo-rows",
-    breaks: "a piece of a slice does not store the rows that it replaces",
+    breaks: "a piece of a flush does not store the rows that it replaces",
     invariants: [18],
     detectors: [SWARM],
     apply() {
@@ -49,7 +49,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "undo-rows-kept",
-    breaks: "the last piece of a slice leaves the undo rows in place",
+    breaks: "the last piece of a flush leaves the undo rows in place",
     invariants: [18],
     detectors: [SWARM],
     apply() {
@@ -152,7 +152,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: "deferred-rows-written-last",
     breaks: "a row that waited for the last piece overwrites what that piece writes to it",
     invariants: [18],
-    // No slice writes a large row twice, so the lab reaches neither this rule nor the next.
+    // No flush writes a large row twice, so the lab reaches neither this rule nor the next.
     detectors: [testFile("node/storage/state/undo-rows")],
     apply() {
       overrideLastPiece((deferred, own) => [...own, ...deferred]);
@@ -181,7 +181,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "half-slice-read",
-    breaks: "readers see each piece of a slice as soon as it is written",
+    breaks: "readers see each piece of a flush as soon as it is written",
     invariants: [18],
     detectors: [SWARM],
     apply() {
@@ -209,7 +209,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "reference-to-a-compacted-change",
-    breaks: "a key refers to a change that its slice does not write, because it is compacted already",
+    breaks: "a key refers to a change that its flush does not write, because it is compacted already",
     invariants: [18],
     detectors: [SWARM],
     apply() {
@@ -285,7 +285,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "stray-write-unnoticed",
-    breaks: "nobody checks where a damaged key has sent the rows of a slice",
+    breaks: "nobody checks where a damaged key has sent the rows of a flush",
     invariants: [44],
     detectors: [STORAGE_TRIAL, testFile("node/storage/state/stray-writes")],
     apply() {
@@ -294,7 +294,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "full-disk-for-good",
-    breaks: "a node whose disk was full accepts no entries when there is room again",
+    breaks: "a node whose disk was full accepts no entries when there is space again",
     invariants: [42],
     detectors: [SWARM],
     apply() {
@@ -323,7 +323,7 @@ function trustUndoRows(): void {
 
 type Operations = readonly record.RowOperation[];
 
-/** Changes what the last piece of a slice commits. */
+/** Changes what the last piece of a flush commits. */
 function overrideLastPiece(change: (deferred: Operations, own: Operations) => Operations): void {
   const early = new WeakSet<record.RowOperation>();
   let isLast = false;

@@ -51,7 +51,7 @@ export const TLS_MUTANTS: readonly Mutant[] = [
     apply() {
       override(
         Trust.prototype,
-        "admitsUntilMs",
+        "acceptsUntilMs",
         () =>
           ([own]) =>
             own === undefined ? 0 : certificates.expiryMsOf(own),

@@ -103,7 +103,7 @@ export class MemoryNode {
 
 function noting({ handler }: EndpointServices, arrivals: Arrivals): LinkHandler {
   return {
-    admit: (hello, from, remote) => handler.admit(hello, from, remote),
+    judge: (hello, from, remote) => handler.judge(hello, from, remote),
     onUp: (link, body, from, initiator) => handler.onUp(link, body, from, initiator),
     onDown: (link, reason, detail) => handler.onDown(link, reason, detail),
     onPayload: (link, payload) => {

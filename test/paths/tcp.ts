@@ -52,7 +52,7 @@ function answering(socket: Socket): (bytes: Buffer) => void {
   };
 }
 
-/** Sends requests over one connection; those of one turn leave together, as a cluster's do. */
+/** Sends requests over one connection; those of one iteration leave together, as a cluster's do. */
 export class TcpCaller {
   readonly #socket: Socket;
   readonly #waiting: (() => void)[] = [];

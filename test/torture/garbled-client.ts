@@ -43,7 +43,7 @@ export async function sendGarbled(node: Address, count: number, random: SeededRa
       crypto: new SystemCrypto(),
       transmit: (to, datagram) => network.send(to, datagram),
       handler: {
-        admit: () => ({ kind: "ignore" }),
+        judge: () => ({ kind: "ignore" }),
         onUp: () => {
           isUp = true;
         },

@@ -95,7 +95,7 @@ async function openLinks(
       crypto,
       transmit: (address, datagram) => network.send(address, datagram),
       handler: {
-        admit: () => ({ kind: "ignore" }),
+        judge: () => ({ kind: "ignore" }),
         onUp: (link) => endpoint.sendMessage(link, encodeRequest({ kind: "ping", id: 1 })),
         onPayload: () => tally.answered++,
         onDown: () => tally.lost++,

@@ -1,6 +1,6 @@
 import type { RequestId } from "../../src/client/arguments/request-id.ts";
 import type { Target } from "../../src/client/calls/target.ts";
-import { GROUP_ZERO, type Slot } from "../../src/core/base/ids.ts";
+import { HOME_GROUP, type Slot } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
 import { ownerOf } from "../../src/core/kv/shards/map.ts";
@@ -46,7 +46,7 @@ export class NodeCaller {
     request: (id: number, timeoutMs: number) => Request,
     timeoutMs: number,
     changes = false,
-    group: Target["group"] = GROUP_ZERO,
+    group: Target["group"] = HOME_GROUP,
   ): Promise<Reply> {
     return this.#client.ask({ request, timeoutMs, changes, group });
   }

@@ -13,7 +13,7 @@ import type {
 import type { OperationOf } from "../../core/kv/command.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { type LeaseIds, wideIdOf } from "../../core/kv/lease-id.ts";
-import { NESTED_TOO_DEEPLY } from "../../core/kv/operations/invalid-txn-reason.ts";
+import { NESTED_TOO_DEEPLY } from "../../core/kv/operations/txn/invalid-txn-reason.ts";
 import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
 import { listOf, misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";

@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Call, CallPhase } from "./call.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import type { Links } from "./links.ts";
@@ -32,7 +32,7 @@ export class AttemptTimeouts {
     return doubled(isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS, call);
   }
 
-  /** Call regularly. An overdue request for data may only be waiting for its turn, so this first asks its node. */
+  /** Call regularly. An overdue request for data may only be waiting in the queue, so this first asks its node. */
   isLost(call: Call, phase: Sent, nowMs: number): boolean {
     const { node, id, atMs, timeoutMs } = phase;
     const isLagging = this.#isHeldUpByLag(call, phase, nowMs);
@@ -53,7 +53,7 @@ export class AttemptTimeouts {
    * other case an early retry would only add to the load.
    */
   #isHeldUpByLag({ options, group }: Call, { node, id, token }: Sent, nowMs: number): boolean {
-    if (options.target.kind !== "replica" || options.waitMs || group !== GROUP_ZERO) return false;
+    if (options.target.kind !== "replica" || options.waitMs || group !== HOME_GROUP) return false;
     if (node.repliedAfterId < id || node.applied >= token) return false;
     if (this.#directory.nextToOpen(nowMs) !== undefined) return true;
     return [...this.#directory.nodes()].some((other) => other !== node && other.phase.kind === "up");

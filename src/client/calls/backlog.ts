@@ -1,7 +1,7 @@
 import { costOf, isUrgent } from "../../core/admission/cost.ts";
 import { FairQueue, type JobHandler } from "../../core/admission/fair-queue.ts";
 import type { Failure } from "../../core/base/errors.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import type { Attempt, Call } from "./call.ts";
@@ -54,10 +54,10 @@ export class Backlog {
   }
 
   noteWait(sender: string, waitedMs: number): void {
-    this.#queueOf(GROUP_ZERO).noteWait(sender, waitedMs);
+    this.#queueOf(HOME_GROUP).noteWait(sender, waitedMs);
   }
 
-  /** Starts the calls for which there is room now. */
+  /** Starts the calls that fit into the window now. */
   run(): void {
     if (this.calls.size > 0) for (const queue of this.#queues.values()) queue.run();
   }

@@ -7,7 +7,7 @@ import {
   type Failure,
   failure,
 } from "../../core/base/errors.ts";
-import { GROUP_ZERO, type GroupId, type Slot } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Random } from "../../core/base/seams.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
@@ -29,7 +29,7 @@ export const SHARDED =
 export type CallPhase =
   /** Waits for a link to a suitable node. */
   | { readonly kind: "parked" }
-  /** Waits in the backlog for its turn. */
+  /** Waits in the backlog. */
   | { readonly kind: "queued" }
   | { readonly kind: "backing-off"; readonly untilMs: number }
   | {
@@ -106,7 +106,7 @@ export function newCall(options: CallOptions): Call {
   return {
     options,
     phase: PARKED,
-    group: GROUP_ZERO,
+    group: HOME_GROUP,
     retries: 0,
     redirects: 0,
     isDoubtful: false,
@@ -161,7 +161,7 @@ export function timeUp(call: Call, reason: string, isSent = call.phase.kind === 
   const isDoubtful = call.isDoubtful || isSent;
   const within = `within ${Math.round(call.options.timeoutMs)} ms`;
   const last = call.lastFailure;
-  const isGroupSilent = call.group !== GROUP_ZERO && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
+  const isGroupSilent = call.group !== HOME_GROUP && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
   const hint = isGroupSilent
     ? `; if group ${call.group} has lost its majority, kvadm doctor names the way out`
     : "";

@@ -1,6 +1,6 @@
 import { unreachable } from "../../core/base/assert.ts";
 import type { GroupId, Slot } from "../../core/base/ids.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { decodeShape } from "../../core/base/shape.ts";
 import { EMPTY_MAP, groupOf } from "../../core/kv/shards/map.ts";
@@ -10,20 +10,25 @@ import { SHARD_VIEW } from "../../core/wire/clients/shard-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { LeaderHint } from "../../core/wire/status-messages.ts";
 import { formatEndpoint } from "../endpoint-text.ts";
-import { Patience } from "./patience.ts";
+import { NodeTimeouts } from "./node-timeouts.ts";
 import type { Target } from "./target.ts";
 
 /** A handshake that takes longer than this no longer holds up requests that another node could take. */
 const OPENING_TIMEOUT_MS = 150;
-/** A request without any link waits this long for a crowded node. Greeting the others too would slow them all down. */
-const CROWDED_OPENING_MS = 2_000;
+/** A request without any link waits this long for an overloaded node. Greeting the others too would slow them all down. */
+const OVERLOADED_OPENING_MS = 2_000;
 
 const REFUSALS_MIN = 2;
 
 /** Times in ms on the client's monotonic clock. */
 export type NodePhase =
   | { readonly kind: "closed"; readonly notBeforeMs: number }
-  | { readonly kind: "opening"; readonly link: LinkId; readonly sinceMs: number; readonly isCrowded?: true }
+  | {
+      readonly kind: "opening";
+      readonly link: LinkId;
+      readonly sinceMs: number;
+      readonly isOverloaded?: true;
+    }
   | { readonly kind: "up"; readonly link: LinkId };
 
 /** A node that this client has heard of. */
@@ -44,7 +49,7 @@ export interface KnownNode {
   probedMs: number;
   /** Its last answer to a probe: when it came, and the first attempt on which the node still worked. */
   held: { readonly atMs: number; readonly from: number | undefined };
-  patience: Patience;
+  timeouts: NodeTimeouts;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
@@ -125,7 +130,7 @@ export class Directory {
       quietSinceMs: 0,
       probedMs: 0,
       held: { atMs: 0, from: undefined },
-      patience: new Patience(),
+      timeouts: new NodeTimeouts(),
       refusals: 0,
       obstacle: undefined,
       fullUntilMs: 0,
@@ -169,11 +174,11 @@ export class Directory {
   }
 
   leaderOf(group: GroupId): KnownNode | undefined {
-    return group === GROUP_ZERO ? this.leader : this.#groupLeaders.get(group);
+    return group === HOME_GROUP ? this.leader : this.#groupLeaders.get(group);
   }
 
   setLeader(group: GroupId, node: KnownNode | undefined): void {
-    if (group === GROUP_ZERO) this.leader = node;
+    if (group === HOME_GROUP) this.leader = node;
     else this.#groupLeaders.set(group, node);
   }
 
@@ -192,14 +197,14 @@ export class Directory {
 
   /** Forgets the node as the leader of every group. */
   depose(node: KnownNode): void {
-    for (const group of [GROUP_ZERO, ...this.#groupLeaders.keys()])
+    for (const group of [HOME_GROUP, ...this.#groupLeaders.keys()])
       if (this.leaderOf(group) === node) this.setLeader(group, undefined);
   }
 
   /** Chooses a node for `target`. It takes `avoid` only when no other is available. */
-  choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = GROUP_ZERO): Choice {
+  choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = HOME_GROUP): Choice {
     // Most nodes of a large cluster would only relay a read of another group, so its leader is asked.
-    if (target.kind === "replica" && group !== GROUP_ZERO && this.leaderOf(group) !== avoid)
+    if (target.kind === "replica" && group !== HOME_GROUP && this.leaderOf(group) !== avoid)
       return this.choose({ kind: "leader" }, avoid, nowMs, group);
     switch (target.kind) {
       case "node":
@@ -270,7 +275,7 @@ function chooseNode(node: KnownNode, nowMs: number): Choice {
 function isWorthWaiting({ phase }: KnownNode, nowMs: number): boolean {
   return (
     phase.kind === "opening" &&
-    nowMs - phase.sinceMs < (phase.isCrowded ? CROWDED_OPENING_MS : OPENING_TIMEOUT_MS)
+    nowMs - phase.sinceMs < (phase.isOverloaded ? OVERLOADED_OPENING_MS : OPENING_TIMEOUT_MS)
   );
 }
 

@@ -3,7 +3,7 @@ import { assert, unreachable } from "../../core/base/assert.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import { failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
 import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
@@ -47,9 +47,9 @@ const SWEEP_MS = 50;
 /** Calls at busy nodes are checked no more often than this. */
 const BUSY_SWEEP_MS = 250;
 /** Ticks come this rarely while they only keep the links alive. */
-const REST_MS = 2_000;
+const IDLE_SWEEP_MS = 2_000;
 /** A client without links has no work for ticks. */
-const UNLINKED_REST_MS = 60_000;
+const UNLINKED_SWEEP_MS = 60_000;
 /** Added to the back-off after `overloaded`, because a quick retry only adds to the load. */
 const OVERLOADED_MS = { min: 250, max: 1_000 };
 const REDIRECTS_MAX = 2;
@@ -160,7 +160,7 @@ export class Dispatcher implements Calls, LinksHandler {
     const call = this.#attempts.get(reply.id);
     const current = call?.phase.kind === "sent" && call.phase.id === reply.id ? call.phase : undefined;
     // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
-    if (reply.applied > 0) this.directory.learnLeader(GROUP_ZERO, reply, node);
+    if (reply.applied > 0) this.directory.learnLeader(HOME_GROUP, reply, node);
     else if (call && current) this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
     if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
@@ -297,12 +297,12 @@ export class Dispatcher implements Calls, LinksHandler {
     const { target, waitMs = 0, reader } = options;
     const { scope } = target;
     const request = options.request(id, remainingMs);
-    const turn = this.#backlog.enter(call, request, nowMs);
-    if (turn === "later") {
+    const begins = this.#backlog.enter(call, request, nowMs);
+    if (begins === "later") {
       call.phase = QUEUED;
       return;
     }
-    if (turn !== "now") return this.#onBacklogRefusal(call, turn);
+    if (begins !== "now") return this.#onBacklogRefusal(call, begins);
     this.#lastId = id;
     const payload = routedPayload(encodeRequest(request), { group, scope, reader });
     if (!this.links.send(node, link, payload, nowMs)) {
@@ -358,7 +358,7 @@ export class Dispatcher implements Calls, LinksHandler {
     if (refusal.code === "overloaded") return this.#retryLater(call, refusal);
     if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
     // If no node reaches the group, the map may have changed, so fetch it again.
-    if (call.group !== GROUP_ZERO && call.retries > 0) this.#maps.fetch(nowMs);
+    if (call.group !== HOME_GROUP && call.retries > 0) this.#maps.fetch(nowMs);
     const leader = this.directory.leaderOf(call.group);
     if (
       refusal.code === "not_leader" &&
@@ -426,12 +426,12 @@ export class Dispatcher implements Calls, LinksHandler {
     if (this.#backingOff.length > 0 || this.#backlog.calls.size > 0 || this.quorumReads.isWaiting)
       return nowMs;
     const sweptMs = this.#lastSweepMs;
-    if (this.#unsettled === 0) return sweptMs + (this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
-    const mayRest = this.#parked.length === 0 || this.links.isQueueing;
-    const patientUntilMs = mayRest ? this.links.patientUntilMs(nowMs) : undefined;
+    if (this.#unsettled === 0) return sweptMs + (this.links.count > 0 ? IDLE_SWEEP_MS : UNLINKED_SWEEP_MS);
+    const mayWait = this.#parked.length === 0 || this.links.isQueueing;
+    const patientUntilMs = mayWait ? this.links.patientUntilMs(nowMs) : undefined;
     if (patientUntilMs === undefined) return sweptMs + SWEEP_MS;
-    const restUntilMs = Math.max(sweptMs + BUSY_SWEEP_MS, Math.min(sweptMs + REST_MS, patientUntilMs));
-    return Math.max(sweptMs + SWEEP_MS, Math.min(this.#giveUpMs, restUntilMs));
+    const waitUntilMs = Math.max(sweptMs + BUSY_SWEEP_MS, Math.min(sweptMs + IDLE_SWEEP_MS, patientUntilMs));
+    return Math.max(sweptMs + SWEEP_MS, Math.min(this.#giveUpMs, waitUntilMs));
   }
 
   /** Does not blame the nodes for a pause of this process. Retries and new links would only make an overload worse. */

@@ -8,8 +8,8 @@ import type { Credentials } from "../../core/transport/handshake/keyring.ts";
 import { HostNames } from "../../core/transport/host-names.ts";
 import { DATAGRAM_BYTES_SAFE } from "../../core/transport/packets/packet.ts";
 import type {
-  Admission,
   DownReason,
+  HelloVerdict,
   LinkHandler,
   LinkId,
   TransportFactory,
@@ -21,8 +21,8 @@ import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
 import { isLoopback } from "../endpoint-text.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
+import { NodeTimeouts, PRESSING } from "./node-timeouts.ts";
 import { OwnCluster, type Welcome } from "./own-cluster.ts";
-import { Patience, PRESSING } from "./patience.ts";
 
 const LINKS_MAX = 1024;
 /** Keep-alives leave at a third of this, and they are most of what an idle client costs a node. */
@@ -75,7 +75,7 @@ export interface ClientSystem {
 export interface LinksHandler {
   /** `bytes` is the size of the encoded reply. */
   onReply(reply: Reply, node: KnownNode, bytes: number): void;
-  /** The requests of this turn are about to leave. */
+  /** The requests of this pass of the event loop are about to leave. */
   onFlush(): void;
   /** The links need a tick by `dueMs`. Returns when the next one comes. */
   planTick(dueMs: number, nowMs: number): number;
@@ -108,7 +108,7 @@ export class Links implements LinkHandler {
   readonly #cluster = new OwnCluster();
   #credentials: Credentials | undefined;
   #isFlushDue = false;
-  #requestsOfTurn = 0;
+  #requestsOfPass = 0;
   /** The reason of the last node that refused this client. */
   lastRefusal: string | undefined;
   /** The code of a call that fails because all nodes refuse this client. */
@@ -154,10 +154,10 @@ export class Links implements LinkHandler {
     return this.#byLink.size;
   }
 
-  /** Whether a handshake waits at a crowded node. */
+  /** Whether a handshake waits at an overloaded node. */
   get isQueueing(): boolean {
     for (const { phase } of this.#byLink.values())
-      if (phase.kind === "opening" && phase.isCrowded) return true;
+      if (phase.kind === "opening" && phase.isOverloaded) return true;
     return false;
   }
 
@@ -177,7 +177,7 @@ export class Links implements LinkHandler {
     this.flushSoon();
   }
 
-  /** Queues one message; false when the link's queue is full. It leaves at the end of the turn. */
+  /** Queues one message; false when the link's queue is full. It leaves at the end of the pass of the event loop. */
   send(node: KnownNode, link: LinkId, payload: Uint8Array, nowMs: number): boolean {
     if (!this.#transport.sendMessage(link, payload)) {
       node.fullUntilMs = nowMs + FULL_MS;
@@ -193,7 +193,7 @@ export class Links implements LinkHandler {
    */
   onRequest(changes: boolean): void {
     this.flushSoon();
-    const further = ++this.#requestsOfTurn - (changes ? FIRST_CHANGES : FIRST_READS);
+    const further = ++this.#requestsOfPass - (changes ? FIRST_CHANGES : FIRST_READS);
     if (further >= 0 && further % PART === 0) this.#transport.flush(this.#system.clock.nowMs());
   }
 
@@ -203,7 +203,7 @@ export class Links implements LinkHandler {
     this.#system.timers.soon(() => {
       this.#handler.onFlush();
       this.#isFlushDue = false;
-      this.#requestsOfTurn = 0;
+      this.#requestsOfPass = 0;
       this.#flush(this.#system.clock.nowMs());
     });
   }
@@ -223,7 +223,7 @@ export class Links implements LinkHandler {
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
-      const limits = node.patience.limits(node.outstanding > node.longPolls, node.quietSinceMs);
+      const limits = node.timeouts.limits(node.outstanding > node.longPolls, node.quietSinceMs);
       const { probeMs, silenceMs } = limits;
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
@@ -245,10 +245,10 @@ export class Links implements LinkHandler {
   /** When the next probe is due, if each node that owes an answer is known to be busy. */
   patientUntilMs(nowMs: number): number | undefined {
     let untilMs: number | undefined;
-    for (const { outstanding, patience, quietSinceMs } of this.#byLink.values()) {
+    for (const { outstanding, timeouts, quietSinceMs } of this.#byLink.values()) {
       if (outstanding === 0) continue;
-      if (!patience.isBusy(nowMs)) return undefined;
-      const probeMs = quietSinceMs + patience.limits(true, nowMs).probeMs;
+      if (!timeouts.isBusy(nowMs)) return undefined;
+      const probeMs = quietSinceMs + timeouts.limits(true, nowMs).probeMs;
       untilMs = Math.min(probeMs, untilMs ?? probeMs);
     }
     return untilMs ?? nowMs;
@@ -262,7 +262,7 @@ export class Links implements LinkHandler {
 
   /** Asks the node which attempts it still holds, unless it was asked just now. */
   probe(node: KnownNode, nowMs: number): void {
-    if (node.phase.kind !== "up" || nowMs - node.probedMs < node.patience.limits(true, nowMs).probeMs) return;
+    if (node.phase.kind !== "up" || nowMs - node.probedMs < node.timeouts.limits(true, nowMs).probeMs) return;
     node.probedMs = nowMs;
     this.send(node, node.phase.link, PROBE, nowMs);
   }
@@ -290,7 +290,7 @@ export class Links implements LinkHandler {
     this.#system.network.close();
   }
 
-  admit(): Admission {
+  judge(): HelloVerdict {
     return { kind: "ignore" };
   }
 
@@ -312,11 +312,11 @@ export class Links implements LinkHandler {
       this.lastRefusal = undefined;
       this.#handler.onRestored();
     }
-    const isCrowded = node.phase.kind === "opening" && node.phase.isCrowded;
+    const isOverloaded = node.phase.kind === "opening" && node.phase.isOverloaded;
     node.phase = { kind: "up", link };
-    node.patience = new Patience();
+    node.timeouts = new NodeTimeouts();
     // Even its first notice may come late. Giving the node up for that would cost it another handshake.
-    if (isCrowded) this.#onWait(node, link, 0);
+    if (isOverloaded) this.#onWait(node, link, 0);
     node.refusals = 0;
     node.obstacle = undefined;
     this.#mayBeOlder.delete(node);
@@ -365,9 +365,9 @@ export class Links implements LinkHandler {
     if (node !== undefined) this.#giveUp(node, link);
   }
 
-  onCrowded(link: LinkId): void {
+  onOverloaded(link: LinkId): void {
     const node = this.#byLink.get(link);
-    if (node?.phase.kind === "opening") node.phase = { ...node.phase, isCrowded: true };
+    if (node?.phase.kind === "opening") node.phase = { ...node.phase, isOverloaded: true };
   }
 
   onSilence(link: LinkId, cause: Silence): void {
@@ -416,8 +416,8 @@ export class Links implements LinkHandler {
   }
 
   /**
-   * Wakes a resting cluster, so that its election runs while this client still waits for the silent node. Only the
-   * second alert opens a link. By then a crowded node has sent its notice, and the crowd is spared the handshakes.
+   * Wakes a quiescent cluster, so that its election runs while this client still waits for the silent node. Only the
+   * second alert opens a link. By then an overloaded node has sent its notice, and its clients are spared the handshakes.
    */
   #alertAnother(silent: KnownNode, nowMs: number): void {
     const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
@@ -439,17 +439,17 @@ export class Links implements LinkHandler {
     if (waitMs !== undefined) return this.#onWait(node, link, waitMs);
     const nowMs = this.#system.clock.nowMs();
     node.held = { atMs: nowMs, from: heldFrom };
-    node.patience.onProbeAnswered(heldFrom !== undefined, nowMs);
+    node.timeouts.onProbeAnswered(heldFrom !== undefined, nowMs);
     this.#delayProbes(node, link);
   }
 
   #onWait(node: KnownNode, link: LinkId, waitMs: number): void {
-    node.patience.onWaitNotice(waitMs, this.#system.clock.nowMs());
+    node.timeouts.onWaitNotice(waitMs, this.#system.clock.nowMs());
     this.#delayProbes(node, link);
   }
 
-  #delayProbes({ patience }: KnownNode, link: LinkId): void {
-    const { repeatMs, untilMs } = patience.busy;
+  #delayProbes({ timeouts }: KnownNode, link: LinkId): void {
+    const { repeatMs, untilMs } = timeouts.busy;
     this.#transport.expectDelay(link, repeatMs, untilMs);
   }
 

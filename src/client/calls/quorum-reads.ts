@@ -16,7 +16,7 @@ export const PAUSE_MS = 1_000;
 export const PAUSE_MS_MAX = 16_000;
 /**
  * With more requests in flight, ordinary reads are faster: the leader confirms them while the client works, whereas the
- * pings of a quorum read leave only at the end of the turn.
+ * pings of a quorum read leave only at the end of the pass of the event loop.
  */
 export const UNDER_WAY_MAX = 96;
 /** About the time after which a silent leader's reads go elsewhere. */
@@ -119,7 +119,7 @@ export class QuorumReads {
     this.#pausedUntilMs = this.#host.clock.nowMs() + this.#pauseMs;
   }
 
-  /** Call before the requests of a turn leave. A get that begins later must join a new round. */
+  /** Call before the requests of a pass of the event loop leave. A get that begins later must join a new round. */
   ask(): void {
     const [round, follower] = [this.#open, this.#follower];
     if (round === undefined) return;

@@ -1,5 +1,5 @@
 import type { GroupId } from "../../core/base/ids.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import { keysOfOperation } from "../../core/kv/command.ts";
@@ -26,7 +26,7 @@ export type Target = (
   readonly scope?: Scope;
 };
 
-export function groupOfTarget({ group = GROUP_ZERO }: Target, map: ShardMap): GroupId {
+export function groupOfTarget({ group = HOME_GROUP }: Target, map: ShardMap): GroupId {
   return typeof group === "number" ? group : group(map);
 }
 
@@ -41,11 +41,11 @@ export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Ui
  */
 export function executorOf(operation: Operation): Target {
   const group = (map: ShardMap): GroupId => {
-    if (map.prefixes.length === 0) return GROUP_ZERO;
+    if (map.prefixes.length === 0) return HOME_GROUP;
     const location = locateTogether(map.prefixes, keysOfOperation(operation));
     return "shard" in location
-      ? (entryFor(map.prefixes, location.prefix)?.owners[location.shard] ?? GROUP_ZERO)
-      : GROUP_ZERO;
+      ? (entryFor(map.prefixes, location.prefix)?.owners[location.shard] ?? HOME_GROUP)
+      : HOME_GROUP;
   };
   return { kind: "leader", group };
 }

@@ -1,7 +1,7 @@
 import type { Failure, Outcome } from "../../core/base/errors.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import type { Operation } from "../../core/kv/command.ts";
-import { changedByChoice } from "../../core/kv/operations/txn-steps.ts";
+import { changedByChoice } from "../../core/kv/operations/txn/txn-steps.ts";
 import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import type { RequestId } from "../arguments/request-id.ts";

@@ -61,11 +61,11 @@ export async function claimPlace(
     const over = new AbortController();
     const timer = requests.timers.after(waitMs, () => over.abort());
     if (waitMs === 0) over.abort();
-    const turn = await queue
-      .turn({ name, key, token, lease, leave }, deadline, over.signal)
+    const standing = await queue
+      .wait({ name, key, token, lease, leave }, deadline, over.signal)
       .finally(() => timer.cancel());
-    if (turn.kind === "lost") throw lostPlace(leaseId);
-    return turn.kind === "mine" ? { key, token, leaseId, revision: turn.revision } : undefined;
+    if (standing.kind === "lost") throw lostPlace(leaseId);
+    return standing.kind === "mine" ? { key, token, leaseId, revision: standing.revision } : undefined;
   } finally {
     ended.abort();
     deadline.end();

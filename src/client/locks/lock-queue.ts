@@ -29,7 +29,7 @@ export interface QueueRequests {
 }
 
 /** A contender's own place in the queue of a name. */
-export interface Place {
+export interface QueueEntry {
   readonly name: Uint8Array;
   readonly key: Uint8Array;
   readonly token: number;
@@ -40,7 +40,7 @@ export interface Place {
 }
 
 /** A contender's position in the queue as of `revision`. */
-export type Turn =
+export type Standing =
   | { readonly kind: "mine"; readonly revision: number }
   | { readonly kind: "lost" }
   | { readonly kind: "behind"; readonly key: Uint8Array; readonly revision: number };
@@ -60,28 +60,28 @@ export class LockQueue {
    * Waits until the place holds the lock, is lost, or `over` fires. Leaves the queue on an error and on every
    * result except `mine`.
    */
-  async turn(place: Place, deadline: Deadline, over?: AbortSignal): Promise<Turn> {
+  async wait(place: QueueEntry, deadline: Deadline, over?: AbortSignal): Promise<Standing> {
     try {
-      const turn = await this.#awaited(place, deadline, over);
-      if (turn.kind !== "mine") await place.leave();
-      return turn;
+      const standing = await this.#awaited(place, deadline, over);
+      if (standing.kind !== "mine") await place.leave();
+      return standing;
     } catch (error) {
       await place.leave();
       throw error;
     }
   }
 
-  async #awaited(place: Place, deadline: Deadline, over: AbortSignal | undefined): Promise<Turn> {
+  async #awaited(place: QueueEntry, deadline: Deadline, over: AbortSignal | undefined): Promise<Standing> {
     for (;;) {
-      const turn = await this.#turnOf(place, deadline);
-      if (turn.kind !== "behind" || over?.aborted === true) return turn;
+      const standing = await this.#standingOf(place, deadline);
+      if (standing.kind !== "behind" || over?.aborted === true) return standing;
       const ends = [deadline.signal, place.lease.lost, ...(over === undefined ? [] : [over])];
-      await this.#whenGone(turn, ends);
+      await this.#whenGone(standing, ends);
     }
   }
 
   /** Reads the position in the queue, and retries through outages while the lease is held. */
-  async #turnOf({ name, token, lease }: Place, deadline: Deadline): Promise<Turn> {
+  async #standingOf({ name, token, lease }: QueueEntry, deadline: Deadline): Promise<Standing> {
     const check = (): void => deadline.check(waitingFor(name));
     const read = async () => {
       check();
@@ -104,13 +104,16 @@ export class LockQueue {
   }
 
   /** Waits until the predecessor's key is deleted or one of the signals fires. */
-  async #whenGone(turn: Extract<Turn, { kind: "behind" }>, signals: readonly AbortSignal[]): Promise<void> {
+  async #whenGone(
+    standing: Extract<Standing, { kind: "behind" }>,
+    signals: readonly AbortSignal[],
+  ): Promise<void> {
     const either = new AbortController();
     const end = (): void => either.abort();
     for (const signal of signals) signal.addEventListener("abort", end, { once: true });
     try {
       if (signals.some(({ aborted }) => aborted)) return;
-      await this.#requests.whenDeleted(turn.key, turn.revision + 1, either.signal);
+      await this.#requests.whenDeleted(standing.key, standing.revision + 1, either.signal);
     } finally {
       for (const signal of signals) signal.removeEventListener("abort", end);
     }

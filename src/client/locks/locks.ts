@@ -9,7 +9,7 @@ import { type ClaimRequests, claimPlace } from "./claims.ts";
 import { contenderKey, inOrder, lockName } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
 import { Lock } from "./lock.ts";
-import { LockQueue, type NewContender, type Place, waitingFor } from "./lock-queue.ts";
+import { LockQueue, type NewContender, type QueueEntry, waitingFor } from "./lock-queue.ts";
 
 const TTL_MS = 15_000;
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
@@ -26,7 +26,7 @@ export interface LockRequests extends ClaimRequests {
 }
 
 /** A place whose lease this process keeps alive. */
-interface OwnPlace extends Place {
+interface OwnEntry extends QueueEntry {
   readonly lease: HeldLease;
 }
 
@@ -47,8 +47,8 @@ export class Locks {
     try {
       for (;;) {
         const place = await this.#enter(bytes, options, deadline);
-        const turn = await this.#queue.turn(place, deadline);
-        if (turn.kind === "mine") return this.#lockAt(name, place, turn.revision);
+        const standing = await this.#queue.wait(place, deadline);
+        if (standing.kind === "mine") return this.#lockAt(name, place, standing.revision);
         // The lease expired during an outage, and the place with it. Queue again at the end.
       }
     } finally {
@@ -62,8 +62,8 @@ export class Locks {
     const deadline = new Deadline(options, this.#requests);
     try {
       const place = await this.#enter(bytes, options, deadline);
-      const turn = await this.#queue.turn(place, deadline, AbortSignal.abort());
-      return turn.kind === "mine" ? this.#lockAt(name, place, turn.revision) : undefined;
+      const standing = await this.#queue.wait(place, deadline, AbortSignal.abort());
+      return standing.kind === "mine" ? this.#lockAt(name, place, standing.revision) : undefined;
     } finally {
       deadline.end();
     }
@@ -86,7 +86,7 @@ export class Locks {
   }
 
   /** Joins the queue. On failure, anything left in the queue expires with its lease. */
-  async #enter(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+  async #enter(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnEntry> {
     deadline.check(waitingFor(name));
     try {
       return await this.#enqueue(name, options, deadline);
@@ -96,7 +96,7 @@ export class Locks {
     }
   }
 
-  async #enqueue(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+  async #enqueue(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnEntry> {
     const lease = await this.#requests.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
     const { leaseId } = lease;
     const key = contenderKey(name, leaseId);
@@ -112,7 +112,7 @@ export class Locks {
   }
 
   /** `revision` is a revision at which this contender held the lock. */
-  #lockAt(name: Bytes, { key, token, lease }: OwnPlace, revision: number): Lock {
+  #lockAt(name: Bytes, { key, token, lease }: OwnEntry, revision: number): Lock {
     const { whenDeleted, revoke } = this.#requests;
     return new Lock({
       name,

@@ -23,7 +23,7 @@ export const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
 /** The weight of a key is its bytes and this many more, so that one bound limits both memory and work. */
 const KEY_WEIGHT = 4 * 1024;
 const BATCH_WEIGHT_MAX = 2 * 1024 * 1024;
-/** A node may execute all batches in flight in one turn. With more, a busy one would miss heartbeats. */
+/** A node may execute all batches in flight in one iteration. With more, a busy one would miss heartbeats. */
 const IN_FLIGHT_WEIGHT_MAX = 2 * 1024 * 1024;
 const IN_FLIGHT_BATCHES_MAX = 128;
 /** The leases whose state is remembered at a time. */

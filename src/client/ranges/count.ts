@@ -1,5 +1,5 @@
 import { hasCode } from "../../core/base/errors.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
@@ -33,7 +33,7 @@ export async function countKeys(source: RangeSource, options: CountOptions): Pro
     // Home refuses this with the reason: each group counts its own revisions.
     const isRefused: boolean = namesRevision && locate(map.prefixes, rest).kind === "spread";
     const [section = rest, following]: readonly Section[] = isRefused ? [] : sectionsOf(map.prefixes, rest);
-    const shares = isRefused ? [{ ...rest, group: GROUP_ZERO }] : sharesOf(map, section);
+    const shares = isRefused ? [{ ...rest, group: HOME_GROUP }] : sharesOf(map, section);
     try {
       parts.push(...(await Promise.all(shares.map((share) => countShare(source, share, options)))));
       start = following?.start;

@@ -1,6 +1,6 @@
 import { compareBytes } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import type { Clock, Timers } from "../../core/base/seams.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
@@ -93,7 +93,7 @@ export class Ranges {
     const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
     if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
       try {
-        const reply = await read({ ...interval, group: GROUP_ZERO }, size, options);
+        const reply = await read({ ...interval, group: HOME_GROUP }, size, options);
         const { items, more } = expectBody(reply, "range");
         return { items, more, ...answeredAs(reply, options) };
       } catch (error) {

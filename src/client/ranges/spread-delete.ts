@@ -56,7 +56,7 @@ export class SpreadDelete {
     const { limit, isExact } = extent;
     try {
       const found = Number.isFinite(limit)
-        ? await this.#survey({ start, end }, isExact ? SLOT_KEYS_MAX + 1 : limit)
+        ? await this.#countKeys({ start, end }, isExact ? SLOT_KEYS_MAX + 1 : limit)
         : undefined;
       if (isExact && found !== undefined && found.count !== limit)
         throw new KvdError(wrongCount(found.count, limit));
@@ -79,7 +79,7 @@ export class SpreadDelete {
   }
 
   /** Counts up to `limit` keys, and finds the first one after them. */
-  async #survey(
+  async #countKeys(
     { start: first, end }: KeyInterval,
     limit: number,
   ): Promise<{ count: number; nextKey?: Uint8Array }> {

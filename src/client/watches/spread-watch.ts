@@ -1,6 +1,6 @@
 import { equalBytes } from "../../core/base/bytes.ts";
 import { compacted, failure, hasCode, KvdError } from "../../core/base/errors.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../core/base/limits.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
@@ -139,7 +139,7 @@ export class SpreadWatch {
     if (sharded !== undefined && !this.#needsCursor) this.#refuseForeignRevision(map, sharded.prefix);
     this.#needsCursor ||= sharded !== undefined;
     this.#position = marks;
-    const gone = marks.find(({ group }) => group !== GROUP_ZERO && groupOf(map, group) === undefined);
+    const gone = marks.find(({ group }) => group !== HOME_GROUP && groupOf(map, group) === undefined);
     if (gone !== undefined) throw forgotten(map, gone);
     const starting = marks.filter(({ from }) => from === 0);
     return lanesOf(map, starting.length > 0 ? starting : marks);
@@ -150,7 +150,7 @@ export class SpreadWatch {
     const before = this.#position
       .filter(({ from }) => from > 1)
       .map((mark) => ({ ...mark, from: mark.from - 1 }));
-    if (placedMarks(map, before).every(({ group }) => group === GROUP_ZERO)) return;
+    if (placedMarks(map, before).every(({ group }) => group === HOME_GROUP)) return;
     const message = `${shownKey(prefix)} is sharded, and each group counts its own revisions: resume from the cursor of a watch, not from a revision`;
     throw new KvdError(failure("cross_shard", "not_applied", message));
   }

@@ -132,8 +132,8 @@ export const WINDOW_BYTES = 2 * IN_FLIGHT_BYTES_MAX;
 export const UNLEARNED_ENTRIES_MAX = 1_000_000;
 
 /**
- * Log values are cut into rows of this size, because LMDB keeps such rows inside a leaf page (measured: 3.5
- * to 5 times faster).
+ * A log value, or what its long rows leave over, is cut into rows of this size, because LMDB keeps such rows inside a leaf
+ * page (measured: 3.5 to 5 times faster).
  */
 export const LOG_ROW_BYTES_MAX = 2000;
 
@@ -148,9 +148,9 @@ export const EVENT_ROW_BYTES_MAX = 1900;
  * Flushes are large because a row that is overwritten before its flush closes is never written: with flushes of
  * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
  */
-export const SLICE_ROWS_MAX = 16_384;
+export const FLUSH_ROWS_MAX = 16_384;
 /** A busy node holds this four times: open, sealed, copied for the state's thread, and the last one written. */
-export const SLICE_BYTES_MAX = 8 * MIB;
+export const FLUSH_BYTES_MAX = 8 * MIB;
 /**
  * Applied effects that are not yet on disk. At this many bytes a node stops applying, and a leader refuses
  * new requests.

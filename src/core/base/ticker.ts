@@ -15,10 +15,10 @@ export interface TickerDeps {
 export class Ticker {
   readonly #deps: TickerDeps;
   readonly #onTick: (lateMs: number) => void;
-  #state: "stopped" | "awake" | "resting" = "stopped";
+  #state: "stopped" | "awake" | "quiescent" = "stopped";
   #timer: Timer | undefined;
   #dueMs = 0;
-  #restedMs = 0;
+  #quiescedMs = 0;
   #quietTicks = 0;
 
   /** `onTick` gets the delay of the tick. */
@@ -43,16 +43,16 @@ export class Ticker {
   wake(): void {
     this.#quietTicks = 0;
     // A tick that is due sooner stays as it is.
-    if (this.#state === "resting" && this.#dueMs - this.#deps.clock.nowMs() > TICK_MS) this.start();
+    if (this.#state === "quiescent" && this.#dueMs - this.#deps.clock.nowMs() > TICK_MS) this.start();
   }
 
   /** Puts the next tick off until `delayMs` from now, unless something has happened lately. */
-  rest(delayMs: number): void {
+  quiesce(delayMs: number): void {
     if (this.#state === "stopped" || this.#quietTicks < AWAKE_TICKS) return;
     this.#timer?.cancel();
-    this.#state = "resting";
-    this.#restedMs = this.#deps.clock.nowMs();
-    this.#dueMs = this.#restedMs + delayMs;
+    this.#state = "quiescent";
+    this.#quiescedMs = this.#deps.clock.nowMs();
+    this.#dueMs = this.#quiescedMs + delayMs;
     this.#timer = this.#deps.timers.after(delayMs, this.#tick);
   }
 
@@ -62,13 +62,13 @@ export class Ticker {
    */
   follow(delayMs: number): void {
     if (this.#quietTicks < AWAKE_TICKS) return;
-    if (this.#state !== "resting") return this.rest(delayMs);
+    if (this.#state !== "quiescent") return this.quiesce(delayMs);
     const nowMs = this.#deps.clock.nowMs();
     // An overdue timer is about to fire, and tells the owner how late it is.
     if (nowMs > this.#dueMs) return;
-    const isRepeat = nowMs - this.#restedMs < FOLLOW_MS_MIN && this.#dueMs <= nowMs + delayMs;
+    const isRepeat = nowMs - this.#quiescedMs < FOLLOW_MS_MIN && this.#dueMs <= nowMs + delayMs;
     if (isRepeat) return;
-    this.rest(delayMs);
+    this.quiesce(delayMs);
     this.#onTick(0);
   }
 
@@ -80,6 +80,6 @@ export class Ticker {
     this.#quietTicks++;
     this.#onTick(lateMs);
     // Quiescence lasts for one tick, unless the owner has renewed it.
-    if (this.#state === "resting" && this.#timer === ended) this.start();
+    if (this.#state === "quiescent" && this.#timer === ended) this.start();
   };
 }

@@ -8,7 +8,7 @@ import {
 } from "../base/cluster-version.ts";
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
-import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type Slot } from "../base/ids.ts";
+import { BALLOT_ZERO, type Ballot, HOME_GROUP, type Slot } from "../base/ids.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
@@ -108,7 +108,7 @@ export class Machine {
     reader: MachineReader,
     recovered: RecoveredMachine,
     crypto: Pick<Crypto, "crc32">,
-    group: GroupId = GROUP_ZERO,
+    group: GroupId = HOME_GROUP,
   ) {
     this.ownedShards = new OwnedShards(group, recovered.meta.sharding);
     this.#reader = reader;
@@ -437,7 +437,7 @@ export class Machine {
     const { group } = this.ownedShards;
     for (const act of declarationOf(operation).acts?.(operation, result) ?? []) {
       const note = { ...act, who: author.kind === "principal" ? author.id : "", source, wallMs };
-      if (group === GROUP_ZERO) this.#audit.add(note);
+      if (group === HOME_GROUP) this.#audit.add(note);
       else if (act.deleted) this.#notes.push({ ...note, deleted: { ...act.deleted, revision: 0 } });
       else this.#notes.push({ ...note, detail: `${act.detail} in group ${group}` });
     }

@@ -122,7 +122,7 @@ export class Endpoint implements TransportService {
       handler: services.handler,
       drops: this.#drops,
       sealing: this.#sealing,
-      hasRoom: ({ replaces, isReserved }) => this.#hasRoom(isReserved === true, replaces.length),
+      hasCapacity: ({ replaces, isReserved }) => this.#hasCapacity(isReserved === true, replaces.length),
       newConnection: () => this.#newConnection(),
       greeting: (connection, body) => this.#greeting(connection, body, services.keyring !== undefined),
       peer: (greeting, from, proven) =>
@@ -368,7 +368,7 @@ export class Endpoint implements TransportService {
       if (replaced !== undefined) this.#bringDown(replaced, "replaced");
     }
     const { isReserved = false } = halfOpen;
-    if (!this.#hasRoom(isReserved, 0)) {
+    if (!this.#hasCapacity(isReserved, 0)) {
       this.#drops.count("links_full");
       return undefined;
     }
@@ -422,7 +422,7 @@ export class Endpoint implements TransportService {
     attempt.renew();
     if (numberOf(datagram) !== OVERLOAD_COOKIE) return;
     attempt.slowDown();
-    this.#services.handler.onCrowded?.(attempt.id);
+    this.#services.handler.onOverloaded?.(attempt.id);
   }
 
   #addLink(
@@ -503,7 +503,7 @@ export class Endpoint implements TransportService {
   }
 
   /** Whether one more link fits after `leaving` links have been closed. */
-  #hasRoom(isReserved: boolean, leaving: number): boolean {
+  #hasCapacity(isReserved: boolean, leaving: number): boolean {
     return isReserved || this.#byId.size - leaving < this.#options.linksMax;
   }
 

@@ -17,7 +17,7 @@ import {
   FRAME_TYPE,
   frameEnd,
   inspectFrames,
-  readFragmentPlace,
+  readFragmentPosition,
   WHOLE_OFFSET,
 } from "./packets/frame.ts";
 import { readU32, readU48, U48_LIMIT } from "./packets/octets.ts";
@@ -463,7 +463,7 @@ export class Link {
           break;
         case FRAME_TYPE.fragment: {
           const body = packet.subarray(at + FRAGMENT_OFFSET.body, end);
-          const message = this.#inbox.onFragment(readFragmentPlace(packet, at), body);
+          const message = this.#inbox.onFragment(readFragmentPosition(packet, at), body);
           if (message !== undefined) handler.onPayload(this.id, message);
           break;
         }

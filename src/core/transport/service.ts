@@ -48,14 +48,14 @@ export interface LinkClaim {
 }
 
 /** The responder's decision about a hello. Bodies are encoded by wire, and opaque here. */
-export type Admission =
+export type HelloVerdict =
   | ({ readonly kind: "accept"; readonly reply: Uint8Array } & LinkClaim)
   | { readonly kind: "refuse"; readonly reply: Uint8Array }
   | { readonly kind: "ignore" };
 
 /** Calls come from within `receive` and `tick` only, never from within a send. They must not throw. */
 export interface LinkHandler {
-  admit(hello: Uint8Array, from: Address, remote: Remote): Admission;
+  judge(hello: Uint8Array, from: Address, remote: Remote): HelloVerdict;
   /** `body` is the peer's hello (responder's side) or its reply (initiator's side). */
   onUp(link: LinkId, body: Uint8Array, from: Address, initiator: boolean): void;
   /**
@@ -75,7 +75,7 @@ export interface LinkHandler {
    */
   onRefused?(link: LinkId): void;
   /** The peer of a handshake is alive, but many other handshakes come first. */
-  onCrowded?(link: LinkId): void;
+  onOverloaded?(link: LinkId): void;
   /** A peer has called `nudge`, or has sent an echo request for another reason. It is not authenticated. */
   onNudge?(): void;
 }

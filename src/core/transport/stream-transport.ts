@@ -139,9 +139,9 @@ export class StreamTransport implements TransportService {
   #onHello(hello: Uint8Array): void {
     const { stream, address, remote } = this.#peer;
     this.#onDown();
-    const admission = this.#handler.admit(hello, address, remote);
-    if (admission.kind !== "accept") return;
-    stream.send(Uint8Array.of(WELCOME), admission.reply);
+    const verdict = this.#handler.judge(hello, address, remote);
+    if (verdict.kind !== "accept") return;
+    stream.send(Uint8Array.of(WELCOME), verdict.reply);
     this.#link--;
     this.#isOpen = true;
     this.#handler.onUp(this.#link, hello, address, false);

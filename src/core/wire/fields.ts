@@ -66,7 +66,7 @@ export function amountField(value: number, name: string): number {
 }
 
 /** Refuses a message with more than `fieldsMax` fields before it is decoded, which bounds memory. */
-export function refuseCrowded(reader: protobuf.Reader, fieldsMax: number): void {
+export function limitFields(reader: protobuf.Reader, fieldsMax: number): void {
   const scout = new protobuf.Reader(reader.buf.subarray(reader.pos));
   for (let fields = 0; scout.pos < scout.len; fields++) {
     if (fields >= fieldsMax) malformed(`more than ${fieldsMax} fields`);

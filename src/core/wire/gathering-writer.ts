@@ -50,7 +50,7 @@ export class GatheringWriter extends protobuf.Writer {
     const { at, gathered, gatheredBytes } = present(this.#open.pop(), "only an open message is closed");
     const end = this.pos;
     const length = end - at + this.#gatheredBytes - gatheredBytes;
-    // Written at the end, the length makes room for itself and shows its size. Then the content moves out of its way.
+    // Written at the end, the length reserves its own bytes and shows its size. Then the content moves out of its way.
     const shift = this.uint32(length).pos - end - 1;
     if (shift > 0) this.buf.copyWithin(at + shift, at, end);
     for (let index = 0; index <= shift; index++)

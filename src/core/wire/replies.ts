@@ -26,7 +26,7 @@ import {
   snapshotField,
 } from "./clients/storage-fields.ts";
 import { RESULT_REPLY, readResultReply } from "./commands/result-fields.ts";
-import { bytesField, countField, refuseCrowded, sizedField, slotField, textField } from "./fields.ts";
+import { bytesField, countField, limitFields, sizedField, slotField, textField } from "./fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import type { AnswerOf, Freshness, Reply, ReplyBody } from "./reply-messages.ts";
@@ -90,7 +90,7 @@ function bounded<Answer>(fieldsMax: number, declaration: Declaration<Answer>): D
   return {
     ...declaration,
     read(reader) {
-      refuseCrowded(reader, fieldsMax);
+      limitFields(reader, fieldsMax);
       return declaration.read(reader);
     },
   };

@@ -150,7 +150,7 @@ export type ReplyBody =
       readonly prefix?: Uint8Array;
       /** The node still works on this link's requests from this id on, so the client should not repeat them. */
       readonly heldFrom?: number;
-      /** How long a request of this link will probably wait for its turn. The node says so without being asked. */
+      /** How long a request of this link will probably wait in the queue. The node says so without being asked. */
       readonly waitMs?: number;
     }
   | { readonly kind: "handed-over"; readonly to: string }

@@ -170,7 +170,7 @@ type Question =
     }
   /** Asks the node to send some packets to each member, so that its figures of the paths are current. */
   | { readonly kind: "measure"; readonly id: number }
-  /** Cancels the request `id`, if it is a watch or still waits for its turn. The client expects no answer to either request. */
+  /** Cancels the request `id`, if it is a watch or still waits in the queue. The client expects no answer to either request. */
   | { readonly kind: "cancel"; readonly id: number }
   /** Asks the leader to hand over, to the named node or, when empty, to the best. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }
@@ -184,7 +184,7 @@ type Question =
   /** Asks for the last revision that is older than `ageMs` of cluster time. */
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
-  /** Has a fenced node fetch a state from another member; answered with a pong. */
+  /** Has a quarantined node fetch a state from another member; answered with a pong. */
   /** A backup has all changes up to this wall-clock time. */
   | { readonly kind: "backup"; readonly id: number; readonly untilMs: number }
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }

@@ -93,10 +93,10 @@ export interface NodeStatus {
   readonly groups?: readonly GroupStatus[];
 }
 
-/** One group as one of its members sees it. A status request does not wake a resting group. */
+/** One group as one of its members sees it. A status request does not wake a quiescent group. */
 export interface GroupStatus {
   readonly id: GroupId;
-  /** The leader's name; empty when none is known. A resting group names its last leader. */
+  /** The leader's name; empty when none is known. A quiescent group names its last leader. */
   readonly leader: string;
   readonly resting: boolean;
   readonly chosen: number;

@@ -166,7 +166,7 @@ export class LabWorld implements ChiWorld {
   async #call<T>(node: string, use: (caller: NodeCaller) => Promise<T>): Promise<T> {
     const { address } = this.#member(node);
     let outcome: { readonly value: T } | undefined;
-    this.#asker.turn(() => {
+    this.#asker.iterate(() => {
       const caller = this.#caller(address);
       use(caller)
         .then((value) => {

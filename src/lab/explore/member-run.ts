@@ -2,7 +2,7 @@ import { present, unreachable } from "../../core/base/assert.ts";
 import {
   BALLOT_ZERO,
   formatBallot,
-  GROUP_ZERO,
+  HOME_GROUP,
   type NodeId,
   nodeOf,
   type Slot,
@@ -319,7 +319,7 @@ export class MemberRun {
   #give(input: Input): Effects {
     const effects = this.#replica.step(input, this.#nowMs);
     const view = this.#replica.view(this.#nowMs);
-    this.onStep?.({ group: GROUP_ZERO, nowMs: this.#nowMs, input, effects, view });
+    this.onStep?.({ group: HOME_GROUP, nowMs: this.#nowMs, input, effects, view });
     for (const { to, message } of effects.messages) for (const node of to) this.#send(node, message);
     this.#rules.onStep({ input, effects, view, entryAt: (at) => this.#replica.read(at) });
     for (const { slot: at, value } of effects.chosen) {

@@ -1,5 +1,5 @@
 import { present } from "../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId, type NodeId, slot } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type NodeId, slot } from "../../core/base/ids.ts";
 import { equalValues } from "../../core/paxos/value.ts";
 import type { FoundingIdentity } from "../../node/storage/format/identity-record.ts";
 import type { LogWrite, Storage } from "../../node/storage/storage.ts";
@@ -19,7 +19,7 @@ export class DiskRecord {
   readonly peers = new Set<NodeId>();
   /** The watermark of home's state. */
   stateWatermark = slot(1);
-  readonly #logs = new Map([[GROUP_ZERO, new LogImage()]]);
+  readonly #logs = new Map([[HOME_GROUP, new LogImage()]]);
   #pending: readonly LogWrite[] = [];
 
   constructor(identity: FoundingIdentity) {
@@ -36,9 +36,9 @@ export class DiskRecord {
 
   /** The most that home's log may hold. */
   get logAtMost(): LogImage {
-    const log = new LogImage(this.log(GROUP_ZERO));
+    const log = new LogImage(this.log(HOME_GROUP));
     for (const write of this.#pending)
-      if (write.kind === "group" && write.group === GROUP_ZERO) log.apply(write.writes);
+      if (write.kind === "group" && write.group === HOME_GROUP) log.apply(write.writes);
     return log;
   }
 
@@ -69,7 +69,7 @@ export class DiskRecord {
     const difference = this.#differenceTo(storage);
     demand(difference === undefined, "I8 a start finds every durable commit", () => `${name} ${difference}`);
     this.startCount = storage.identity.startCount;
-    for (const group of [GROUP_ZERO, ...storage.groups]) {
+    for (const group of [HOME_GROUP, ...storage.groups]) {
       // A crash has cut short the addition or the removal of this group.
       if (!this.#logs.has(group)) this.#logs.set(group, imageOf(storage, group));
       const { damaged } = storage.recoverLog(group);
@@ -87,7 +87,7 @@ export class DiskRecord {
     const peer = [...this.peers].find((id) => !storage.peers.some(({ node }) => node === id));
     if (peer !== undefined) return `has forgotten member ${peer}`;
     for (const [group, log] of this.#logs) {
-      if (group !== GROUP_ZERO && !storage.groups.includes(group)) return `has lost group ${group}`;
+      if (group !== HOME_GROUP && !storage.groups.includes(group)) return `has lost group ${group}`;
       const difference = differenceOf(imageOf(storage, group), log);
       if (difference !== undefined) return `has ${difference} in the log of group ${group}`;
     }

@@ -69,11 +69,11 @@ export class SlowCluster {
     this.members = keysOfNodes(MEMBERS, crypto).map((keys, index) => {
       const charge = (payload: Uint8Array): void => member.host.processor.charge(costMsOf(payload));
       const openSlowEndpoint: TransportFactory = (options, { handler, ...services }) => {
-        const admit: typeof handler.admit = (...hello) => {
+        const judge: typeof handler.judge = (...hello) => {
           member.host.processor.charge(KEY_EXCHANGE_MS);
-          return handler.admit(...hello);
+          return handler.judge(...hello);
         };
-        return openEndpoint(options, { ...services, handler: { ...handler, admit } });
+        return openEndpoint(options, { ...services, handler: { ...handler, judge } });
       };
       const openTransport = watchedTransport(openSlowEndpoint, {
         onPayload: charge,

@@ -1,5 +1,5 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
@@ -137,7 +137,7 @@ export class ShardedCluster {
   #onStep(member: Member, step: Step): void {
     this.#options.observer?.onStep(this.scheduler.nowMs, member.name, step);
     for (const entry of step.effects.chosen) this.ledger.onChosen(step.group, entry);
-    if (step.group !== GROUP_ZERO || step.view.epoch <= this.#membership.epoch) return;
+    if (step.group !== HOME_GROUP || step.view.epoch <= this.#membership.epoch) return;
     const before = this.present;
     this.#membership = member.groups[0]?.consensus.membership ?? this.#membership;
     for (const left of before.filter((one) => !this.present.includes(one))) {

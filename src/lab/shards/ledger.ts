@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { dooms } from "../../core/kv/clearings.ts";
@@ -54,7 +54,7 @@ export class Ledger {
   }
 
   get map(): ShardMap {
-    return this.replicaOf(GROUP_ZERO).machine.ownedShards.map;
+    return this.replicaOf(HOME_GROUP).machine.ownedShards.map;
   }
 
   /** The chosen slots of all groups. */

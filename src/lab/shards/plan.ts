@@ -19,7 +19,7 @@ export interface ShardPlan extends SwarmPlan {
   readonly strikeChance: number;
   /** Whether one shard has more keys than fit a page. */
   readonly hasBallast: boolean;
-  /** Clients work for `busyMs`, then pause for `quietMs` so that groups rest, and so on. */
+  /** Clients work for `busyMs`, then pause for `quietMs` so that groups quiesce, and so on. */
   readonly busyMs: number;
   readonly quietMs: number;
 }

@@ -2,7 +2,7 @@ import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import { present } from "../../core/base/assert.ts";
 import { hasCode } from "../../core/base/errors.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history/history.ts";
@@ -88,7 +88,7 @@ export class ShardProgram implements ClientProgram {
     if (this.host.state !== "running") return;
     const { trace, scheduler } = this.#options.cluster;
     this.outstanding++;
-    this.host.turn(() => {
+    this.host.iterate(() => {
       work(present(this.#client, "a running program has a client"))
         .catch((thrown) => trace.count(`failed:${asRefusal(thrown).failure.code}`))
         .then(() => this.outstanding--, scheduler.fail);
@@ -146,7 +146,7 @@ export class ShardProgram implements ClientProgram {
     const { past, groups } = cluster.ledger.map;
     const group = random.isLucky(0.5)
       ? past.at(-1)?.to
-      : random.pick([GROUP_ZERO, ...groups.map(({ id }) => id)]);
+      : random.pick([HOME_GROUP, ...groups.map(({ id }) => id)]);
     return sent.send(
       random,
       cluster.present.map(({ address }) => address),

@@ -35,7 +35,7 @@ const LEASE_STAYS_MS_MAX = 8000;
 const BUSY_MS = [5000, 20_000] as const;
 /** How long the requests under way may take to finish once a silence begins. */
 const LAST_ANSWERS_MS = 500;
-/** A silence ends after this time even if the cluster does not rest, as when a member is away. */
+/** A silence ends after this time even if the cluster does not quiesce, as when a member is away. */
 const SILENCE_MS_MAX = 10_000;
 /** The longest time from when the cluster goes idle until the fault, and from the fault until the silence ends. */
 const QUIESCENT_MS_MAX = 2000;
@@ -279,10 +279,10 @@ export class SwarmWorld {
     });
   }
 
-  /** Waits until the cluster rests, and causes a fault in the rest. */
+  /** Waits until the cluster quiesces, and causes a fault in the rest. */
   #awaitQuiescence(leftMs: number): void {
     if (leftMs <= 0) return this.#endSilence();
-    if (!this.remaining.every(({ isResting }) => isResting))
+    if (!this.remaining.every(({ isQuiescent }) => isQuiescent))
       return this.#unlessHealed(INSPECT_EVERY_MS, () => this.#awaitQuiescence(leftMs - INSPECT_EVERY_MS));
     this.trace.count("situation:cluster-rests");
     this.#unlessHealed(this.random.below(QUIESCENT_MS_MAX), () => {

@@ -210,7 +210,7 @@ export class Clients {
   }
 
   #ask(machine: Machine, work: (session: Session) => Promise<void>): void {
-    machine.host.turn(() => {
+    machine.host.iterate(() => {
       if (machine.session !== undefined) this.#await(machine, work(machine.session));
     });
   }

@@ -1,5 +1,5 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
@@ -48,7 +48,7 @@ export class RepeatedChanges implements ClientListener {
     random: SeededRandom,
     members: readonly Address[],
     deps: ClientSystem,
-    group = GROUP_ZERO,
+    group = HOME_GROUP,
   ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();
     const command = random.pick(this.#answered);

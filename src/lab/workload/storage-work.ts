@@ -1,7 +1,7 @@
 import { present } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../core/base/cluster-version.ts";
-import { BALLOT_ZERO, ballot, GROUP_ZERO, roundOf, type Slot, slot } from "../../core/base/ids.ts";
+import { BALLOT_ZERO, ballot, HOME_GROUP, roundOf, type Slot, slot } from "../../core/base/ids.ts";
 import type { Crypto, Timers } from "../../core/base/seams.ts";
 import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
 import { encodeBindings, FINGERPRINT_BYTES } from "../../core/kv/exactly-once/bindings.ts";
@@ -44,17 +44,17 @@ export class StorageWork {
     this.#random = deps.random;
     this.#timers = deps.timers;
     this.#record = record;
-    this.#replica = new LoneReplica(GROUP_ZERO, deps.crypto);
+    this.#replica = new LoneReplica(HOME_GROUP, deps.crypto);
   }
 
   /** Works until the process ends. */
   begin(storage: Storage): void {
     [this.unfinished, this.isEnding] = [3, false];
     this.#repeat((done) =>
-      storage.writeLog([{ kind: "group", group: GROUP_ZERO, writes: this.#drawWrites(storage) }], done),
+      storage.writeLog([{ kind: "group", group: HOME_GROUP, writes: this.#drawWrites(storage) }], done),
     );
     this.#repeat((done) => this.#flush(storage, done));
-    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.snapshots(GROUP_ZERO).write(done) : done()));
+    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.snapshots(HOME_GROUP).write(done) : done()));
   }
 
   /** What a state with this watermark must hold. */
@@ -68,7 +68,7 @@ export class StorageWork {
   }
 
   #drawWrites(storage: Storage): Write[] {
-    const { summary, entries } = this.#record.log(GROUP_ZERO);
+    const { summary, entries } = this.#record.log(HOME_GROUP);
     const promised = ballot(roundOf(summary.promised) + 1, storage.identity.node);
     const writes: Write[] = [{ kind: "promised", ballot: promised }];
     let learned = summary.learned;
@@ -80,16 +80,16 @@ export class StorageWork {
     }
     // From then on a start has to build a damaged state from the snapshot.
     const covered = Math.min(
-      storage.snapshots(GROUP_ZERO).latest?.watermark ?? 1,
+      storage.snapshots(HOME_GROUP).latest?.watermark ?? 1,
       this.#record.stateWatermark,
     );
     return [...writes, { kind: "truncate", below: slot(covered) }];
   }
 
   #flush(storage: Storage, done: () => void): void {
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     const from = this.#record.stateWatermark;
-    const { learned } = this.#record.log(GROUP_ZERO).summary;
+    const { learned } = this.#record.log(HOME_GROUP).summary;
     if (this.#random.isLucky(0.2) && state.trim?.(done) === true) return;
     if (from === learned) return done();
     const to = slot(this.#random.between(from + 1, learned));
@@ -97,8 +97,8 @@ export class StorageWork {
     const overlay = new Overlay(state, from);
     for (const { effects } of this.#slots.slice(from - 1, to - 1)) overlay.add(effects);
     overlay.seal();
-    const slice = present(overlay.nextSlice(to), "a sealed batch can be flushed");
-    state.flush({ ...state.recovered, ...slice }, done, () => this.#random.isLucky(0.5));
+    const flushBatch = present(overlay.nextFlush(to), "a sealed batch can be flushed");
+    state.flush({ ...state.recovered, ...flushBatch }, done, () => this.#random.isLucky(0.5));
   }
 
   #applyNext(): void {

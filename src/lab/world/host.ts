@@ -194,7 +194,7 @@ export class Host implements Clock, Timers {
   }
 
   /** Runs `action` as an iteration of this process now, or once it goes on. */
-  turn(action: () => void, kind: "input" | "callback" = "input"): void {
+  iterate(action: () => void, kind: "input" | "callback" = "input"): void {
     if (this.#state === "paused") this.#held.push(action);
     else if (this.processor.isBusy) {
       const life = this.#life;
@@ -214,7 +214,7 @@ export class Host implements Clock, Timers {
   #inThisLife(action: () => void): () => void {
     const life = this.#life;
     return () => {
-      if (life === this.#life) this.turn(action, "callback");
+      if (life === this.#life) this.iterate(action, "callback");
     };
   }
 
@@ -246,7 +246,7 @@ export class Host implements Clock, Timers {
     if (timer.isCancelled || timer.life !== this.#life) return;
     const action = (): unknown => timer.isCancelled || timer.action();
     if (this.#state === "paused") this.#heldTimers.push(action);
-    else this.turn(action, "callback");
+    else this.iterate(action, "callback");
   }
 
   #execute(action: () => void): void {

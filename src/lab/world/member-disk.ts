@@ -1,5 +1,5 @@
 import { assert, present } from "../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { Crypto, DiskSpace } from "../../core/base/seams.ts";
 import { initDataDirectory, openDataDirectory } from "../../node/storage/data-directory.ts";
 import type { StorageDeps } from "../../node/storage/deps.ts";
@@ -102,7 +102,7 @@ export class MemberDisk {
 
   /** Reads home's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
   readState(): StateRows | undefined {
-    const state = this.#storage?.state(GROUP_ZERO);
+    const state = this.#storage?.state(HOME_GROUP);
     const isDamaged = this.environments("state").some(([, file]) => file.isDamaged);
     return state instanceof GroupState && !isDamaged
       ? StateRows.of(state, state.mark.watermark, state.mark.machine)
@@ -330,7 +330,7 @@ export class MemberDisk {
 
   #kill(thrown: unknown): void {
     try {
-      this.#options.host.turn(() => {
+      this.#options.host.iterate(() => {
         throw thrown;
       });
     } catch (error) {

@@ -150,7 +150,7 @@ export class Member {
   }
 
   /** Whether it has slowed down because the cluster has no work. */
-  get isResting(): boolean {
+  get isQuiescent(): boolean {
     return this.groups[0]?.consensus.clock.isPaused === true;
   }
 
@@ -220,7 +220,7 @@ export class Member {
     if (this.host.state !== "running" || this.host.awaitsPromises) return false;
     const { life } = this.host;
     this.#options.trace.add(this.name, "stopping");
-    this.host.turn(() => {
+    this.host.iterate(() => {
       this.host.awaitsPromises = true;
       this.#options.scheduler.notePromises();
       const end = (how: string): void => {
@@ -245,7 +245,7 @@ export class Member {
     const node = this.#node;
     let refusal: ChangeRefusal | undefined = "not-serving";
     if (node === undefined || this.host.state !== "running" || this.host.awaitsPromises) return refusal;
-    this.host.turn(() => {
+    this.host.iterate(() => {
       refusal = node.changeMembership(next);
     });
     return refusal;

@@ -1,4 +1,4 @@
-import { GROUP_ZERO, type Slot } from "../../core/base/ids.ts";
+import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Write } from "../../core/paxos/effects.ts";
 import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
 import type { SnapshotReceiver } from "../../node/storage/snapshot.ts";
@@ -39,7 +39,7 @@ export function observeStorage(storage: Storage, observer: StorageObserver): voi
   const isNew = (part: object): boolean => !observed.has(part) && observed.add(part).has(part);
   wrap(storage, "state", (stateOf) => (group) => {
     const state = stateOf(group);
-    if (isNew(state)) observeState(state, pass, group === GROUP_ZERO ? record : undefined);
+    if (isNew(state)) observeState(state, pass, group === HOME_GROUP ? record : undefined);
     return state;
   });
   wrap(storage, "snapshots", (snapshotsOf) => (group) => {
@@ -60,11 +60,11 @@ export function observeStorage(storage: Storage, observer: StorageObserver): voi
 }
 
 function observeLog(storage: Storage, { pass, onLearned, mayBeDamaged, record }: StorageObserver): void {
-  let { learned } = storage.recoverLog(GROUP_ZERO);
+  let { learned } = storage.recoverLog(HOME_GROUP);
   const report = (writes: readonly Write[]): void => {
     const written = new Map<Slot, LogEntry>();
     const read = (at: Slot) => {
-      const entry = written.get(at) ?? storage.logReader(GROUP_ZERO).read(at);
+      const entry = written.get(at) ?? storage.logReader(HOME_GROUP).read(at);
       demand(
         typeof entry === "object" || mayBeDamaged(),
         "I16 a durable entry can be read",
@@ -87,7 +87,7 @@ function observeLog(storage: Storage, { pass, onLearned, mayBeDamaged, record }:
     (writeLog) => (writes, done) =>
       passing(pass, partsOf(writes), done, (passed) => {
         report(
-          writes.flatMap((part) => (part.kind === "group" && part.group === GROUP_ZERO ? part.writes : [])),
+          writes.flatMap((part) => (part.kind === "group" && part.group === HOME_GROUP ? part.writes : [])),
         );
         record?.onSubmitted(writes);
         writeLog(writes, () => {
@@ -107,13 +107,13 @@ function observeState(
   wrap(
     state,
     "flush",
-    (flush) => (slice, done, isBehind) =>
+    (flush) => (flushBatch, done, isBehind) =>
       passing(pass, ["slice"], done, (passed) => {
         const onDurable = (): void => {
-          if (record !== undefined) record.stateWatermark = slice.watermark;
+          if (record !== undefined) record.stateWatermark = flushBatch.watermark;
           passed();
         };
-        flush(slice, onDurable, isBehind);
+        flush(flushBatch, onDurable, isBehind);
       }),
   );
 }

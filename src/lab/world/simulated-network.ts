@@ -274,13 +274,13 @@ export class SimulatedNetwork {
       return;
     }
     if (socket.host.state !== "paused") {
-      socket.host.turn(() => socket.handler(datagram, from));
+      socket.host.iterate(() => socket.handler(datagram, from));
       return;
     }
     const charge = chargeOf(datagram.length);
     if (socket.waitingBytes + charge > RECEIVE_BUFFER_BYTES) return;
     socket.waitingBytes += charge;
-    socket.host.turn(() => {
+    socket.host.iterate(() => {
       socket.waitingBytes -= charge;
       socket.handler(datagram, from);
     });
@@ -293,7 +293,7 @@ export class SimulatedNetwork {
     if (connection === undefined || this.#strikes("loss", this.weather.lossChance)) return;
     this.#trace.count(situation);
     this.#scheduler.after(this.#drawDelayMs(back), () => {
-      if (host.life === life) host.turn(() => connections.has(connection) && connection.onRefused());
+      if (host.life === life) host.iterate(() => connections.has(connection) && connection.onRefused());
     });
   }
 }

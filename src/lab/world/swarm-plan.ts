@@ -177,7 +177,7 @@ export interface SwarmPlan {
   readonly windowSlots: number;
   /** Whether an operator turns the leader's lease on, off and on again. */
   readonly hasLeases: boolean;
-  /** Whether the clients fall silent now and then, until the cluster rests. */
+  /** Whether the clients fall silent now and then, until the cluster quiesces. */
   readonly hasSilences: boolean;
 }
 

@@ -48,7 +48,7 @@ class WatchedTransport implements TransportService {
     this.#transport = open(options, {
       ...deps,
       handler: {
-        admit: (hello, from, remote) => handler.admit(hello, from, remote),
+        judge: (hello, from, remote) => handler.judge(hello, from, remote),
         onUp: (link, body, from, initiator) => {
           watcher.onUp?.(link, from);
           handler.onUp(link, body, from, initiator);
@@ -57,7 +57,7 @@ class WatchedTransport implements TransportService {
           watcher.onPayload(payload, link);
           handler.onPayload(link, payload);
         },
-        onCrowded: (link) => handler.onCrowded?.(link),
+        onOverloaded: (link) => handler.onOverloaded?.(link),
         onRefused: (link) => handler.onRefused?.(link),
         onNudge: () => handler.onNudge?.(),
         onDown: (link, reason, detail) => {

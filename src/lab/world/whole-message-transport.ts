@@ -246,15 +246,15 @@ export class WholeMessageTransport implements TransportService {
       this.#answers.push({ to: from, datagram: repeated });
       return;
     }
-    const admission = this.#deps.handler.admit(body, from, UNPROVEN);
-    if (admission.kind === "ignore") return this.#drops.count("hello_ignored");
-    if (admission.kind === "refuse") {
+    const verdict = this.#deps.handler.judge(body, from, UNPROVEN);
+    if (verdict.kind === "ignore") return this.#drops.count("hello_ignored");
+    if (verdict.kind === "refuse") {
       this.#drops.count("hello_refused");
-      const refusal = { kind: PACKET_KIND.refusal, receiver: number, number: 0, body: admission.reply };
+      const refusal = { kind: PACKET_KIND.refusal, receiver: number, number: 0, body: verdict.reply };
       this.#answers.push({ to: from, datagram: greeting(refusal) });
       return;
     }
-    const { replaces, isReserved } = admission;
+    const { replaces, isReserved } = verdict;
     if (!isReserved && this.#byId.size - replaces.length >= this.#options.linksMax)
       return this.#drops.count("links_full");
     const connection = this.#newConnection();
@@ -262,7 +262,7 @@ export class WholeMessageTransport implements TransportService {
       kind: PACKET_KIND.reply,
       receiver: number,
       number: connection,
-      body: admission.reply,
+      body: verdict.reply,
     });
     const untilMs = nowMs + HANDSHAKE_TIMEOUT_MS;
     this.#halfOpen.set(connection, { connection, peer, hello: body, replaces, isReserved, untilMs });

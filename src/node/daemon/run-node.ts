@@ -1,6 +1,6 @@
 import { formatEndpoint, isLoopback } from "../../client/endpoint-text.ts";
 import { toHex } from "../../core/base/bytes.ts";
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Fatal, Random } from "../../core/base/seams.ts";
 import { VERSION } from "../../core/base/version.ts";
@@ -42,7 +42,7 @@ import { tlsOf } from "../settings/tls-config.ts";
 import { openDataDirectory } from "../storage/data-directory.ts";
 import type { StorageDeps } from "../storage/deps.ts";
 import { dataDirectoryProblem } from "../storage/directory/data-directory-problem.ts";
-import { markFenced, markRetired, openMarks } from "../storage/directory/directory-contents.ts";
+import { markQuarantined, markRetired, openMarks } from "../storage/directory/directory-contents.ts";
 import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.ts";
 import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
@@ -217,7 +217,7 @@ function survivable<Given extends readonly unknown[], Result>(
 
 /** Logs damaged records. Other members normally repair them; a single node would stall with nothing in its log. */
 function warnOfDamage(log: Log, storage: Storage): void {
-  for (const group of [GROUP_ZERO, ...storage.groups]) {
+  for (const group of [HOME_GROUP, ...storage.groups]) {
     const { damaged } = storage.recoverLog(group);
     const advice = "check the disk; if no other member has these slots, see kvadm recover";
     if (damaged[0] !== undefined)
@@ -246,7 +246,7 @@ async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> 
 /** This node's current membership entry. It may have moved since its directory was created. */
 function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
   const made = ownMember(storage.identity);
-  const member = memberOf(storage.recoverLog(GROUP_ZERO).membership.membership, made.id) ?? made;
+  const member = memberOf(storage.recoverLog(HOME_GROUP).membership.membership, made.id) ?? made;
   return { ...member, address: placeOf(member, moved) };
 }
 
@@ -374,8 +374,8 @@ function retirement(lastWords: LastWords, directory: string, exit: Exit): Retire
 function fencing(lastWords: LastWords, directory: string): NodeDeps["fence"] {
   const end = failStop(lastWords);
   return (reason, group) => {
-    markFenced(groupPath(directory, group), reason);
-    const which = group === GROUP_ZERO ? "" : ` --group ${group}`;
+    markQuarantined(groupPath(directory, group), reason);
+    const which = group === HOME_GROUP ? "" : ` --group ${group}`;
     return end(`${reason}: this node is fenced from its next start on; kvadm refetch${which}`);
   };
 }

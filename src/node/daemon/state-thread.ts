@@ -16,7 +16,7 @@ let lastJob: Promise<unknown> = Promise.resolve();
 /** One number, shared with the thread: 1 from when it is given a job until it has left LMDB again. */
 const busy = new Int32Array(new SharedArrayBuffer(4));
 
-/** Opens an environment in the thread that works on slices and snapshots. Undefined, with a warning, when that fails. */
+/** Opens an environment in the thread that works on flushes and snapshots. Undefined, with a warning, when that fails. */
 export async function openStateThread(options: EnvironmentOptions): Promise<StateThread | undefined> {
   try {
     await enqueue({ job: "open", options, buffers: [] });

@@ -37,27 +37,27 @@ export const FINGERPRINT_BYTES = 48;
 /** Stands for every empty list, so that one can count as unchanged. */
 export const EMPTY_LIST: readonly never[] = Object.freeze([]);
 
-/** The memory that writer and reader keep of one path into the records. The items of a list share its place. */
-export class Place {
+/** The memory that writer and reader keep of one path into the records. The items of a list share it. */
+export class PathMemory {
   readonly name: string;
   /** The last number, text, boolean, undefined or EMPTY_LIST here. */
   last: unknown;
   /** The first field of the last object here. */
-  first: Place | undefined;
+  first: PathMemory | undefined;
   /** The field that came after this one last time. */
-  next: Place | undefined;
-  #fields: Map<string, Place> | undefined;
+  next: PathMemory | undefined;
+  #fields: Map<string, PathMemory> | undefined;
 
   constructor(name = "") {
     this.name = name;
   }
 
   /** The place of a field, which from now on is expected after `before`, or first. */
-  expect(name: string, before: Place | undefined): Place {
+  expect(name: string, before: PathMemory | undefined): PathMemory {
     this.#fields ??= new Map();
     let field = this.#fields.get(name);
     if (field === undefined) {
-      field = new Place(name);
+      field = new PathMemory(name);
       this.#fields.set(name, field);
     }
     if (before === undefined) this.first = field;

@@ -1,5 +1,5 @@
 import { copyBytes } from "../../core/base/bytes.ts";
-import { EMPTY_LIST, Place, TAG } from "./block-format.ts";
+import { EMPTY_LIST, PathMemory, TAG } from "./block-format.ts";
 
 /** Makes what stands in for bytes that were not recorded. */
 export type StandIn = (length: number, fingerprint: number) => unknown;
@@ -23,26 +23,26 @@ export class BlockReader {
   }
 
   *records(): Generator<unknown> {
-    const root = new Place();
+    const root = new PathMemory();
     while (this.#at < this.#block.length) yield this.#value(root);
   }
 
-  #value(place: Place): unknown {
-    if (this.#skips(TAG.object)) return this.#object(place);
-    if (this.#skips(TAG.list)) return this.#list(place);
+  #value(path: PathMemory): unknown {
+    if (this.#skips(TAG.object)) return this.#object(path);
+    if (this.#skips(TAG.list)) return this.#list(path);
     if (this.#skips(TAG.bytes)) return copyBytes(this.#content());
     if (this.#skips(TAG.omittedBytes)) return this.#standIn(this.#count(), this.#count());
     if (this.#unchanged > 0) this.#unchanged--;
-    else place.last = this.#scalar(place.last);
-    return place.last;
+    else path.last = this.#scalar(path.last);
+    return path.last;
   }
 
-  #object(place: Place): object {
+  #object(path: PathMemory): object {
     const object: Record<string, unknown> = {};
-    let before: Place | undefined;
+    let before: PathMemory | undefined;
     while (!this.#skips(TAG.end)) {
-      if (this.#skips(TAG.name)) place.expect(String(this.#scalar(undefined)), before);
-      const field = before === undefined ? place.first : before.next;
+      if (this.#skips(TAG.name)) path.expect(String(this.#scalar(undefined)), before);
+      const field = before === undefined ? path.first : before.next;
       if (field === undefined) throw new RangeError("a field has no name");
       object[field.name] = this.#value(field);
       before = field;
@@ -50,9 +50,9 @@ export class BlockReader {
     return object;
   }
 
-  #list(place: Place): readonly unknown[] {
+  #list(path: PathMemory): readonly unknown[] {
     const list: unknown[] = [];
-    while (!this.#skips(TAG.end)) list.push(this.#value(place));
+    while (!this.#skips(TAG.end)) list.push(this.#value(path));
     return list;
   }
 

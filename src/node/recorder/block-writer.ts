@@ -1,5 +1,5 @@
 import type { Crypto } from "../../core/base/seams.ts";
-import { DELTA_MAX, EMPTY_LIST, FINGERPRINT_BYTES, Place, TAG } from "./block-format.ts";
+import { DELTA_MAX, EMPTY_LIST, FINGERPRINT_BYTES, PathMemory, TAG } from "./block-format.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -8,7 +8,7 @@ const encoder = new TextEncoder();
 /** Writes the records of one block. It keeps the bytes of memberships and omits all others. */
 export class BlockWriter {
   readonly #crypto: Pick<Crypto, "crc32">;
-  readonly #root = new Place();
+  readonly #root = new PathMemory();
   readonly #texts = new Map<string, number>();
   #memory: Uint8Array;
   #view: DataView;
@@ -39,15 +39,15 @@ export class BlockWriter {
     this.#object(record as Fields, this.#root);
   }
 
-  #object(object: Fields, place: Place): void {
+  #object(object: Fields, path: PathMemory): void {
     this.#byte(TAG.object);
-    let before: Place | undefined;
-    let field = place.first;
+    let before: PathMemory | undefined;
+    let field = path.first;
     for (const name in object) {
       if (field === undefined || field.name !== name) {
         this.#byte(TAG.name);
         this.#text(name);
-        field = place.expect(name, before);
+        field = path.expect(name, before);
       }
       const value = object[name];
       if (value === field.last) this.#unchanged();
@@ -58,28 +58,28 @@ export class BlockWriter {
     this.#byte(TAG.end);
   }
 
-  #value(value: unknown, place: Place, holder: Fields): void {
-    if (typeof value === "number") this.#number(value, place.last);
+  #value(value: unknown, path: PathMemory, holder: Fields): void {
+    if (typeof value === "number") this.#number(value, path.last);
     else if (typeof value === "string") this.#text(value);
     else if (typeof value === "boolean") this.#byte(value ? TAG.true : TAG.false);
     else if (value === undefined) this.#byte(TAG.undefined);
-    else if (Array.isArray(value)) return this.#list(value, place, holder);
+    else if (Array.isArray(value)) return this.#list(value, path, holder);
     else if (ArrayBuffer.isView(value)) return this.#bytes(value as Uint8Array, holder);
-    else return this.#object(value as Fields, place);
-    place.last = value;
+    else return this.#object(value as Fields, path);
+    path.last = value;
   }
 
-  #list(list: readonly unknown[], place: Place, holder: Fields): void {
+  #list(list: readonly unknown[], path: PathMemory, holder: Fields): void {
     if (list.length === 0) {
-      if (place.last === EMPTY_LIST) return this.#unchanged();
-      place.last = EMPTY_LIST;
+      if (path.last === EMPTY_LIST) return this.#unchanged();
+      path.last = EMPTY_LIST;
       return this.#byte(TAG.emptyList);
     }
     this.#byte(TAG.list);
     for (let index = 0; index < list.length; index++) {
       const item = list[index];
-      if (item === place.last) this.#unchanged();
-      else this.#value(item, place, holder);
+      if (item === path.last) this.#unchanged();
+      else this.#value(item, path, holder);
     }
     this.#byte(TAG.end);
   }

@@ -5,7 +5,7 @@ import type { BlockEntry } from "./capture.ts";
 const BLOCK_BYTES = 64 * 1024;
 /** A fuller block takes no further record. Most records fit into the rest. */
 const FULL_BYTES = BLOCK_BYTES - 1024;
-/** Older blocks are dropped even if there is room, so that a quiet node stays small. */
+/** Older blocks are dropped even if memory is left, so that a quiet node stays small. */
 const AGE_MS_MAX = 15 * 60_000;
 /** Records are encoded many at a time. One by one, most of the time went into misses of the processor's caches. */
 const WAITING_MAX = 96;
@@ -77,12 +77,12 @@ export class Tape<Recorded extends { readonly nowMs: number }> {
       this.#full.push(block);
       this.#fullBytes += block.bytes.buffer.byteLength;
     }
-    const buffer = this.#makeRoom(fromMs) ?? new ArrayBuffer(BLOCK_BYTES);
+    const buffer = this.#dropOldBlocks(fromMs) ?? new ArrayBuffer(BLOCK_BYTES);
     return { page: nextPage(), fromMs, checkpoints: [], writer: new BlockWriter(buffer, crypto) };
   }
 
   /** Drops old blocks, and returns the memory of one if it can be used again. */
-  #makeRoom(nowMs: number): ArrayBufferLike | undefined {
+  #dropOldBlocks(nowMs: number): ArrayBufferLike | undefined {
     let free: ArrayBufferLike | undefined;
     for (;;) {
       const [oldest, second] = this.#full;

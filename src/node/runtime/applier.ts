@@ -1,6 +1,6 @@
 import { assert } from "../../core/base/assert.ts";
 import { failure } from "../../core/base/errors.ts";
-import { GROUP_ZERO, type Slot } from "../../core/base/ids.ts";
+import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { CommandOutcome } from "../../core/kv/outcome.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { GroupContext } from "./group-context.ts";
@@ -8,8 +8,8 @@ import type { Queries } from "./requests/queries.ts";
 import type { SettledBatch } from "./requests/writes/proposals.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
 
-/** Slots applied before the loop gets its turn. */
-const SLOTS_PER_TURN_MAX = 64;
+/** Slots applied before the loop goes on. */
+const SLOTS_PER_ITERATION_MAX = 64;
 /**
  * A call of `run` begins no further slot after this long, and a slot that takes this long itself pauses. A node that went on
  * would neither send nor answer a heartbeat meanwhile, and cause an election.
@@ -38,20 +38,20 @@ export class Applier {
     this.#snapshots = snapshots;
   }
 
-  /** Takes newly chosen slots. Unless a client waits, they are applied at the end of a turn. */
+  /** Takes newly chosen slots. Unless a client waits, they are applied at the end of an iteration. */
   add(chosen: readonly ChosenEntry[]): void {
     const { state, proposals } = this.#context;
     state.add(chosen);
     if (!proposals.isEmpty) this.run();
   }
 
-  /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
+  /** Applies what is chosen, slot by slot. `groups` share the iteration. True when there is more to do at once. */
   run(groups = 1): boolean {
     const { state, time, proposals, compaction, clock } = this.#context;
     if (this.isPaused) return state.isBehind;
     const startMs = clock.nowMs();
     const isResuming = state.isMidSlot;
-    for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
+    for (let count = 0; count < SLOTS_PER_ITERATION_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
       const slot = state.applied;
@@ -102,7 +102,7 @@ export class Applier {
     const { ownedShards, revision, principals } = state.machine;
     if (principals.changes !== this.#principalChanges) this.#context.onPrincipalsChanged?.();
     this.#principalChanges = principals.changes;
-    if (ownedShards.group === GROUP_ZERO) replies.head.applied = state.applied;
+    if (ownedShards.group === HOME_GROUP) replies.head.applied = state.applied;
     replies.head.revision = revision;
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from "../../core/base/assert.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import type { Effects, Envelope, Write } from "../../core/paxos/effects.ts";
@@ -76,6 +77,7 @@ export class CommitQueue {
 
   /** The commit that was begun last is on disk. */
   end(): void {
+    assert(this.#writing !== undefined, "only a commit that is under way can end");
     this.#writing = undefined;
   }
 

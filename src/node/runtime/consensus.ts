@@ -60,14 +60,14 @@ export class Consensus implements LogReader {
     return this.#replica.isFounded;
   }
 
-  /** Whether this node leads, and there is room for one more slot. */
+  /** Whether this node leads, and its window can take one more slot. */
   get canPropose(): boolean {
     return this.#replica.canPropose(0);
   }
 
   /** Why the members cannot be changed to these now; undefined when they can. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
-    // Right after a rest, a member that has died during it still counts as answering.
+    // Right after quiescence, a member that has died during it still counts as answering.
     return this.clock.runningMs < 2 * RESPONSIVE_MS ? "busy" : this.#replica.changeRefusal(next);
   }
 

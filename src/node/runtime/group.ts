@@ -1,5 +1,5 @@
 import { assert } from "../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../core/base/ids.ts";
 import type { Effects, Input, Write } from "../../core/paxos/effects.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
 import type { Received } from "../../core/wire/members/received.ts";
@@ -61,7 +61,7 @@ export class Group {
     this.replies = context.replies;
     this.#agreement = new Agreement(context);
     this.#notices = new Notices(context);
-    this.#lag = this.id === GROUP_ZERO ? new LagAlarm(context.alarms) : undefined;
+    this.#lag = this.id === HOME_GROUP ? new LagAlarm(context.alarms) : undefined;
     this.peerSender = new PeerSender(context, this.#agreement);
     this.writes = new Writes(context);
     this.reclaimer = new Reclaimer(context);
@@ -106,7 +106,7 @@ export class Group {
       this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
     }
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
-    if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
+    if (this.id === HOME_GROUP) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -142,8 +142,8 @@ export class Group {
     if (installed !== undefined) this.step({ kind: "state-durable", watermark: installed });
   }
 
-  /** Processes the work gathered during this turn, which `groups` share. True when there is more to do at once. */
-  endTurn(groups = 1): boolean {
+  /** Processes the work gathered during this iteration, which `groups` share. True when there is more to do at once. */
+  endIteration(groups = 1): boolean {
     const readId = this.queries.askFor();
     if (readId !== undefined) this.step({ kind: "read", id: readId });
     const isBehind = this.#applier.run(groups);
@@ -168,7 +168,7 @@ export class Group {
     return effects.messages.some(({ message }) => message.kind === "heartbeat");
   }
 
-  /** The part of a tick that goes on while the protocol rests: time-outs of reads, snapshots, and the state on disk. */
+  /** The part of a tick that goes on while the protocol is quiescent: time-outs of reads, snapshots, and the state on disk. */
   keepHouse(): void {
     const nowMs = this.context.clock.nowMs();
     this.queries.expire();
@@ -198,7 +198,7 @@ export class Group {
     const { role, settled, epoch } = this.consensus.view;
     // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
     if (role === "follower") this.writes.stopLeading();
-    if (this.id === GROUP_ZERO && this.context.roster.update(this.consensus.membership, settled === epoch))
+    if (this.id === HOME_GROUP && this.context.roster.update(this.consensus.membership, settled === epoch))
       this.#noteLeader();
   }
 

@@ -1,3 +1,4 @@
+import { assert } from "../../core/base/assert.ts";
 import { HEARTBEAT_MS, TICK_MS } from "../../core/base/limits.ts";
 import type { Address, Clock, Timers } from "../../core/base/seams.ts";
 import { Ticker } from "../../core/base/ticker.ts";
@@ -8,28 +9,28 @@ import type { LinkId } from "../../core/transport/service.ts";
 import type { PrincipalsCopy } from "./access/known-principals.ts";
 import type { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
+import { Demultiplexer, type QuickMessage } from "./demultiplexer.ts";
 import type { Groups } from "./groups/groups.ts";
 import { Mover } from "./groups/mover.ts";
-import { Inbox, type QuickMessage } from "./inbox.ts";
 import { LogWriter } from "./log-writer.ts";
 import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Router } from "./requests/router.ts";
 
 /** An idle leader wakes for its heartbeats. The margin is for timers that fire early. */
-const LEADER_REST_MS = HEARTBEAT_MS + TICK_MS / 2;
+const LEADER_IDLE_MS = HEARTBEAT_MS + TICK_MS / 2;
 /** An idle follower ticks with each heartbeat, and wakes by itself only when one is overdue. */
-const FOLLOWER_REST_MS = LEADER_REST_MS + 2 * TICK_MS;
+const FOLLOWER_IDLE_MS = LEADER_IDLE_MS + 2 * TICK_MS;
 /** One pass of the event loop reads at most 32 datagrams. After this many with requests, more are probably waiting. */
-export const CROWD_DATAGRAMS = 8;
-/** A turn ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
+export const BURST_DATAGRAMS = 8;
+/** An iteration ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
 export const PASSES_MAX = 8;
 
 /**
- * While packets wait, receiving goes first for this long in each turn. A request should wait at the entrance, where it
+ * While packets wait, receiving goes first for this long in each iteration. A request should wait in the queue, where it
  * is acknowledged. Its client would send an unread one again, and soon take the node for dead.
  */
-export const CATCH_UP_MS = 4 * TICK_MS;
+export const DRAIN_MS = 4 * TICK_MS;
 
 /** The sender that the alarm of overload names for handshakes. */
 const NEW_CLIENTS = "(new clients)";
@@ -48,19 +49,19 @@ interface LoopParts {
 }
 
 /**
- * Decides when a node does its work. Datagrams, finished commits and ticks are inputs. A turn gathers the work that they
+ * Decides when a node does its work. Datagrams, finished commits and ticks are inputs. An iteration gathers the work that they
  * cause; at its end the node applies, proposes, sends, and begins the next commit.
  *
- * | after                                         | the turn ends                                                  |
- * |-----------------------------------------------|----------------------------------------------------------------|
- * | a tick                                        | at once                                                        |
- * | a commit, or a datagram of `QuickMessage`s    | at once, unless its end is scheduled, writes wait for a batch, |
- * |                                               | or another group is awake; then as in the next row             |
- * | any other datagram, or a turn that left work  | after this pass of the event loop, or up to `PASSES_MAX`       |
- * |                                               | passes while many clients send                                 |
+ * | after                                      | the iteration ends                                             |
+ * |--------------------------------------------|----------------------------------------------------------------|
+ * | a tick                                     | at once                                                        |
+ * | a commit, or a datagram of `QuickMessage`s | at once, unless its end is scheduled, writes wait for a batch, |
+ * |                                            | or another group is awake; then as in the next row             |
+ * | any other datagram, or work that was left  | after this pass of the event loop, or up to `PASSES_MAX`       |
+ * |                                            | passes while many clients send                                 |
  *
- * While packets of clients wait, a scheduled turn goes on for up to `CATCH_UP_MS`, and a tick does not end it.
- * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onTurnDue`.
+ * While packets of clients wait, a scheduled iteration goes on for up to `DRAIN_MS`, and a tick does not end it.
+ * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onIterationDue`.
  */
 export class Loop {
   readonly #context: NodeContext;
@@ -68,8 +69,8 @@ export class Loop {
   readonly #groups: Groups;
   readonly #ticker: Ticker;
   readonly #datagrams: DatagramQueue;
-  readonly #turns: TurnSchedule;
-  readonly #inbox: Inbox;
+  readonly #iterations: IterationSchedule;
+  readonly #demultiplexer: Demultiplexer;
   readonly #mover: Mover;
   readonly #logWriter: LogWriter;
   /** The last quick message in the datagram that is being received, or "work" once it has held any other payload. */
@@ -93,19 +94,19 @@ export class Loop {
       onWait: (datagram, principal, waitMs) => this.#onWait(datagram, principal, waitMs),
       onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
     });
-    this.#turns = new TurnSchedule(context, this.#datagrams, () => this.#onTurnDue());
-    this.#inbox = new Inbox(context, groups, router, members);
+    this.#iterations = new IterationSchedule(context, this.#datagrams, () => this.#onIterationDue());
+    this.#demultiplexer = new Demultiplexer(context, groups, router, members);
     this.#mover = new Mover(context, groups, router);
-    this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#endTurnEarly());
+    this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#endIterationEarly());
   }
 
   start(): void {
     const { network, doorStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
-    // The queue drops what it has no room for, and the stream would not send that again.
+    // The queue drops what does not fit, and the stream would not send that again.
     doorStream?.onMessage((message) => this.#onDatagram(message, DOOR_ADDRESS));
     this.#ticker.start();
-    this.#turns.schedule();
+    this.#iterations.schedule();
   }
 
   /** Takes no more datagrams or ticks, and begins to write what this node has seen of the other members' disks. */
@@ -117,8 +118,8 @@ export class Loop {
   }
 
   /** Call after giving a group an input from outside the loop. */
-  scheduleTurn(): void {
-    this.#turns.schedule();
+  scheduleIteration(): void {
+    this.#iterations.schedule();
   }
 
   #kindOf(datagram: Uint8Array): Deferrable | undefined {
@@ -134,16 +135,16 @@ export class Loop {
   }
 
   #screen(hello: Uint8Array, from: Address): boolean {
-    // The cookie leaves at the end of a turn.
-    this.#turns.schedule();
+    // The cookie leaves at the end of an iteration.
+    this.#iterations.schedule();
     return this.#context.transport.screen(hello, from, this.#context.clock.nowMs());
   }
 
   #onWait(datagram: Uint8Array, principal: string, waitMs: number): void {
-    const { entrance, waitNotices } = this.#parts.router;
+    const { admission, waitNotices } = this.#parts.router;
     const link = this.#context.transport.peek(datagram);
     // The principal that a hello names is not authenticated yet, so the alarm must not blame it.
-    entrance.noteWait(link === "hello" ? NEW_CLIENTS : principal, waitMs);
+    admission.noteWait(link === "hello" ? NEW_CLIENTS : principal, waitMs);
     if (typeof link === "number") waitNotices.onWait(link, waitMs);
   }
 
@@ -151,28 +152,28 @@ export class Loop {
     if (this.#isStopped) return;
     const nowMs = this.#context.clock.nowMs();
     this.#context.transport.receive(datagram, from, nowMs);
-    if (this.#inbox.endDatagram()) this.#turns.onRequests();
+    if (this.#demultiplexer.endDatagram()) this.#iterations.onRequests();
     const quick = this.#received;
     this.#received = undefined;
     if (quick === undefined) this.#ticker.wake();
-    if (quick === undefined || quick === "work") return this.#turns.schedule();
+    if (quick === undefined || quick === "work") return this.#iterations.schedule();
     // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
-    if (!this.#turns.isScheduled) this.#context.transport.flush(nowMs);
-    const { leftMs } = this.#context.homeRest;
-    if (quick === "heartbeat" && !this.#groups.home.isLeading) this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
-    if (quick === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
-    this.#endTurnEarly();
+    if (!this.#iterations.isScheduled) this.#context.transport.flush(nowMs);
+    const { leftMs } = this.#context.quiescence;
+    if (quick === "heartbeat" && !this.#groups.home.isLeading) this.#ticker.follow(leftMs + FOLLOWER_IDLE_MS);
+    if (quick === "heartbeat-ack" && leftMs > 0) this.#ticker.quiesce(leftMs + LEADER_IDLE_MS);
+    this.#endIterationEarly();
   }
 
   onPayload(link: LinkId, payload: Uint8Array): void {
-    const quick = this.#inbox.take(link, payload);
+    const quick = this.#demultiplexer.take(link, payload);
     if (quick === undefined || quick === "accepted") this.wake();
     if (this.#received !== "work") this.#received = quick ?? "work";
   }
 
   /** Nothing can be answered over this link any more. */
   onLinkDown(link: LinkId): void {
-    this.#parts.router.entrance.onLinkDown(link);
+    this.#parts.router.admission.onLinkDown(link);
     this.#parts.router.waitNotices.onLinkDown(link);
     for (const { queries } of this.#groups.all) queries.onLinkDown(link);
   }
@@ -185,14 +186,14 @@ export class Loop {
       if (consensus.view.leader !== member) continue;
       this.wake();
       this.#groups.wake(id)?.step({ kind: "refused", member });
-      this.#turns.schedule();
+      this.#iterations.schedule();
     }
   }
 
-  /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
+  /** Ends quiescence, also at the other members, so that they can replace a leader that has died meanwhile. */
   wake(): void {
     this.#ticker.wake();
-    if (this.#context.homeRest.end()) this.#groups.home.peerSender.sendWake();
+    if (this.#context.quiescence.end()) this.#groups.home.peerSender.sendWake();
   }
 
   #tick(): void {
@@ -217,24 +218,24 @@ export class Loop {
     this.#context.auditNotes.send(router);
     this.change(members.upkeep.tick());
     principalsCopy.tick();
-    if (this.#turns.isCatchingUp) this.#send();
-    else this.#endTurn();
+    if (this.#iterations.isDraining) this.#send();
+    else this.#endIteration();
     this.#planTick(hasSentHeartbeat);
   }
 
   /** Fewer ticks only make time-outs less exact. Elections, writes and transfers of snapshots need exact ones. */
   #planTick(hasSentHeartbeat: boolean): void {
-    const { home, mayRest, isAwake } = this.#groups;
-    if (mayRest) this.#context.homeRest.onQuiet();
-    else if (this.#context.homeRest.end()) {
+    const { home, mayQuiesce, isAwake } = this.#groups;
+    if (mayQuiesce) this.#context.quiescence.onQuiet();
+    else if (this.#context.quiescence.end()) {
       home.peerSender.sendWake();
       this.#ticker.wake();
     }
-    const { leftMs } = this.#context.homeRest;
+    const { leftMs } = this.#context.quiescence;
     if (!home.isIdle || isAwake || this.#context.commits.isWriting || this.#parts.router.isWaiting)
       this.#ticker.wake();
     else if (hasSentHeartbeat || leftMs > 0 || this.#context.roster.members.length === 1)
-      this.#ticker.rest(leftMs + (home.isLeading ? LEADER_REST_MS : FOLLOWER_REST_MS));
+      this.#ticker.quiesce(leftMs + (home.isLeading ? LEADER_IDLE_MS : FOLLOWER_IDLE_MS));
   }
 
   /** Has the leader propose this membership, if there is one. */
@@ -242,31 +243,31 @@ export class Loop {
     if (membership !== undefined) this.#groups.home.step({ kind: "change", membership });
   }
 
-  #onTurnDue(): void {
+  #onIterationDue(): void {
     if (this.#isStopped) return;
     const { home, isAwake } = this.#groups;
     const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
-    // Applying would hold up the answer to the leader. The end of the commit brings the next turn.
+    // Applying would hold up the answer to the leader. The end of the commit brings the next iteration.
     if (hasBegun && !home.queries.isWaiting) this.#context.transport.flush(this.#context.clock.nowMs());
-    else this.#endTurn();
+    else this.#endIteration();
   }
 
   /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
-  #endTurnEarly(): void {
-    if (this.#turns.isScheduled || this.#isStopped) return;
-    if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#turns.schedule();
-    else this.#endTurn();
+  #endIterationEarly(): void {
+    if (this.#iterations.isScheduled || this.#isStopped) return;
+    if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#iterations.schedule();
+    else this.#endIteration();
   }
 
-  #endTurn(): void {
-    const { entrance } = this.#parts.router;
-    entrance.run();
-    const hasMore = this.#groups.endTurn();
+  #endIteration(): void {
+    const { admission } = this.#parts.router;
+    admission.run();
+    const hasMore = this.#groups.endIteration();
     const hasAsked = this.#mover.run();
     this.#parts.members.peers.followRoster();
     this.#send();
-    this.#turns.onEnded();
-    if (hasMore || hasAsked || entrance.isReady) this.#turns.schedule();
+    this.#iterations.onEnded();
+    if (hasMore || hasAsked || admission.isReady) this.#iterations.schedule();
   }
 
   /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */
@@ -276,25 +277,25 @@ export class Loop {
   }
 }
 
-interface TurnSystem {
+interface IterationSystem {
   readonly timers: Pick<Timers, "soon">;
   readonly clock: Pick<Clock, "nowMs">;
 }
 
 /**
- * Ends a turn once the datagrams that already wait are taken. Requests of different clients share no datagram, so
- * without further passes a crowd of them would be cut into small batches, each with a commit and a round of messages.
+ * Ends an iteration once the datagrams that already wait are taken. Requests of different clients share no datagram, so
+ * without further passes a burst of them would be cut into small batches, each with a commit and a round of messages.
  */
-export class TurnSchedule {
-  readonly #system: TurnSystem;
+export class IterationSchedule {
+  readonly #system: IterationSystem;
   readonly #datagrams: Pick<DatagramQueue, "isBehind">;
   readonly #onDue: () => void;
-  /** The passes of the scheduled turn, the present one included; 0 when none is scheduled. */
+  /** The passes of the scheduled iteration, the present one included; 0 when none is scheduled. */
   #passes = 0;
   #requests = 0;
   #endedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(system: TurnSystem, datagrams: Pick<DatagramQueue, "isBehind">, onDue: () => void) {
+  constructor(system: IterationSystem, datagrams: Pick<DatagramQueue, "isBehind">, onDue: () => void) {
     this.#system = system;
     this.#datagrams = datagrams;
     this.#onDue = onDue;
@@ -304,13 +305,13 @@ export class TurnSchedule {
     return this.#passes > 0;
   }
 
-  /** Whether the scheduled turn goes on, because packets wait. */
-  get isCatchingUp(): boolean {
+  /** Whether the scheduled iteration goes on, because packets wait. */
+  get isDraining(): boolean {
     if (!this.isScheduled || !this.#datagrams.isBehind) return false;
-    return this.#system.clock.nowMs() - this.#endedMs < CATCH_UP_MS;
+    return this.#system.clock.nowMs() - this.#endedMs < DRAIN_MS;
   }
 
-  /** Call when a turn has done all its work. One that was due may have left some to the next tick. */
+  /** Call when an iteration has done all its work. One that was due may have left some to the next tick. */
   onEnded(): void {
     this.#endedMs = this.#system.clock.nowMs();
   }
@@ -330,9 +331,10 @@ export class TurnSchedule {
   }
 
   readonly #onPassEnded = (): void => {
-    const isCrowded = this.#requests >= CROWD_DATAGRAMS;
+    assert(this.isScheduled, "one pass is awaited at a time, for a scheduled iteration");
+    const isBurst = this.#requests >= BURST_DATAGRAMS;
     this.#requests = 0;
-    if ((isCrowded && this.#passes < PASSES_MAX) || this.isCatchingUp) return this.#nextPass();
+    if ((isBurst && this.#passes < PASSES_MAX) || this.isDraining) return this.#nextPass();
     this.#passes = 0;
     this.#onDue();
   };

@@ -8,7 +8,7 @@ import type { LinkSources } from "./access/link-sources.ts";
 import type { NodeKeyring } from "./access/node-keyring.ts";
 import type { Refusals } from "./access/refusals.ts";
 import type { CommitQueue } from "./commit-queue.ts";
-import type { HomeRest } from "./groups/home-rest.ts";
+import type { HomeQuiescence } from "./groups/home-quiescence.ts";
 import type { Alarms } from "./health/alarms.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Load } from "./health/load.ts";
@@ -32,7 +32,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly roster: Roster;
   readonly transport: TransportService;
   readonly commits: CommitQueue;
-  readonly homeRest: HomeRest;
+  readonly quiescence: HomeQuiescence;
   /** Undefined when links are plain. */
   readonly keyring: NodeKeyring | undefined;
   readonly rights: LinkRights;

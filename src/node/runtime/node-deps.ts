@@ -58,7 +58,7 @@ export interface NodeDeps {
   readonly isSameHost: (address: Address) => boolean;
   /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
   readonly unfragmentedBytes?: (to: Address) => number;
-  /** The room on the disk that `storage` is on. */
+  /** The free space on the disk that `storage` is on. */
   readonly disk: () => DiskSpace;
   /** Figures of the machine and the process, for status: name and value. */
   readonly machine?: (() => ReadonlyMap<string, number>) | undefined;

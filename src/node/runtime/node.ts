@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../core/base/ids.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
 import type { PrincipalTable } from "../../core/kv/access/principal.ts";
 import type { Principals } from "../../core/kv/access/principals.ts";
@@ -23,7 +23,7 @@ import { CommitQueue } from "./commit-queue.ts";
 import { Consensus } from "./consensus.ts";
 import { Group } from "./group.ts";
 import { Groups } from "./groups/groups.ts";
-import { HomeRest } from "./groups/home-rest.ts";
+import { HomeQuiescence } from "./groups/home-quiescence.ts";
 import { Alarms } from "./health/alarms.ts";
 import { Counters } from "./health/counters.ts";
 import { Load } from "./health/load.ts";
@@ -40,7 +40,7 @@ import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
 import { State } from "./state/state.ts";
 
-/** Ten thousand clients, with room for members and operators. */
+/** Ten thousand clients, and some capacity for members and operators. */
 const LINKS_MAX = 10_240;
 const LINK_IDLE_MS = 30_000;
 /** A silent client is probably overloaded. Quick probes would add to its load, and so would the new link if this one ended. */
@@ -64,9 +64,9 @@ export class KvdNode {
     const { storage, clock, crypto, log, keys } = deps;
     const { identity } = storage;
     const health = openHealth(options, deps);
-    const consensus = new Consensus(GROUP_ZERO, deps, options);
+    const consensus = new Consensus(HOME_GROUP, deps, options);
     const roster = new Roster(identity, consensus.membership, options.moved);
-    const state = new State(GROUP_ZERO, { storage, crypto, log: consensus }, consensus.view.chosen);
+    const state = new State(HOME_GROUP, { storage, crypto, log: consensus }, consensus.view.chosen);
     const time = new ClusterClock(clock, state);
     const leader = roster.hintOf(consensus.view.leader);
     const home = {
@@ -92,7 +92,7 @@ export class KvdNode {
       keyring,
       commits: new CommitQueue(clock),
       auditNotes: new AuditNotes({ ...deps, ...health }, home),
-      homeRest: new HomeRest(consensus.clock, roster, log),
+      quiescence: new HomeQuiescence(consensus.clock, roster, log),
     };
     const members = new Members(base, home);
     const { peers, disks, vouching, founding } = members;
@@ -111,7 +111,7 @@ export class KvdNode {
     this.#loop = new Loop(context, { groups, router, members, principalsCopy, lifetimes: this.#lifetimes });
   }
 
-  /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short turns. */
+  /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short iterations. */
   start(): void {
     this.#loop.start();
   }
@@ -125,7 +125,7 @@ export class KvdNode {
     this.#loop.wake();
     if (led.length > 0) {
       for (const { id } of led) this.#groups.wake(id)?.handOver();
-      this.#loop.scheduleTurn();
+      this.#loop.scheduleIteration();
       await this.#until(() => !led.some(({ isLeading }) => isLeading), HAND_OVER_MS_MAX);
     }
     this.#loop.stop();
@@ -158,7 +158,7 @@ export class KvdNode {
     const membership = next(this.#context.roster.membership);
     const refusal = this.#groups.home.consensus.changeRefusal(membership);
     if (refusal === undefined) this.#loop.change(membership);
-    this.#loop.scheduleTurn();
+    this.#loop.scheduleIteration();
     return refusal;
   }
 
@@ -170,7 +170,7 @@ export class KvdNode {
     return new Promise((resolve) => {
       this.#loop.wake();
       this.#router.ask({ kind: "mutate", id: 0, timeoutMs, command, forwarded: false }, resolve);
-      this.#loop.scheduleTurn();
+      this.#loop.scheduleIteration();
     });
   }
 
@@ -194,7 +194,7 @@ export class KvdNode {
       members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
       clusterKeys: this.#context.keyring?.clusterKeys,
-      isFull: space.refusal(GROUP_ZERO)?.code === "no_space",
+      isFull: space.refusal(HOME_GROUP)?.code === "no_space",
     };
   }
 
@@ -222,7 +222,7 @@ export class KvdNode {
       connectTo: network.connectTo?.bind(network),
       keyring,
       handler: {
-        admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),
+        judge: (hello, _from, remote) => this.#members.handshakes.judge(hello, remote),
         onUp: (link, body, from, initiator) => {
           this.#context.sources.onUp(link, from);
           this.#loop.wake();
@@ -279,7 +279,7 @@ function openHealth(
   const counters = new Counters();
   const alarms = new Alarms(log);
   const space = new Space(options.space, clock, alarms, disk);
-  const measures = new Measures(deps, space, storage.snapshots(GROUP_ZERO), options.settings ?? new Map());
+  const measures = new Measures(deps, space, storage.snapshots(HOME_GROUP), options.settings ?? new Map());
   return {
     counters,
     alarms,

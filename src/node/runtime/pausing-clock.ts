@@ -1,8 +1,8 @@
 import type { Clock } from "../../core/base/seams.ts";
 
 /**
- * The clock of a group's replica. It stands still while the group rests, so none of the protocol's time-outs ends.
- * Pausing is safe because only the leader's lease relies on a clock, and a group with a lease never rests.
+ * The clock of a group's replica. It stands still while the group is quiescent, so none of the protocol's time-outs ends.
+ * Pausing is safe because only the leader's lease relies on a clock, and a group with a lease never quiesces.
  */
 export class PausingClock {
   readonly #clock: Clock;

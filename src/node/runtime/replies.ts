@@ -24,7 +24,7 @@ export interface Origin {
   readonly call?: FrontCall | undefined;
   /** Set once a read has the state that it needs, and only waits for this node's time. */
   isAnswerable?: boolean;
-  /** The entrance sets this while it holds the request. It gets the reply, and its encoded size. */
+  /** Admission control sets this while it holds the request. It gets the reply, and its encoded size. */
   onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
 }
 

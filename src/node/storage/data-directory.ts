@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { Crypto, Fatal } from "../../core/base/seams.ts";
 import type { GroupDeps, StorageDeps } from "./deps.ts";
 import {
@@ -155,7 +155,7 @@ async function createLog(
     metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
     countOperation(crypto, RECORD_TYPE.startCount, START_COUNT_KEY, 0),
     journalOperation(crypto, NO_JOURNAL),
-    ...newLogOperations(crypto, GROUP_ZERO, mark),
+    ...newLogOperations(crypto, HOME_GROUP, mark),
   ]);
   await environment.close();
   disk.sync(join(path, DATA_FILE));

@@ -1,8 +1,8 @@
 import { dirname, join } from "node:path";
 import { assert, present } from "../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import { detached, type GroupDeps } from "./deps.ts";
-import { liftFence, quarantineOf } from "./directory/directory-contents.ts";
+import { liftQuarantine, quarantineOf } from "./directory/directory-contents.ts";
 import type { Files } from "./disk.ts";
 import { GROUPS_DIRECTORY, stateDirectoryName } from "./format/schema.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
@@ -30,12 +30,12 @@ interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
 
 /** The directory with a group's states and snapshots. Home's is the data directory itself. */
 export function groupPath(root: string, group: GroupId): string {
-  return group === GROUP_ZERO ? root : join(root, GROUPS_DIRECTORY, String(group));
+  return group === HOME_GROUP ? root : join(root, GROUPS_DIRECTORY, String(group));
 }
 
 /** The directories of home and of all other groups that have one. */
 export function groupPaths(root: string, files: Files): string[] {
-  return [GROUP_ZERO, ...groupsOnDisk(root, files)].map((group) => groupPath(root, group));
+  return [HOME_GROUP, ...groupsOnDisk(root, files)].map((group) => groupPath(root, group));
 }
 
 export function groupsOnDisk(root: string, files: Files): GroupId[] {
@@ -73,7 +73,7 @@ export class GroupDirectory {
     const { identity, identityBody } = shared.log;
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
     // Only home changes its members.
-    const genesis = group === GROUP_ZERO ? identity.genesis : log.membership.membership;
+    const genesis = group === HOME_GROUP ? identity.genesis : log.membership.membership;
     const quarantine = quarantineOf(path, shared.disk);
     const found = await openSnapshots(deps, { clusterId: identity.clusterId, learned: log.learned });
     const snapshots = quarantine === undefined ? found : await withoutOwnSnapshot(found);
@@ -114,7 +114,7 @@ export class GroupDirectory {
     const before = this.#state;
     this.#state = state;
     this.snapshots.onInstalled();
-    liftFence(dataDirectory, disk);
+    liftQuarantine(dataDirectory, disk);
     const removed =
       before?.remove() ?? disk.removeInBackground(join(dataDirectory, stateDirectoryName(this.#firstNumber)));
     this.#removal = detached(

@@ -1,5 +1,5 @@
 import { assert, present } from "../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { Timer } from "../../core/base/seams.ts";
 import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
@@ -78,7 +78,7 @@ export class LmdbStorage implements Storage {
   }
 
   get groups(): readonly GroupId[] {
-    return [...this.#groups.keys()].filter((group) => group !== GROUP_ZERO);
+    return [...this.#groups.keys()].filter((group) => group !== HOME_GROUP);
   }
 
   addGroup(group: GroupId, membership: Membership, done: () => void): void {
@@ -87,7 +87,7 @@ export class LmdbStorage implements Storage {
   }
 
   removeGroup(group: GroupId, done: () => void): void {
-    assert(group !== GROUP_ZERO, "home is never removed");
+    assert(group !== HOME_GROUP, "home is never removed");
     this.#regroup(group, this.#remove(group), done);
   }
 

@@ -23,13 +23,13 @@ export function takeStep<Row extends RowOperation>(
 }
 
 /** Long work that yields wherever other work should get to run. */
-export type Turns<Result> = Generator<undefined, Result>;
+export type Incremental<Result> = Generator<undefined, Result>;
 
 /** Gives `use` the rows of one step at a time, and returns its results. */
 export function* mapIncrementally<Result>(
   rows: Iterator<RowOperation>,
   use: (taken: readonly RowOperation[]) => Result,
-): Turns<Result[]> {
+): Incremental<Result[]> {
   const results: Result[] = [];
   for (;;) {
     const { taken, hasEnded } = takeStep(rows);

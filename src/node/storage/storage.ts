@@ -1,6 +1,6 @@
 import type { GroupId, NodeId, Slot } from "../../core/base/ids.ts";
 import type { Principal } from "../../core/kv/access/principal.ts";
-import type { StateSlice } from "../../core/kv/memtable/slice.ts";
+import type { FlushBatch } from "../../core/kv/memtable/flush-batch.ts";
 import type { ExecutedRecord } from "../../core/kv/slot-effects.ts";
 import type { AppliedState, ExpiryRows, MachineMeta } from "../../core/kv/state.ts";
 import type { Write } from "../../core/paxos/effects.ts";
@@ -52,7 +52,7 @@ export type LogWrite =
   | { readonly kind: "peer"; readonly peer: PeerRecord };
 
 /** A flush batch, with the further fields that the state's mark needs. */
-export interface MarkedBatch extends StateSlice {
+export interface MarkedBatch extends FlushBatch {
   /** The chain digest at the watermark. */
   readonly digest: number;
   /** The hash of the state at the watermark. */

@@ -22,7 +22,7 @@ export function refusalOf(
       if (!authorized) resolve(String(authorizationError));
       else
         resolve(
-          use === "client" && trust.admitsUntilMs(certificatesIn(pem)) < Date.now()
+          use === "client" && trust.acceptsUntilMs(certificatesIn(pem)) < Date.now()
             ? "its chain has expired"
             : undefined,
         );

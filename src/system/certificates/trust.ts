@@ -23,27 +23,27 @@ const TRUSTED = Buffer.from("300830060604551d2500", "hex");
 const NOT_FOR_CLIENTS = Buffer.from("300ca00a06082b06010505070302", "hex");
 
 /**
- * The authorities of a port. An authority that has signed another one in the list only completes the chain, and admits no
+ * The authorities of a port. An authority that has signed another one in the list only completes the chain, and accepts no
  * clients, because a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt.
  */
 export class Trust {
   readonly #pair: TlsPair;
   readonly #authorities: readonly X509Certificate[];
-  /** The authorities that admit clients, each with the expiry of its chain. */
-  readonly #admitting: ReadonlyMap<X509Certificate, number>;
+  /** The authorities that accept clients, each with the expiry of its chain. */
+  readonly #accepting: ReadonlyMap<X509Certificate, number>;
 
   constructor(pair: TlsPair) {
     const [own] = certificatesIn(pair.cert);
     const all = certificatesIn(pair.ca ?? "").filter((one) => one.ca || one.subject === one.issuer);
     // OpenSSL does not check the purposes of an authority that is marked as trusted.
-    const admitting = all
+    const accepting = all
       .filter(({ keyUsage }) => keyUsage?.includes(CLIENT_PURPOSE) ?? true)
       .filter(
         (one) => (own !== undefined && isSignedBy(own, one)) || !all.some((other) => isAbove(one, other)),
       );
     this.#pair = pair;
     this.#authorities = all;
-    this.#admitting = new Map(admitting.map((one) => [one, chainExpiryMsOf(one, all)]));
+    this.#accepting = new Map(accepting.map((one) => [one, chainExpiryMsOf(one, all)]));
   }
 
   /** For a new server, and for each renewal, which resets them. */
@@ -53,7 +53,7 @@ export class Trust {
     return {
       cert,
       key,
-      ca: this.#authorities.map((one) => marked(one, this.#admitting.has(one) ? TRUSTED : NOT_FOR_CLIENTS)),
+      ca: this.#authorities.map((one) => marked(one, this.#accepting.has(one) ? TRUSTED : NOT_FOR_CLIENTS)),
       requestCert,
       // A client without a good certificate may have a token, and otherwise gets an answer that says what is wrong.
       rejectUnauthorized: false,
@@ -72,15 +72,15 @@ export class Trust {
     return allowedHosts?.some(isFor) === false ? "it is valid for none of tls.allowed_hosts" : undefined;
   }
 
-  /** Until when a chain that TLS has verified is admitted, in ms since 1970. Zero if no authority admits it. */
-  admitsUntilMs([first, ...rest]: readonly X509Certificate[]): number {
+  /** Until when a chain that TLS has verified is accepted, in ms since 1970. Zero if no authority accepts it. */
+  acceptsUntilMs([first, ...rest]: readonly X509Certificate[]): number {
     if (first === undefined) return 0;
     let untilMs = 0;
-    for (const [authority, expiryMs] of this.#admitting)
+    for (const [authority, expiryMs] of this.#accepting)
       if (first.raw.equals(authority.raw) || isSignedBy(first, authority))
         untilMs = Math.max(untilMs, expiryMs);
     if (untilMs === 0 && rest[0]?.ca === true && isSignedBy(first, rest[0]))
-      untilMs = this.admitsUntilMs(rest);
+      untilMs = this.acceptsUntilMs(rest);
     return Math.min(untilMs, expiryMsOf(first));
   }
 }

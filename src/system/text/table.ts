@@ -40,8 +40,10 @@ export function withShortCells(
   if (columns === Number.POSITIVE_INFINITY) return rows;
   const others = widthsOf([header, ...rows]).filter((_, index) => index !== column);
   const taken = others.reduce((sum, width) => sum + width + GAP.length, 0);
-  const room = Math.max(CELL_CHARACTERS_MIN, columns - taken);
-  return rows.map((cells) => cells.map((cell, index) => (index === column ? shortened(cell, room) : cell)));
+  const available = Math.max(CELL_CHARACTERS_MIN, columns - taken);
+  return rows.map((cells) =>
+    cells.map((cell, index) => (index === column ? shortened(cell, available) : cell)),
+  );
 }
 
 function widthsOf(rows: readonly Row[]): readonly number[] {

@@ -23,7 +23,7 @@ export interface Loss {
 /**
  * Stands between nodes on this host, so that their datagrams can be cut off or lost. Each node is
  * known to the others by a port of the relay. A datagram to that port reaches the node from the sender's own
- * port of the relay. Clients get through only after `admitClients`, each from a port of its own to each node.
+ * port of the relay. Clients get through only after `acceptClients`, each from a port of its own to each node.
  */
 export class UdpRelay {
   readonly #nodes: readonly RelayedNode[];
@@ -78,7 +78,7 @@ export class UdpRelay {
     this.#loss = loss;
   }
 
-  admitClients(): void {
+  acceptClients(): void {
     this.#clients ??= new Map();
   }
 

@@ -9,7 +9,7 @@ import {
   FRAGMENT_OFFSET,
   FRAME_TYPE,
   frameEnd,
-  readFragmentPlace,
+  readFragmentPosition,
   WHOLE_OFFSET,
 } from "../../core/transport/packets/frame.ts";
 import {
@@ -101,7 +101,7 @@ function frameText(payload: Uint8Array, at: number, end: number): string {
     case FRAME_TYPE.datagram:
       return messageName(payload, at + DATAGRAM_OFFSET.body, end);
     case FRAME_TYPE.fragment: {
-      const { index, count } = readFragmentPlace(payload, at);
+      const { index, count } = readFragmentPosition(payload, at);
       const body = at + FRAGMENT_OFFSET.body;
       return `${index === 0 ? messageName(payload, body, end) : `${end - body}B`} (piece ${index + 1} of ${count})`;
     }

@@ -30,18 +30,18 @@ t.test(
   },
 );
 
-t.test("while a crowded node is greeted, no other is for two seconds", async (t) => {
-  const kindsAt = (phase: { isCrowded?: true }) =>
+t.test("while an overloaded node is greeted, no other is for two seconds", async (t) => {
+  const kindsAt = (phase: { isOverloaded?: true }) =>
     [149, 150, 1_999, 2_000].map((nowMs) => {
       const directory = new Directory([A, B]);
       directory.add(A).phase = { kind: "opening", link, sinceMs: 0, ...phase };
       return directory.choose(LEADER, undefined, nowMs).kind;
     });
   t.same(kindsAt({}), ["wait", "open", "open", "open"]);
-  t.same(kindsAt({ isCrowded: true }), ["wait", "wait", "wait", "open"]);
+  t.same(kindsAt({ isOverloaded: true }), ["wait", "wait", "wait", "open"]);
 });
 
-t.test("replicas take turns, and the one that just failed is the last resort", async (t) => {
+t.test("replicas are served round-robin, and the one that just failed is the last resort", async (t) => {
   const directory = new Directory([A, B]);
   const [a, b] = [directory.add(A), directory.add(B)];
   a.phase = { kind: "up", link };

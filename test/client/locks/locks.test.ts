@@ -34,9 +34,9 @@ async function crowd(bench: LockBench): Promise<{ readonly order: number[]; read
 t.test("the lock goes round in the order in which it was asked for, and the tokens rise", async (t) => {
   const bench = new LockBench();
   const { order, got } = await crowd(bench);
-  for (let turn = 0; turn < 10; turn++) {
-    t.equal(got.length, turn + 1, "one at a time");
-    await got[turn]?.release();
+  for (let standing = 0; standing < 10; standing++) {
+    t.equal(got.length, standing + 1, "one at a time");
+    await got[standing]?.release();
     await bench.run(1);
   }
   t.strictSame(order, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);

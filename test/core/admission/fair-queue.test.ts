@@ -150,8 +150,8 @@ t.test(
       for (const job of bench.underWay.splice(0)) bench.end(job);
       bench.nowMs += 100;
     }
-    const turnsLeft = (1000 - bench.served.length) / (bench.served.length / 20);
-    t.ok(bench.waitMs > 25 * turnsLeft && bench.waitMs < 200 * turnsLeft, `${bench.waitMs} ms`);
+    const roundsLeft = (1000 - bench.served.length) / (bench.served.length / 20);
+    t.ok(bench.waitMs > 25 * roundsLeft && bench.waitMs < 200 * roundsLeft, `${bench.waitMs} ms`);
   },
 );
 

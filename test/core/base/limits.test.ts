@@ -13,8 +13,8 @@ t.test("the largest request fits the limits of the layers below", async (t) => {
   t.ok(limits.TXN_BYTES_MAX <= limits.IN_FLIGHT_BYTES_MAX, "the largest batch fits the window");
   t.ok(limits.PAGE_BYTES_MAX < limits.MESSAGE_BYTES_MAX, "a page of the log fits a message");
   t.ok(
-    limits.SLICE_BYTES_MAX + limits.MESSAGE_BYTES_MAX < limits.OVERLAY_BYTES_MAX,
-    "a slice fits the overlay",
+    limits.FLUSH_BYTES_MAX + limits.MESSAGE_BYTES_MAX < limits.OVERLAY_BYTES_MAX,
+    "a flush fits the overlay",
   );
 });
 

@@ -1,8 +1,8 @@
 import t from "tap";
 import { Ticker } from "../../../src/core/base/ticker.ts";
 
-/** A started ticker in virtual time. `restMs`: its owner asks for a rest of this length at each tick. */
-function started(restMs?: number) {
+/** A started ticker in virtual time. `idleMs`: its owner asks for quiescence of this length at each tick. */
+function started(idleMs?: number) {
   let nowMs = 0;
   const set = new Set<{ dueMs: number; periodMs: number; action: () => void }>();
   const add = (delayMs: number, periodMs: number, action: () => void) => {
@@ -23,7 +23,7 @@ function started(restMs?: number) {
     (lateMs) => {
       ticks.push(nowMs);
       if (lateMs > 0) late.push(lateMs);
-      if (restMs !== undefined) ticker.rest(restMs);
+      if (idleMs !== undefined) ticker.quiesce(idleMs);
     },
   );
   ticker.start();
@@ -41,7 +41,7 @@ function started(restMs?: number) {
   return { ticker, runTo, late };
 }
 
-t.test("it rests after ten quiet ticks, and an event brings ten more", async (t) => {
+t.test("it quiesces after ten quiet ticks, and an event brings ten more", async (t) => {
   const { ticker, runTo } = started(50);
   t.same(runTo(205).slice(8), [90, 100, 150, 200]);
   ticker.wake();

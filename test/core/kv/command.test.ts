@@ -2,7 +2,7 @@ import fc from "fast-check";
 import t from "tap";
 import type { Change } from "../../../src/core/kv/arguments/operation-parts.ts";
 import { changedKeysMax, invalidReason, needsSpace, type Operation } from "../../../src/core/kv/command.ts";
-import { txnBytes } from "../../../src/core/kv/operations/invalid-txn-reason.ts";
+import { txnBytes } from "../../../src/core/kv/operations/txn/invalid-txn-reason.ts";
 import { encodeOperation } from "../../../src/core/wire/commands/operation-codec.ts";
 import { operation } from "../wire/operation-arbitraries.ts";
 import { del, delRange, modify, put, putAll, text, txn } from "./test-state.ts";

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import { Principals } from "../../../src/core/kv/access/principals.ts";
 import { AuditTrail } from "../../../src/core/kv/audit/trail.ts";
 import { Draft } from "../../../src/core/kv/draft.ts";
@@ -37,7 +37,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     state.keys.set(key, [text(key), record]);
   }
   const draft = new Draft(state, {
-    ownedShards: new OwnedShards(GROUP_ZERO, undefined),
+    ownedShards: new OwnedShards(HOME_GROUP, undefined),
     inheritResults: () => false,
     revision,
     keyCount: revision,

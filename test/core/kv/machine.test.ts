@@ -2,8 +2,8 @@ import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { ballot, nodeId, type Slot, slot } from "../../../src/core/base/ids.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
+import { flushRows } from "../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
-import { sliceRows } from "../../../src/core/kv/memtable/slice.ts";
 import { FRESH_META } from "../../../src/core/kv/state.ts";
 import { Bench, code } from "./test-bench.ts";
 import { batch, command, del, put, TestState, testCrypto, text } from "./test-state.ts";
@@ -120,7 +120,7 @@ t.test("stored data does not pin the datagram it came in", async (t) => {
   const overlay = new Overlay(new TestState(), slot(1));
   overlay.add(bench.apply(0, { ...made, identity }).effects);
   overlay.seal();
-  const kept = sliceRows(present(overlay.nextSlice(slot(2)), "sealed")).flatMap((row) => {
+  const kept = flushRows(present(overlay.nextFlush(slot(2)), "sealed")).flatMap((row) => {
     if (row.table === "keys") return [row.key, row.record?.value];
     if (row.table === "executed") return [row.records?.[0]?.client];
     return row.table === "events" ? [row.events[0]?.key, row.events[0]?.record?.value] : [];

@@ -7,8 +7,8 @@ import { WorkBudget } from "../../../src/core/kv/history/work-budget.ts";
 import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
+import { flushRows } from "../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
-import { sliceRows } from "../../../src/core/kv/memtable/slice.ts";
 import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
 
 /** A state machine on an overlay and tables in memory, with a record of all its changes. */
@@ -33,11 +33,14 @@ export class Recorded {
   }
 
   flush(): void {
-    const slice = this.state.nextSlice(this.#slot as Slot);
-    if (slice === undefined) return;
+    const flushBatch = this.state.nextFlush(this.#slot as Slot);
+    if (flushBatch === undefined) return;
     // This disk keeps no replaced records, so it keeps every change.
-    this.#disk.write(sliceRows({ ...slice, meta: { ...slice.meta, compacted: 0 } }), slice.meta);
-    this.state.flushed(slice.watermark);
+    this.#disk.write(
+      flushRows({ ...flushBatch, meta: { ...flushBatch.meta, compacted: 0 } }),
+      flushBatch.meta,
+    );
+    this.state.flushed(flushBatch.watermark);
   }
 
   /** All keys, as texts, with their records after a revision, in the order of their bytes. */

@@ -18,7 +18,7 @@ t.test("a process that was held up does not take its own pause for a slow path",
   t.ok(rttMs < 150, `the round trip is taken for ${rttMs} ms`);
 });
 
-t.test("nothing leaves before flush, and one turn's messages share a packet", async (t) => {
+t.test("nothing leaves before flush, and one iteration's messages share a packet", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(100);
@@ -180,9 +180,9 @@ t.test("peers that take nothing cost bounded memory, free again once they are gi
 });
 
 /** A node with links from this many clients, and last from one member, whose link is reserved. */
-function crowdedNode(world: LossyWorld, count: number): { node: Host; clients: Host[]; member: Host } {
+function overloadedNode(world: LossyWorld, count: number): { node: Host; clients: Host[]; member: Host } {
   const node = world.host({ linksMax: count, unreservedProbeMsMax: 2000 });
-  node.admission = ([kind]) => ({
+  node.verdict = ([kind]) => ({
     kind: "accept",
     reply: Uint8Array.of(),
     replaces: [],
@@ -198,7 +198,7 @@ function crowdedNode(world: LossyWorld, count: number): { node: Host; clients: H
 }
 
 t.test("clients that use up their send memory leave that of a member alone", async (t) => {
-  const { node } = crowdedNode(new LossyWorld(1), 10);
+  const { node } = overloadedNode(new LossyWorld(1), 10);
   const payload = numbered(0, 1_000_000);
   const taken = node.ups.map(({ link }) => {
     let count = 0;
@@ -212,7 +212,7 @@ t.test("unfinished messages of clients share one budget, which a member does not
   const world = new LossyWorld(1);
   const long = numbered(0, 4 * 2 ** 20 - 2000);
   const fitting = Math.floor(SHARED_BYTES_MAX / long.length);
-  const { node, clients, member } = crowdedNode(world, fitting + 3);
+  const { node, clients, member } = overloadedNode(world, fitting + 3);
   const [late, ...stalled] = clients as [Host, ...Host[]];
   for (const { endpoint, link } of stalled) endpoint.sendMessage(link, long);
   world.run(1);
@@ -247,7 +247,7 @@ t.test("only a reserved link has a receive buffer of its own, as long as it is u
       },
     });
   });
-  const { node, member } = crowdedNode(world, 1);
+  const { node, member } = overloadedNode(world, 1);
   t.same([reserved[0], reserved[2]], [new Set([member.address.port]), new Set([node.address.port])]);
   member.endpoint.close(member.link);
   world.run(10);
@@ -270,7 +270,7 @@ t.test("a handshake outlasts two pauses of its initiator", async (t) => {
 
 t.test("a silent client keeps its link for longer than a silent member", async (t) => {
   const world = new LossyWorld(1);
-  const { node } = crowdedNode(world, 1);
+  const { node } = overloadedNode(world, 1);
   const [client, member] = node.ups.map(({ link }) => link);
   world.filter = () => false;
   for (const { link } of node.ups) node.endpoint.sendMessage(link, numbered(0, 100));

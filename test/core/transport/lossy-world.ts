@@ -1,9 +1,9 @@
 import type { Address, Crypto, Random } from "../../../src/core/base/seams.ts";
 import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import type {
-  Admission,
   DownReason,
   EndpointOptions,
+  HelloVerdict,
   LinkHandler,
   LinkId,
   TransportFactory,
@@ -59,7 +59,7 @@ export class Host implements LinkHandler {
   readonly ups: { link: LinkId; body: Uint8Array; from: Address; initiator: boolean }[] = [];
   readonly downs: { link: LinkId; reason: DownReason; detail: Uint8Array }[] = [];
   readonly payloads: Uint8Array[] = [];
-  admission: (hello: Uint8Array) => Admission = () => ({
+  verdict: (hello: Uint8Array) => HelloVerdict = () => ({
     kind: "accept",
     reply: Uint8Array.of(9),
     replaces: [],
@@ -87,9 +87,9 @@ export class Host implements LinkHandler {
     );
   }
 
-  admit(hello: Uint8Array): Admission {
+  judge(hello: Uint8Array): HelloVerdict {
     this.admitted++;
-    return this.admission(hello);
+    return this.verdict(hello);
   }
 
   onUp(link: LinkId, body: Uint8Array, from: Address, initiator: boolean): void {

@@ -46,7 +46,7 @@ t.test("a power cut takes back only the commits that are not synced", async (t) 
   t.same(await outcomes(write, (disk) => disk.openEnvironment(options).rows("a")), ["1", "3"]);
 });
 
-t.test("a full disk fails the commit that needs more room", async (t) => {
+t.test("a full disk fails the commit that needs more space", async (t) => {
   const volume = new Volume();
   const environment = await memoryDisk(volume).createEnvironment("/a", ["a"]);
   volume.capacityBytes = volume.root.bytes + 20_000;

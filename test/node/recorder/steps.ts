@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { Effects, Input, Notice, ReplicaView, Write } from "../../../src/core/paxos/effects.ts";
 import type { Step } from "../../../src/node/runtime/step.ts";
 import {
@@ -81,7 +81,7 @@ export const view: fc.Arbitrary<ReplicaView> = shape<ReplicaView>({
 
 /** Arbitrary well-formed steps, including those that no replica would take. */
 export const step: fc.Arbitrary<Step> = shape<Step>({
-  group: fc.constant(GROUP_ZERO),
+  group: fc.constant(HOME_GROUP),
   nowMs: amount,
   input,
   effects,

@@ -89,7 +89,7 @@ t.test("a full pass serves one hello, and more after other work", async (t) => {
   t.same(served, [1, 3, SHARES.hello.served, 1]);
 });
 
-t.test("a hello that has waited too long is dropped, and takes no turn", async (t) => {
+t.test("a hello that has waited too long is dropped, and takes no time", async (t) => {
   const { clock, pass, dropped } = setUp();
   pass(many(PASS_DATAGRAMS, "hello"));
   clock.ms = SHARES.hello.waitMsMax + 1;

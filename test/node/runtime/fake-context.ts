@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { GroupContext } from "../../../src/node/runtime/group-context.ts";
 import { Counters } from "../../../src/node/runtime/health/counters.ts";
 import { Load } from "../../../src/node/runtime/health/load.ts";
@@ -12,7 +12,7 @@ export type Fake<T> = T extends Whole ? T : { readonly [Key in keyof T]?: Fake<T
 /** A context for one part under test: home, a clock that stands still, no log, and what the test supplies. */
 export function fakeContext(parts: Fake<Context>): Context {
   const defaults: Fake<Context> = {
-    group: GROUP_ZERO,
+    group: HOME_GROUP,
     clock: { nowMs: () => 0, wallMs: () => 0 },
     random: { bytes: (count) => new Uint8Array(count) },
     time: { timeMs: 0 },

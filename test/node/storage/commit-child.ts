@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { Fatal } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
@@ -9,13 +9,13 @@ import {
   bytesOf,
   entryWrite,
   flush,
+  flushOf,
   group,
   keyRow,
   learned,
   pattern,
   promise,
   record,
-  sliceOf,
   write,
 } from "../../contract/storage-fixture.ts";
 import { afterEachPiece, threadDeps } from "./disk-machine.ts";
@@ -40,7 +40,7 @@ const disk = modes.includes("nosync") ? UNSYNCED_DISK : SYSTEM_DISK;
 const thread = afterEachPiece(() => undefined, modes.includes("pieces") ? 8 : Number.POSITIVE_INFINITY);
 const storage = await openDataDirectory(directory, { ...threadDeps(thread), fatal, disk });
 const entryBytes = modes.includes("large") ? 140_000 : 3000;
-const { end } = storage.recoverLog(GROUP_ZERO);
+const { end } = storage.recoverLog(HOME_GROUP);
 
 function next(at: number, last: number): void {
   if (at > last) {
@@ -55,7 +55,7 @@ function next(at: number, last: number): void {
 }
 
 /** Each flush gives all keys a new value. The log has to hold its slot first. */
-async function flushSlices(last: number): Promise<void> {
+async function flushBatches(last: number): Promise<void> {
   for (let at = 1; at <= last + 1; at++)
     await write(storage, promise(1), entryWrite(at, pattern(1, at)), learned(at + 1));
   process.stdout.write("ready\n");
@@ -63,13 +63,13 @@ async function flushSlices(last: number): Promise<void> {
     const rows = Array.from({ length: SIZES.smallRowsMax + 1 }, (_, index) =>
       keyRow(bytesOf(`${index}`), record(pattern(20, at), at)),
     );
-    await flush(storage.state(GROUP_ZERO), sliceOf(at, at + 1, rows, rows.length));
+    await flush(storage.state(HOME_GROUP), flushOf(at, at + 1, rows, rows.length));
     process.stdout.write(`${at}\n`);
   }
   await storage.close();
 }
 
-if (modes.includes("slices")) await flushSlices(Number(count));
+if (modes.includes("slices")) await flushBatches(Number(count));
 else {
   process.stdout.write("ready\n");
   next(end, end + Number(count) - 1);

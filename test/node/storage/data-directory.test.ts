@@ -14,13 +14,13 @@ import {
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { FieldReader, FieldWriter } from "../../../src/core/base/layout.ts";
 import { withLearner } from "../../../src/core/paxos/membership/membership-step.ts";
 import { initDataDirectory, openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import {
-  liftFence,
-  markFenced,
+  liftQuarantine,
+  markQuarantined,
   markRetired,
 } from "../../../src/node/storage/directory/directory-contents.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../../../src/node/storage/format/record.ts";
@@ -37,13 +37,13 @@ import {
   entryAt,
   entryWrite,
   flush,
+  flushOf,
   IDENTITY,
   keyRow,
   learned,
   pattern,
   promise,
   record,
-  sliceOf,
   truncate,
   write,
 } from "../../contract/storage-fixture.ts";
@@ -61,7 +61,7 @@ async function filled(t: Test, identity = IDENTITY): Promise<string> {
   const rows = Array.from({ length: 20 }, (_, index) =>
     keyRow(bytesOf(`key ${index}`), record(pattern(300, index))),
   );
-  await flush(storage.state(GROUP_ZERO), sliceOf(1, 21, rows, 20));
+  await flush(storage.state(HOME_GROUP), flushOf(1, 21, rows, 20));
   await storage.close();
   return path;
 }
@@ -81,7 +81,7 @@ t.test("a joining node stores the members that admitted it, apart from the genes
   await initDataDirectory(path, { ...IDENTITY, joined }, crypto);
   const storage = await open(path);
   t.match(storage.identity, { genesis: IDENTITY.genesis, joined });
-  t.same(storage.recoverLog(GROUP_ZERO).membership, { since: slot(1), membership: IDENTITY.genesis });
+  t.same(storage.recoverLog(HOME_GROUP).membership, { since: slot(1), membership: IDENTITY.genesis });
   await storage.close();
 });
 
@@ -129,18 +129,18 @@ t.test("a retired directory is never opened again, and says why", async (t) => {
 
 t.test("a quarantined state is neither read nor made again, start after start", async (t) => {
   const path = await filled(t);
-  markFenced(path, "it differs");
+  markQuarantined(path, "it differs");
   for (let start = 0; start < 2; start++) {
     const storage = await open(path);
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     t.match(state, { isLost: true, quarantine: "it differs" });
     t.same([...state.range(new Uint8Array(0), undefined)], []);
-    t.equal(storage.snapshots(GROUP_ZERO).latest, undefined);
+    t.equal(storage.snapshots(HOME_GROUP).latest, undefined);
     await storage.close();
   }
-  liftFence(path, SYSTEM_DISK);
+  liftQuarantine(path, SYSTEM_DISK);
   const storage = await open(path);
-  t.match(storage.state(GROUP_ZERO), { isLost: false, quarantine: undefined });
+  t.match(storage.state(HOME_GROUP), { isLost: false, quarantine: undefined });
   await storage.close();
 });
 
@@ -221,15 +221,15 @@ t.test("a damaged state is rebuilt while the log reaches back to slot 1", async 
     const onStateLost = (reason: string): void => void reasons.push(reason);
     const storage = await openDataDirectory(path, { ...deps, onStateLost });
     t.match(reasons, [why], `${name}: said once, with why`);
-    const state = storage.state(GROUP_ZERO);
+    const state = storage.state(HOME_GROUP);
     t.equal(state.recovered.watermark, 1, name);
     t.equal(state.get(bytesOf("key 1")), undefined);
-    t.equal(storage.recoverLog(GROUP_ZERO).learned, 31, "the log is untouched");
-    await flush(state, sliceOf(1, 2, [keyRow(bytesOf("a"), record(bytesOf("b")))], 1));
+    t.equal(storage.recoverLog(HOME_GROUP).learned, 31, "the log is untouched");
+    await flush(state, flushOf(1, 2, [keyRow(bytesOf("a"), record(bytesOf("b")))], 1));
     await storage.close();
     t.same(readdirSync(path).sort(), ["log", "state-2"]);
     const again = await openDataDirectory(path, { ...deps, onStateLost });
-    t.equal(again.state(GROUP_ZERO).recovered.watermark, 2, "and stays");
+    t.equal(again.state(HOME_GROUP).recovered.watermark, 2, "and stays");
     t.equal(reasons.length, 1, "and a start with a good state says nothing");
     await again.close();
   }
@@ -244,7 +244,7 @@ t.test("a damaged state with a truncated log must be fetched, so a single node r
   const told: string[][] = [];
   const onStateLost = (...words: string[]): void => void told.push(words);
   const lost = await openDataDirectory(path, { ...deps, onStateLost });
-  t.equal(lost.state(GROUP_ZERO).isLost, true);
+  t.equal(lost.state(HOME_GROUP).isLost, true);
   t.match(told, [[/state-1\/data\.mdb is missing$/, "fetched"]]);
   await lost.close();
 
@@ -263,7 +263,7 @@ t.test("a state that is not of this log is not taken", async (t) => {
   await initDataDirectory(other, { ...IDENTITY, incarnation: new Uint8Array(16) }, crypto);
   copyFileSync(join(other, "state-1", "data.mdb"), join(path, "state-1", "data.mdb"));
   const rebuilt = await open(path);
-  t.equal(rebuilt.state(GROUP_ZERO).recovered.watermark, 1, "of another node");
+  t.equal(rebuilt.state(HOME_GROUP).recovered.watermark, 1, "of another node");
   await rebuilt.close();
 
   const ahead = await filled(t);
@@ -271,11 +271,11 @@ t.test("a state that is not of this log is not taken", async (t) => {
   cpSync(ahead, old, { recursive: true });
   const storage = await open(ahead);
   await write(storage, learned(40));
-  await flush(storage.state(GROUP_ZERO), sliceOf(21, 40, [], 20));
+  await flush(storage.state(HOME_GROUP), flushOf(21, 40, [], 20));
   await storage.close();
   copyFileSync(join(ahead, "state-1", "data.mdb"), join(old, "state-1", "data.mdb"));
   const behind = await open(old);
-  t.equal(behind.state(GROUP_ZERO).recovered.watermark, 1, "ahead of the log");
+  t.equal(behind.state(HOME_GROUP).recovered.watermark, 1, "ahead of the log");
   await behind.close();
 });
 
@@ -302,7 +302,7 @@ t.test("state directories that the pointer does not name are removed", async (t)
   cpSync(join(path, "state-1"), join(path, "state-2"), { recursive: true });
   mkdirSync(join(path, "state-7"));
   const storage = await open(path);
-  t.equal(storage.state(GROUP_ZERO).recovered.watermark, 21);
+  t.equal(storage.state(HOME_GROUP).recovered.watermark, 21);
   t.same(
     readdirSync(path).filter((name) => name.startsWith("state")),
     ["state-1"],
@@ -316,7 +316,7 @@ t.test("lmdb's own lock file may be missing or garbage", async (t) => {
   await (await open(path)).close();
   writeFileSync(join(path, "log", "lock.mdb"), pattern(9000));
   const storage = await open(path);
-  t.equal(storage.recoverLog(GROUP_ZERO).learned, 31);
+  t.equal(storage.recoverLog(HOME_GROUP).learned, 31);
   await storage.close();
 });
 
@@ -350,7 +350,7 @@ t.test("a directory of format 12 opens, and has the present format from then on"
   };
   await setFormat(12);
   const storage = await open(path);
-  t.equal(storage.recoverLog(GROUP_ZERO).learned, 31);
+  t.equal(storage.recoverLog(HOME_GROUP).learned, 31);
   await storage.close();
   t.equal(await setFormat(12), FORMAT_VERSION);
 });
@@ -391,7 +391,7 @@ t.test("a stopped node's log is read without counting as a start", async (t) => 
   t.equal(await codeOf(t, readIdentity(scratch(t), crypto)), "missing");
   const storage = await open(path);
   t.equal(storage.identity.startCount, 2);
-  t.equal(storage.logReader(GROUP_ZERO).read(slot(41)), undefined);
+  t.equal(storage.logReader(HOME_GROUP).read(slot(41)), undefined);
   await storage.close();
 });
 

@@ -3,7 +3,7 @@ import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_0_2, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
-import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { encodeBindings, FINGERPRINT_BYTES } from "../../../src/core/kv/exactly-once/bindings.ts";
@@ -20,9 +20,9 @@ import {
   crypto,
   deps,
   flush,
+  flushOf,
   IDENTITY,
   pattern,
-  sliceOf,
   stillTimers,
 } from "../../contract/storage-fixture.ts";
 import { batch, command, TestState, text } from "../../core/kv/test-state.ts";
@@ -69,7 +69,7 @@ export async function newStorage(t: Test, open = openStateThread) {
 export async function setUp(t: Test, open = openStateThread, clusterVersion: ClusterVersion = CLUSTER_0_2) {
   const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);
-  const state = storage.state(GROUP_ZERO);
+  const state = storage.state(HOME_GROUP);
   const overlay = new Overlay(state, slot(1));
   const machine = new Machine(overlay, state.recovered, crypto);
   const model = new TestState();
@@ -85,8 +85,8 @@ export async function setUp(t: Test, open = openStateThread, clusterVersion: Clu
     model.add(twin.apply(slot(next++), content).effects);
     overlay.seal();
     await flush(state, {
-      ...sliceOf(next - 1, next, [], 0),
-      ...present(overlay.nextSlice(slot(next)), "sealed"),
+      ...flushOf(next - 1, next, [], 0),
+      ...present(overlay.nextFlush(slot(next)), "sealed"),
     });
     overlay.flushed(slot(next));
   };

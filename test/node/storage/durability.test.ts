@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
-import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { SIZES } from "../../../src/node/storage/sizes.ts";
 import { deps, entryAt, pattern } from "../../contract/storage-fixture.ts";
@@ -38,10 +38,10 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
     // A checkpoint begins after 128 commits.
     const acknowledged = await commitAndKill(directory, round % 5 === 0 ? 130 : round * 7);
     const storage = await openDataDirectory(directory, deps);
-    const log = storage.recoverLog(GROUP_ZERO);
+    const log = storage.recoverLog(HOME_GROUP);
     t.ok(log.learned > acknowledged, `round ${round}: ${acknowledged} acknowledged, learned ${log.learned}`);
     t.same(log.damaged, []);
-    const reader = storage.logReader(GROUP_ZERO);
+    const reader = storage.logReader(HOME_GROUP);
     for (let at = 1; at < log.end; at++) {
       const same = isDeepStrictEqual(reader.read(slot(at)), entryAt(at, pattern(3000, at)));
       if (!same) t.fail(`slot ${at} is not as it was written`);
@@ -51,12 +51,12 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
 });
 
 /** Checks that all keys are those of one flush, and returns its number. */
-async function wholeSlice(t: Test, directory: string): Promise<number> {
+async function wholeFlush(t: Test, directory: string): Promise<number> {
   const storage = await openDataDirectory(directory, {
     ...deps,
     onStateLost: (reason) => void t.fail(reason),
   });
-  const state = storage.state(GROUP_ZERO);
+  const state = storage.state(HOME_GROUP);
   const { watermark } = state.recovered;
   const revisions = [...state.range(new Uint8Array(0), undefined)].map(([, record]) => record.modRevision);
   t.same([revisions.length, ...new Set(revisions)], [SIZES.smallRowsMax + 1, watermark]);
@@ -67,7 +67,7 @@ async function wholeSlice(t: Test, directory: string): Promise<number> {
 t.test("after kill -9 a large flush of the state is there whole or not at all", async (t) => {
   const directory = await initialised(t);
   const acknowledged = await commitAndKill(directory, 3, ["30", "slices", "pieces"]);
-  t.ok(acknowledged >= 3 && (await wholeSlice(t, directory)) >= acknowledged);
+  t.ok(acknowledged >= 3 && (await wholeFlush(t, directory)) >= acknowledged);
 });
 
 const CALLS = "trace=fdatasync,fsync,pwrite64,pwritev,write,writev,openat,msync";
@@ -165,14 +165,14 @@ t.test(
       // strace counts the calls of each thread of the pool by themselves.
       t.ok(said.length < 50, `it stopped after ${said.length} commits`);
       const storage = await openDataDirectory(directory, deps);
-      t.ok(storage.recoverLog(GROUP_ZERO).end > (said.at(-1) ?? 0), "what was acknowledged before is there");
+      t.ok(storage.recoverLog(HOME_GROUP).end > (said.at(-1) ?? 0), "what was acknowledged before is there");
       await storage.close();
     }
   },
 );
 
 t.test(
-  "the thread for large slices syncs as the log does, and its failure ends the process",
+  "the thread for large flushes syncs as the log does, and its failure ends the process",
   { skip: hasStrace ? false : "strace is not installed" },
   async (t) => {
     t.ok(isSynced(traceCommits(await initialised(t), ["slices"], "state-1/data.mdb")));
@@ -183,10 +183,10 @@ t.test(
       const child = [process.execPath, CHILD, directory, "9", "slices", ...modes];
       const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
       t.match(run.stderr, /state: a commit failed: Input\/output error/);
-      return [run.status, run.stdout, await wholeSlice(t, directory)];
+      return [run.status, run.stdout, await wholeFlush(t, directory)];
     };
     t.same(await failFrom(3), [1, "ready\n1\n2\n", 2], "one thread makes all of these commits");
-    t.same(await failFrom(8, "pieces"), [1, "ready\n1\n", 1], "also in the middle of a slice");
+    t.same(await failFrom(8, "pieces"), [1, "ready\n1\n", 1], "also in the middle of a flush");
   },
 );
 

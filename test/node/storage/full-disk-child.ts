@@ -2,7 +2,7 @@ import { cpSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotSpace } from "../../../src/node/storage/snapshot.ts";
 import { deps } from "../../contract/storage-fixture.ts";
@@ -44,10 +44,10 @@ async function attempt(
 cpSync(source, from, { recursive: true });
 cpSync(target, to, { recursive: true });
 const [maker, taker] = [await openDataDirectory(from, deps), await openDataDirectory(to, deps)];
-const made = maker.snapshots(GROUP_ZERO);
+const made = maker.snapshots(HOME_GROUP);
 
 function receive(space: SnapshotSpace, done: () => void): void {
-  const receiver = taker.snapshots(GROUP_ZERO).receive(present(made.latest, "a snapshot was made"), space);
+  const receiver = taker.snapshots(HOME_GROUP).receive(present(made.latest, "a snapshot was made"), space);
   const index = receiver.nextMissing(0);
   if (index === receiver.manifest?.chunks) done();
   else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(space, done));
@@ -63,7 +63,7 @@ await attempt("received, disk full", to, true, receive);
 await attempt("built, disk full", to, true, (space, done) =>
   receive(space, () => {
     fill(LITTLE_BYTES);
-    taker.snapshots(GROUP_ZERO).receiving?.build(done);
+    taker.snapshots(HOME_GROUP).receiving?.build(done);
   }),
 );
 await attempt("received", to, true, receive);

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { GROUP_ZERO, slot } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { RowOperation } from "../../../src/node/storage/format/record.ts";
@@ -17,10 +17,10 @@ import {
   deps,
   entryWrite,
   flush,
+  flushOf,
   learned,
   pattern,
   promise,
-  sliceOf,
   write,
 } from "../../contract/storage-fixture.ts";
 import { codeOf, initialised } from "./scratch.ts";
@@ -43,13 +43,13 @@ async function tamper(path: string, change: (log: LmdbEnvironment) => RowOperati
 }
 
 function removal(at: number): RowOperation {
-  return { table: "entries", key: entryKey(GROUP_ZERO, slot(at), 0), value: undefined };
+  return { table: "entries", key: entryKey(HOME_GROUP, slot(at), 0), value: undefined };
 }
 
 async function damagedOf(path: string): Promise<number[]> {
   const storage = await openDataDirectory(path, deps);
-  const { damaged } = storage.recoverLog(GROUP_ZERO);
-  const reader = storage.logReader(GROUP_ZERO);
+  const { damaged } = storage.recoverLog(HOME_GROUP);
+  const reader = storage.logReader(HOME_GROUP);
   for (const at of damaged) if (reader.read(at) !== "damaged") throw new Error(`slot ${at} reads as sound`);
   await storage.close();
   return [...damaged];
@@ -61,7 +61,7 @@ t.test("a gap is not damage if no row is missing", async (t) => {
 
 t.test("a lost membership is never taken for one that did not change: the node must not vote", async (t) => {
   const path = await written(t);
-  await tamper(path, () => [{ table: "meta", key: membershipKey(GROUP_ZERO), value: undefined }]);
+  await tamper(path, () => [{ table: "meta", key: membershipKey(HOME_GROUP), value: undefined }]);
   t.equal(await codeOf(t, openDataDirectory(path, deps)), "amnesia");
 });
 
@@ -94,7 +94,7 @@ t.test("a lost row above the learned watermark makes every absent slot damaged, 
 t.test("an older version of a row makes the whole part above the learned watermark damaged", async (t) => {
   const path = await written(t);
   let old: Uint8Array = new Uint8Array(0);
-  const key = entryKey(GROUP_ZERO, slot(7), 0);
+  const key = entryKey(HOME_GROUP, slot(7), 0);
   await tamper(path, (log) => {
     old = Uint8Array.from(log.get("entries", key) ?? []);
     return [];
@@ -109,8 +109,8 @@ t.test("an older version of a row makes the whole part above the learned waterma
 t.test("a row under another key is not taken for that slot's", async (t) => {
   const path = await written(t);
   await tamper(path, (log) => {
-    const value = Uint8Array.from(log.get("entries", entryKey(GROUP_ZERO, slot(9), 0)) ?? []);
-    return [{ table: "entries", key: entryKey(GROUP_ZERO, slot(6), 0), value }, removal(9)];
+    const value = Uint8Array.from(log.get("entries", entryKey(HOME_GROUP, slot(9), 0)) ?? []);
+    return [{ table: "entries", key: entryKey(HOME_GROUP, slot(6), 0), value }, removal(9)];
   });
   t.same(await damagedOf(path), [6, 9]);
 });
@@ -134,8 +134,8 @@ t.test(
   "a lost row of the state's changes is noticed at the next start, which rebuilds the state",
   async (t) => {
     const key = new TextEncoder().encode("k");
-    const row = { key: eventKey(GROUP_ZERO, 4, 0), table: "events" };
-    const tombstone = { key: userKey(GROUP_ZERO, key), table: "tombstones" };
+    const row = { key: eventKey(HOME_GROUP, 4, 0), table: "events" };
+    const tombstone = { key: userKey(HOME_GROUP, key), table: "tombstones" };
     for (const lost of [row, tombstone]) {
       const path = await written(t);
       const storage = await openDataDirectory(path, deps);
@@ -144,7 +144,7 @@ t.test(
         { table: "events", revision: 4, part: 0, events },
         { table: "tombstones", key, revision: 4 },
       ];
-      await flush(storage.state(GROUP_ZERO), sliceOf(1, 2, rows, 0));
+      await flush(storage.state(HOME_GROUP), flushOf(1, 2, rows, 0));
       await storage.close();
       const state = new LmdbEnvironment({ path: join(path, "state-1"), tables: STATE_TABLES, mode: "write" });
       await state.commit([{ ...lost, value: undefined }]);
@@ -155,7 +155,7 @@ t.test(
         onStateLost: (reason) => void reasons.push(reason),
       });
       t.same(reasons, [`it holds 0 ${lost.table} instead of 1`]);
-      t.equal(again.state(GROUP_ZERO).recovered.watermark, 1);
+      t.equal(again.state(HOME_GROUP).recovered.watermark, 1);
       await again.close();
     }
   },
@@ -173,8 +173,8 @@ t.test("changes that come out of order are never left out silently", async (t) =
     [change(4, 0), change(4, 0)],
   ] as const) {
     const storage = await openDataDirectory(await written(t), deps);
-    const slice = sliceOf(1, 2, [first, second], 0);
-    t.throws(() => storage.state(GROUP_ZERO).flush(slice, () => t.fail("done")), /I18/);
+    const flushBatch = flushOf(1, 2, [first, second], 0);
+    t.throws(() => storage.state(HOME_GROUP).flush(flushBatch, () => t.fail("done")), /I18/);
     await storage.close();
   }
 });
@@ -185,7 +185,7 @@ t.test(
     const path = await written(t);
     const storage = await openDataDirectory(path, deps);
     await write(storage, entryWrite(50_000_000, pattern(50)));
-    t.equal(storage.unlearnedEntries(GROUP_ZERO), 6);
+    t.equal(storage.unlearnedEntries(HOME_GROUP), 6);
     await storage.close();
     t.same(await damagedOf(path), [], "the gap itself is no damage");
     await tamper(path, () => [removal(8)]);

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextPass } from "node:timers/promises";
 import { SimulatedDisk } from "../../../src/lab/disk/simulated-disk.ts";
 import { Volume } from "../../../src/lab/disk/volume.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
@@ -9,7 +9,7 @@ export const IN_MEMORY = "/data";
 
 /** The lab's disk in real time, without faults, and with the sizes of production. */
 export function memoryDisk(volume = new Volume()): SimulatedDisk {
-  return new SimulatedDisk(volume, { sizes: SIZES, later: setImmediate, wait: nextTurn });
+  return new SimulatedDisk(volume, { sizes: SIZES, later: setImmediate, wait: nextPass });
 }
 
 /** Such a disk with a new data directory at IN_MEMORY. */

@@ -17,7 +17,7 @@ export const CHECKSUMS = { crypto, salt: 0xfedc_ba98, ringSectors: RING_SECTORS 
 export function rowOf(table: string, number: number, bytes?: number, seed = number): RowOperation {
   const key = Uint8Array.of(number >> 8, number);
   if (bytes === undefined) return { table, key, value: undefined };
-  return { table, key, value: makeRecord(crypto, RECORD_TYPE.entryRest, key, pattern(bytes, seed)) };
+  return { table, key, value: makeRecord(crypto, RECORD_TYPE.entryRemainder, key, pattern(bytes, seed)) };
 }
 
 /** A journal in memory, which begins blank. */

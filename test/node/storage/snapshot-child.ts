@@ -1,7 +1,7 @@
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import { deps, flush, sliceOf, stillTimers, write } from "../../contract/storage-fixture.ts";
+import { deps, flush, flushOf, stillTimers, write } from "../../contract/storage-fixture.ts";
 
 /**
  * A process of its own that makes a snapshot of one directory and installs it in another, and kills itself at
@@ -28,14 +28,14 @@ const timers: Timers = {
 const from = await openDataDirectory(source, { ...deps, timers });
 const to = await openDataDirectory(target, { ...deps, timers });
 step();
-const state = from.state(GROUP_ZERO);
+const state = from.state(HOME_GROUP);
 const { watermark: at } = state.recovered;
-const snapshots = from.snapshots(GROUP_ZERO);
+const snapshots = from.snapshots(HOME_GROUP);
 const made = new Promise<NonNullable<typeof snapshots.latest>>((resolve) => snapshots.write(resolve));
-await flush(state, sliceOf(at, at + 1, [], state.recovered.meta.keyCount));
+await flush(state, flushOf(at, at + 1, [], state.recovered.meta.keyCount));
 const manifest = await made;
 step();
-const receiver = to.snapshots(GROUP_ZERO).receive(manifest);
+const receiver = to.snapshots(HOME_GROUP).receive(manifest);
 for (let index = receiver.nextMissing(0); index < manifest.chunks; index = receiver.nextMissing(index)) {
   const chunk = snapshots.readChunk(index) ?? new Uint8Array(0);
   await new Promise<void>((resolve) => receiver.add(index, chunk, resolve));

@@ -26,16 +26,19 @@ t.test("timers get their turn, too", async (t) => {
   t.ok(hasFired);
 });
 
-t.test("it also waits when the callback of an event calls it, as in a worker's first turn", async (t) => {
-  const order: string[] = [];
-  await new Promise((resolve) =>
-    setImmediate(() => {
-      void Promise.resolve()
-        .then()
-        .then()
-        .then(() => order.push("chain"));
-      void settledPromises().then(() => resolve(order.push("settled")));
-    }),
-  );
-  t.same(order, ["chain", "settled"]);
-});
+t.test(
+  "it also waits when the callback of an event calls it, as in a worker's first iteration",
+  async (t) => {
+    const order: string[] = [];
+    await new Promise((resolve) =>
+      setImmediate(() => {
+        void Promise.resolve()
+          .then()
+          .then()
+          .then(() => order.push("chain"));
+        void settledPromises().then(() => resolve(order.push("settled")));
+      }),
+    );
+    t.same(order, ["chain", "settled"]);
+  },
+);

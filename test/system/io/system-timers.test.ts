@@ -20,7 +20,7 @@ t.test("a cancelled timer does not run, however often it is cancelled", async (t
   t.equal(count, 3);
 });
 
-t.test("soon runs after this turn", async (t) => {
+t.test("soon runs after this iteration", async (t) => {
   const order: string[] = [];
   const done = new Promise<void>((resolve) => {
     new SystemTimers().soon(() => {

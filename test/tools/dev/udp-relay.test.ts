@@ -62,7 +62,7 @@ t.test("a client that is admitted reaches each node, and is answered, by the rel
     for (const socket of [node, client, other]) socket.close();
   });
   relay.connect([node.local]);
-  relay.admitClients();
+  relay.acceptClients();
   const [door] = relay.advertised.map((text) => parseEndpoint(text)) as [Address];
   node.onDatagram((datagram, from) => node.send(from, Buffer.from(`${Buffer.from(datagram)} again`)));
   const answerTo = (socket: UdpNetwork, text: string): Promise<Arrival> => {

@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import { knownGroup, parseGroup } from "../../../system/text/shard-text.ts";
 import { type AskedGroup, askGroup, groupPoll } from "../../../tools/monitor/group-poll.ts";
 import { pollMembers } from "../../../tools/monitor/poll.ts";
@@ -19,7 +19,7 @@ export function groupOption({ args }: Run): GroupId {
 export async function askNamedGroup(run: Run, client: Client): Promise<AskedGroup> {
   const id = groupOption(run);
   const members = await pollMembers(client, timeoutOf(run));
-  if (id === GROUP_ZERO) return { id, operator: client.operator, members };
+  if (id === HOME_GROUP) return { id, operator: client.operator, members };
   const { map, groups } = groupPoll(await client.shards.view(), members);
   knownGroup(map, id);
   return askGroup(

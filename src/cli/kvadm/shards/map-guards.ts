@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
@@ -43,7 +43,7 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
       throw unsafe(`no answer from ${away}: a new group needs members that answer`);
     if (!hasMajority && moving.includes(id))
       throw unsafe(
-        `${groupName(id)} has no majority, and its move would hold up all others: ${id === GROUP_ZERO ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
+        `${groupName(id)} has no majority, and its move would hold up all others: ${id === HOME_GROUP ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
       );
   }
 }

@@ -1,7 +1,7 @@
 import type { GetReply } from "../../../client/replies.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
-import { related } from "../../../core/kv/operations/compare.ts";
+import { related } from "../../../core/kv/operations/txn/compare.ts";
 
 const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
 

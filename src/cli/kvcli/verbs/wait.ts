@@ -4,7 +4,7 @@ import type { GetReply } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
-import { related } from "../../../core/kv/operations/compare.ts";
+import { related } from "../../../core/kv/operations/txn/compare.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";

@@ -1,7 +1,7 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
-import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
+import { FLUSH_BYTES_MAX, FLUSH_ROWS_MAX } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
@@ -9,8 +9,8 @@ import type { MustPause, Pausable } from "../pausable.ts";
 import { resultBytes } from "../result-memory.ts";
 import type { Row, SlotEffects } from "../slot-effects.ts";
 import type { MachineMeta, TombstoneRow } from "../state.ts";
+import type { FlushBatch } from "./flush-batch.ts";
 import { PackedChanges } from "./packed-changes.ts";
-import type { StateSlice } from "./slice.ts";
 
 /** A range passes over the deletes of smaller slots in no time. */
 const LARGE_SLOT_ROWS = 5_000;
@@ -89,8 +89,8 @@ export class Generation {
       this.#audit.size +
       this.#side.size;
     // Changes are appended to their table, which costs less than rows all over it, so they count apart.
-    const isLong = keys.length + others > SLICE_ROWS_MAX || rows.revisions.length > SLICE_ROWS_MAX;
-    return isLong || this.bytes > SLICE_BYTES_MAX;
+    const isLong = keys.length + others > FLUSH_ROWS_MAX || rows.revisions.length > FLUSH_ROWS_MAX;
+    return isLong || this.bytes > FLUSH_BYTES_MAX;
   }
 
   /** Keeps no reference to the memory of the slot's batch. */
@@ -100,7 +100,7 @@ export class Generation {
     this.#meta = effects.meta;
     this.#bytes += SLOT_BYTES;
     // Otherwise the first range would have to collect all keys of a huge slot in one go.
-    if (effects.rows.length > SLICE_ROWS_MAX) this.changes.keepOrder();
+    if (effects.rows.length > FLUSH_ROWS_MAX) this.changes.keepOrder();
     const deleted = effects.rows.length > LARGE_SLOT_ROWS ? { low: "", high: "", count: 0 } : undefined;
     for (const row of effects.rows) {
       this.#addRow(row);
@@ -110,7 +110,7 @@ export class Generation {
     if (deleted !== undefined) this.#largeDeletes.push(deleted);
   }
 
-  slice(): StateSlice {
+  flushBatch(): FlushBatch {
     const meta = this.#meta;
     assert(meta !== undefined, "I14: a flush holds at least one slot");
     const rows: Row[] = this.#executed.values().map(({ row }) => row);

@@ -6,11 +6,11 @@ import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.
 import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
 import type { SlotEffects } from "../slot-effects.ts";
 import type { AppliedState, EventRow, KnownKeys, Scanner, StoredCount } from "../state.ts";
+import type { FlushBatch } from "./flush-batch.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { PackedChanges } from "./packed-changes.ts";
 import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
-import type { StateSlice } from "./slice.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
 
 /** Keys with their content, ascending. */
@@ -201,11 +201,11 @@ export class Overlay implements AppliedState, Scanner {
    * The next batch to flush: the oldest generation, once it is sealed and all of its slots are below `limit`, up to
    * which the log is durable. Changes nothing.
    */
-  nextSlice(limit: Slot): StateSlice | undefined {
+  nextFlush(limit: Slot): FlushBatch | undefined {
     const oldest = this.#generations.at(0);
     return oldest === undefined || oldest === this.#open || oldest.watermark > limit
       ? undefined
-      : oldest.slice();
+      : oldest.flushBatch();
   }
 
   /** Call when the batch up to `watermark` is durable in the base, and the base's reads see it. */

@@ -78,7 +78,7 @@ export function* packedKeyRows({ blocks, keys }: ChangeBlocks): Generator<Packed
 }
 
 /** A row of changes, and the offset of one change in it. */
-export interface ChangePlace extends Pick<EventRow, "revision" | "part"> {
+export interface ChangeLocation extends Pick<EventRow, "revision" | "part"> {
   readonly offset: number;
 }
 
@@ -86,7 +86,7 @@ export interface ChangePlace extends Pick<EventRow, "revision" | "part"> {
 export function placeOf(
   { revisions, parts, positions, lengths }: RowPlaces,
   position: Position,
-): ChangePlace | undefined {
+): ChangeLocation | undefined {
   const index = firstAtLeast(positions, position, Number) - 1;
   if (index < 0) return undefined;
   const offset = position - (positions[index] as Position);

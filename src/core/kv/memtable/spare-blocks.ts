@@ -1,11 +1,11 @@
-import { SLICE_BYTES_MAX } from "../../base/limits.ts";
+import { FLUSH_BYTES_MAX } from "../../base/limits.ts";
 import { BLOCK_BYTES_MAX } from "./packed-rows.ts";
 
 // Blocks of changes live for seconds, so only a full collection would free them, and their size would trigger one every
 // few seconds. A busy node therefore uses the same blocks again and again.
 
 /** Enough for the next generation, and for the copy of a flush. */
-const SPARE_BLOCKS_MAX = (2 * SLICE_BYTES_MAX) / BLOCK_BYTES_MAX;
+const SPARE_BLOCKS_MAX = (2 * FLUSH_BYTES_MAX) / BLOCK_BYTES_MAX;
 
 /** Held weakly, so that the next full collection gives the memory back once the load has ended. */
 let spare = new WeakRef<Uint8Array[]>([]);

@@ -16,7 +16,7 @@ import { raiseFloor } from "./raise-floor.ts";
 import { resetTime } from "./reset-time.ts";
 import { changeMap, deleteShards, moveStep, repairMap } from "./shards.ts";
 import { touch } from "./touch.ts";
-import { txn } from "./txn.ts";
+import { txn } from "./txn/txn.ts";
 
 /** Every operation that the log can carry. A new one is added here. */
 export const OPERATIONS = [

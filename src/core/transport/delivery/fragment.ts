@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { FragmentPlace } from "../packets/frame.ts";
+import type { FragmentPosition } from "../packets/frame.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 
 /**
@@ -79,7 +79,7 @@ export class Reassembler {
     return this.#partials.size;
   }
 
-  add(place: FragmentPlace, body: Uint8Array): Reassembled {
+  add(place: FragmentPosition, body: Uint8Array): Reassembled {
     const open = this.#partials.get(place.id);
     if (open === undefined && this.#partials.size >= BULK_ACTIVE_MAX + MEDIUM_ACTIVE_MAX) return FULL;
     const { id, index, count } = place;
@@ -128,7 +128,7 @@ export class Reassembler {
   }
 }
 
-function fits({ count, pieceBytes, lastBytes }: Partial, place: FragmentPlace, length: number): boolean {
+function fits({ count, pieceBytes, lastBytes }: Partial, place: FragmentPosition, length: number): boolean {
   if (place.count !== count) return false;
   if (place.index === count - 1) return pieceBytes === 0 || length <= pieceBytes;
   return pieceBytes === 0 ? length >= Math.max(PIECE_BYTES_MIN, lastBytes) : length === pieceBytes;

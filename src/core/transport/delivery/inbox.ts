@@ -1,4 +1,4 @@
-import type { FragmentPlace } from "../packets/frame.ts";
+import type { FragmentPosition } from "../packets/frame.ts";
 import { FRAGMENTED_IDS_AHEAD_MAX, Reassembler } from "./fragment.ts";
 import type { MemoryBudget } from "./memory-budget.ts";
 import { WHOLE_IDS_AHEAD_MAX } from "./outbox.ts";
@@ -31,7 +31,7 @@ export class Inbox {
   }
 
   /** Returns the message when this piece completes it. */
-  onFragment(place: FragmentPlace, body: Uint8Array): Uint8Array | undefined {
+  onFragment(place: FragmentPosition, body: Uint8Array): Uint8Array | undefined {
     if (this.#fragmented.isSeen(place.id)) return undefined;
     const result = this.#reassembler.add(place, body);
     if (result.kind === "refused") {

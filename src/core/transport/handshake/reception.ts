@@ -51,7 +51,7 @@ export interface ReceptionHost {
   readonly drops: Drops;
   readonly sealing: HandshakeCrypto;
   /** Whether one more link fits, once those that it replaces are closed. */
-  readonly hasRoom: (claim: LinkClaim) => boolean;
+  readonly hasCapacity: (claim: LinkClaim) => boolean;
   readonly newConnection: () => number;
   readonly greeting: (connection: number, body: Uint8Array) => Greeting;
   readonly peer: (
@@ -93,7 +93,7 @@ export class Reception {
     }
     const arrival = this.#read(datagram, from, nowMs);
     if (arrival === undefined) return;
-    if (typeof arrival !== "string") return this.#admit(arrival, from, nowMs);
+    if (typeof arrival !== "string") return this.#judge(arrival, from, nowMs);
     drops.count(arrival);
     const hint = HINT_FOR[arrival];
     if (hint !== undefined) this.#hint(hint, datagram, from, nowMs);
@@ -205,23 +205,23 @@ export class Reception {
     return refused(this.#endpoint.drops, "cookie_asked");
   }
 
-  #admit(arrival: Arrival, from: Address, nowMs: number): void {
+  #judge(arrival: Arrival, from: Address, nowMs: number): void {
     const { drops, handler } = this.#endpoint;
-    const admission = handler.admit(arrival.greeting.body, from, arrival.remote);
-    switch (admission.kind) {
+    const verdict = handler.judge(arrival.greeting.body, from, arrival.remote);
+    switch (verdict.kind) {
       case "ignore":
         return drops.count("hello_ignored");
       case "refuse": {
         drops.count("hello_refused");
-        const refusal = arrival.answer(refusalGreeting(admission.reply));
+        const refusal = arrival.answer(refusalGreeting(verdict.reply));
         if (refusal !== undefined) this.#answer(from, refusal.datagram);
         return;
       }
       case "accept":
-        if (!this.#endpoint.hasRoom(admission)) return drops.count("links_full");
-        return this.#accept(arrival, admission, { from, nowMs });
+        if (!this.#endpoint.hasCapacity(verdict)) return drops.count("links_full");
+        return this.#accept(arrival, verdict, { from, nowMs });
       default:
-        unreachable(admission);
+        unreachable(verdict);
     }
   }
 

@@ -36,7 +36,7 @@ export interface FrameCursor {
 }
 
 /** Which piece of which message a fragment is. */
-export interface FragmentPlace {
+export interface FragmentPosition {
   readonly id: number;
   readonly index: number;
   readonly count: number;
@@ -55,7 +55,7 @@ export function writeWhole(bytes: Uint8Array, offset: number, id: number, body: 
 export function writeFragment(
   bytes: Uint8Array,
   offset: number,
-  place: FragmentPlace,
+  place: FragmentPosition,
   body: Uint8Array,
 ): number {
   bytes[offset] = FRAME_TYPE.fragment;
@@ -110,7 +110,7 @@ export function inspectFrames(bytes: Uint8Array, offset: number): "malformed" | 
 }
 
 /** The caller has checked that the fragment's header is complete. */
-export function readFragmentPlace(bytes: Uint8Array, offset: number): FragmentPlace {
+export function readFragmentPosition(bytes: Uint8Array, offset: number): FragmentPosition {
   return {
     id: readU48(bytes, offset + FRAGMENT_OFFSET.id),
     index: readU16(bytes, offset + FRAGMENT_OFFSET.index),
@@ -127,7 +127,7 @@ function frameBytes(bytes: Uint8Array, offset: number): number {
       return WHOLE_OVERHEAD_BYTES + readU16(bytes, offset + WHOLE_OFFSET.length);
     case FRAME_TYPE.fragment: {
       if (leftBytes < FRAGMENT_OVERHEAD_BYTES) return 0;
-      const { index, count } = readFragmentPlace(bytes, offset);
+      const { index, count } = readFragmentPosition(bytes, offset);
       const length = readU16(bytes, offset + FRAGMENT_OFFSET.length);
       return count >= 2 && index < count && length > 0 ? FRAGMENT_OVERHEAD_BYTES + length : 0;
     }

@@ -61,7 +61,7 @@ export class Windows {
     const { charge, backgroundCharge } = this.#sent;
     // On a long path most packets are on the wire, not in the peer's buffer, which is read at least every tick.
     const windows = Math.max(1, Math.min(BUSY_LINKS, this.#rtt.smallestMs / TICK_MS));
-    return this.#hasRoom(1, charge - backgroundCharge, windows);
+    return this.#hasCapacity(1, charge - backgroundCharge, windows);
   }
 
   /** Whether the background waits for time to pass, not for an acknowledgement. */
@@ -76,7 +76,7 @@ export class Windows {
       BACKGROUND_SHARE,
       (BACKGROUND_WINDOWS_PER_TICK * this.#rtt.smallestMs) / TICK_MS,
     );
-    return this.#pace.isOpen && this.#hasRoom(BACKGROUND_SHARE, this.#sent.charge, windows);
+    return this.#pace.isOpen && this.#hasCapacity(BACKGROUND_SHARE, this.#sent.charge, windows);
   }
 
   /** Call when the datagram size has grown. */
@@ -127,7 +127,7 @@ export class Windows {
   }
 
   /** Whether another packet fits this share of the congestion window, and beside `charge` so many receive windows. */
-  #hasRoom(share: number, charge: number, windows: number): boolean {
+  #hasCapacity(share: number, charge: number, windows: number): boolean {
     if (this.#sent.oldest === undefined) return true;
     if (this.#sent.bytes >= this.#congestion.windowBytes * share) return false;
     return charge + chargeOf(this.#datagramBytes) <= this.#peerBytes * windows;

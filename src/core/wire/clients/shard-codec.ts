@@ -1,6 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
+import { type GroupId, HOME_GROUP, type NodeId } from "../../base/ids.ts";
 import { decodeShape, encodeShape, listOf, type Shape, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import { NODE_ID, SHARD_MAP, type ShardMap } from "../../kv/shards/map.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
@@ -27,9 +27,9 @@ export const SHARD_VIEW = struct<ShardView>({
 /** Wraps the payload of a request. A request for all of home stays unwrapped, so that every version can read it. */
 export function routedPayload(
   request: Uint8Array,
-  { group = GROUP_ZERO, scope, reader = "" }: { readonly [Name in keyof Routing]: Routing[Name] | undefined },
+  { group = HOME_GROUP, scope, reader = "" }: { readonly [Name in keyof Routing]: Routing[Name] | undefined },
 ): Uint8Array {
-  if (group === GROUP_ZERO && scope === undefined && reader === "") return request;
+  if (group === HOME_GROUP && scope === undefined && reader === "") return request;
   const body = {
     group,
     scope: scope === undefined ? EMPTY_BYTES : encodeShape(SCOPE, scope),

@@ -1,7 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { assert } from "../../base/assert.ts";
 import type { Fields } from "../../kv/arguments/fields.ts";
-import { refuseCrowded } from "../fields.ts";
+import { limitFields } from "../fields.ts";
 import type { Scalar } from "../scalars.ts";
 import { CODECS, type Codec } from "./field-codecs.ts";
 
@@ -53,7 +53,7 @@ export class DeclaredFields {
 
   /** Adds what `encode` wrote to `made`, and returns it; throws MalformedError for anything else. */
   decode(reader: protobuf.Reader, made: Record<string, unknown>): object {
-    if (this.#countMax > 0) refuseCrowded(reader, this.#countMax);
+    if (this.#countMax > 0) limitFields(reader, this.#countMax);
     return this.take(this.receive(reader), made);
   }
 

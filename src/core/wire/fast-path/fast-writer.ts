@@ -16,9 +16,9 @@ class FastWriter {
 
   /** Begins a message whose arrays have this many bytes in all. */
   begin(arrayBytes: number): this {
-    const room = FIXED_BYTES_MAX + arrayBytes;
-    if (this.#at + room > this.#bytes.length) {
-      this.#buffer = new ArrayBuffer(Math.max(room, BLOCK_BYTES));
+    const bytesMax = FIXED_BYTES_MAX + arrayBytes;
+    if (this.#at + bytesMax > this.#bytes.length) {
+      this.#buffer = new ArrayBuffer(Math.max(bytesMax, BLOCK_BYTES));
       this.#bytes = new Uint8Array(this.#buffer);
       this.#view = new DataView(this.#buffer);
       this.#at = 0;

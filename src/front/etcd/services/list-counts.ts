@@ -6,7 +6,7 @@ import { keyText } from "../../../core/kv/key-text.ts";
 const LISTS_MAX = 1024;
 
 /** The keys that are left of a list. */
-export interface Rest extends KeyInterval {
+export interface Remainder extends KeyInterval {
   readonly revision: number;
 }
 
@@ -26,7 +26,7 @@ export class ListCounts {
    * caller's rights: another caller may not be allowed to count the keys before its page.
    */
   plan(
-    rest: Rest,
+    rest: Remainder,
     reader: object,
   ): { readonly counted: KeyInterval; readonly total: (count: number) => number } {
     const known = this.#known.get(nameOf(rest));
@@ -36,7 +36,7 @@ export class ListCounts {
     return { counted: { start: known.start, end: rest.start }, total: (count) => known.count - count };
   }
 
-  remember(rest: Rest, reader: object, count: number): void {
+  remember(rest: Remainder, reader: object, count: number): void {
     const name = nameOf(rest);
     this.#known.delete(name);
     this.#known.set(name, { start: copyBytes(rest.start), count, reader });
@@ -45,6 +45,6 @@ export class ListCounts {
   }
 }
 
-function nameOf({ revision, end }: Rest): string {
+function nameOf({ revision, end }: Remainder): string {
   return `${revision} ${end === undefined ? "" : keyText(end)}`;
 }

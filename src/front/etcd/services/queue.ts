@@ -14,7 +14,7 @@ import { randomLeaseId } from "./key-value.ts";
 const DEFAULT_TTL_MS = 60_000;
 
 /** A contender's place in a queue. */
-export interface Place {
+export interface ContenderKey {
   readonly key: Uint8Array;
   readonly createRevision: number;
   readonly lease: bigint;
@@ -39,10 +39,10 @@ export class Queue {
    * Joins the queue, and waits until no older key is left. A lease that is in the queue keeps its place, and gets `value`
    * if there is one. `revision` is one at which the place was first.
    */
-  async win(lease: bigint, value?: Uint8Array): Promise<Place & { readonly revision: number }> {
+  async win(lease: bigint, value?: Uint8Array): Promise<ContenderKey & { readonly revision: number }> {
     const place = await this.#join(lease, value);
     try {
-      return { ...place, revision: await this.#awaitTurn(place) };
+      return { ...place, revision: await this.#awaitFirst(place) };
     } catch (error) {
       const { key, createRevision } = place;
       // If this fails too, the key goes with its lease.
@@ -78,7 +78,7 @@ export class Queue {
     }
   }
 
-  async #join(named: bigint, value: Uint8Array | undefined): Promise<Place> {
+  async #join(named: bigint, value: Uint8Array | undefined): Promise<ContenderKey> {
     const { client, options } = this.#call;
     const lease = named || BigInt(randomLeaseId());
     const { leaseId } = leaseIdsOf(lease);
@@ -96,7 +96,7 @@ export class Queue {
   }
 
   /** An outage of the cluster does not cost a contender its place. */
-  async #awaitTurn(place: Place): Promise<number> {
+  async #awaitFirst(place: ContenderKey): Promise<number> {
     const { signal } = this.#call;
     while (!signal.aborted) {
       const look = () => this.#predecessorOf(place);
@@ -109,7 +109,7 @@ export class Queue {
 
   /** Each contender waits only for the one before it, so a release wakes one. Throws if the place is gone. */
   async #predecessorOf(
-    place: Place,
+    place: ContenderKey,
   ): Promise<{ readonly before: RangeItem | undefined; readonly revision: number }> {
     let before: RangeItem | undefined;
     let isQueued = false;

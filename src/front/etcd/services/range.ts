@@ -8,7 +8,7 @@ import type { DoorCall } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
 import { intervalOf, isOneKey } from "./intervals.ts";
 import { keyValueOf } from "./key-value.ts";
-import type { ListCounts, Rest } from "./list-counts.ts";
+import type { ListCounts, Remainder } from "./list-counts.ts";
 import { holdPage, isFiltered, isInKeyOrder, select } from "./selection.ts";
 import { View } from "./view.ts";
 
@@ -63,7 +63,7 @@ async function list(
   if (refusal !== undefined) throw refusal;
   const encoded: Uint8Array[] = [];
   let [keys, bytes] = [0, 0];
-  let remainder: Rest;
+  let remainder: Remainder;
   for (let page = first; ; ) {
     const { kvs, count, lastKey } = present(page.etcdPage, "a node encodes the pages of its own front");
     bytes = holdPage(call, bytes, kvs.length);

@@ -1,5 +1,5 @@
 import { compareBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { related } from "../../../core/kv/operations/compare.ts";
+import { related } from "../../../core/kv/operations/txn/compare.ts";
 import type { Compare, KeyValue, TxnRequest, TxnResponse } from "../protocol/messages.generated.ts";
 import type { Sparse } from "../protocol/schema.ts";
 import type { DoorCall } from "../protocol/service.ts";

@@ -5,7 +5,7 @@ import { KEY_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
-import { related } from "../../../core/kv/operations/compare.ts";
+import { related } from "../../../core/kv/operations/txn/compare.ts";
 import type { Compare, PutRequest, RequestOp, TxnRequest } from "../protocol/messages.generated.ts";
 import { boundsOf, intervalOf, isOneKey, overlap } from "./intervals.ts";
 import { writeOf } from "./request-checks.ts";

@@ -50,7 +50,7 @@ export class TlsIdentities {
     this.#trust = trust;
     for (const verified of this.#verified.values()) {
       verified.refusal = trust.refusalOf(verified.chain);
-      verified.untilMs = verified.refusal === undefined ? trust.admitsUntilMs(verified.chain) : 0;
+      verified.untilMs = verified.refusal === undefined ? trust.acceptsUntilMs(verified.chain) : 0;
     }
   }
 
@@ -99,7 +99,7 @@ export class TlsIdentities {
     const chain = [...links].map(({ raw }) => new X509Certificate(raw));
     const refusal = this.#trust.refusalOf(chain);
     if (refusal !== undefined) return void this.#refusals.set(socket, refusalText(subject, refusal));
-    const verified = { subject, chain, untilMs: this.#trust.admitsUntilMs(chain) };
+    const verified = { subject, chain, untilMs: this.#trust.acceptsUntilMs(chain) };
     const name = authorOf(subject);
     this.#verified.set(socket, verified);
     this.#closed.delete(name);

@@ -13,7 +13,7 @@ import { choiceOf } from "../../../core/base/choice.ts";
 import { TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import type { Json } from "../../../core/kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { choiceAccess } from "../../../core/kv/operations/txn-steps.ts";
+import { choiceAccess } from "../../../core/kv/operations/txn/txn-steps.ts";
 import { json } from "../http/answer.ts";
 import { tooMany } from "../http/body.ts";
 import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";

@@ -1,7 +1,7 @@
 import type { Lifetime } from "../../../core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
-import { stepsOf } from "../../../core/kv/operations/txn-steps.ts";
+import { stepsOf } from "../../../core/kv/operations/txn/txn-steps.ts";
 import { getOrSet } from "../../maps.ts";
 import { perform } from "../reference/reference-operations.ts";
 import type { ReferenceOutcome } from "../reference/reference-refusal.ts";

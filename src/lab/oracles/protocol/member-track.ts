@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { BALLOT_ZERO, type Ballot, HOME_GROUP, type NodeId, type Slot } from "../../../core/base/ids.ts";
 import type { Write } from "../../../core/paxos/effects.ts";
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
@@ -81,7 +81,7 @@ export class MemberTrack {
 
   /** Called at the first step of a process, with what its disk holds. */
   onBirth(disk: DiskRecord): void {
-    const { summary, entries } = disk.log(GROUP_ZERO);
+    const { summary, entries } = disk.log(HOME_GROUP);
     this.isNew = false;
     this.grants = new Grants(this.name, disk.startCount > 1);
     this.handedOver = BALLOT_ZERO;

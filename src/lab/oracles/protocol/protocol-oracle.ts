@@ -1,7 +1,7 @@
 import {
   type Ballot,
   formatBallot,
-  GROUP_ZERO,
+  HOME_GROUP,
   type NodeId,
   nodeId,
   nodeOf,
@@ -115,7 +115,7 @@ export class ProtocolOracle {
   }
 
   #checkImage(track: MemberTrack, disk: DiskRecord): void {
-    const log = disk.log(GROUP_ZERO);
+    const log = disk.log(HOME_GROUP);
     track.statements.onImage(log);
     // Writes that were under way when the last process died may have reached the disk. From here on they count.
     for (const entry of log.entries.values()) this.#onHeld(track, entry, log);
@@ -145,7 +145,7 @@ export class ProtocolOracle {
 
   #onReceived(track: MemberTrack, from: NodeId, message: Message): void {
     const sender = this.#trackOf(from - 1);
-    const log = (): LogImage => this.#options.diskOf(from - 1).log(GROUP_ZERO);
+    const log = (): LogImage => this.#options.diskOf(from - 1).log(HOME_GROUP);
     if (message.kind === "promise") sender.statements.onPromise(message.ballot, log());
     else if (message.kind === "accepted") {
       sender.statements.onAccepted(message.ballot, message.slots, log());
@@ -163,7 +163,7 @@ export class ProtocolOracle {
         return;
       case "prepare":
         demand(
-          sent.disk.log(GROUP_ZERO).summary.promised >= message.ballot,
+          sent.disk.log(HOME_GROUP).summary.promised >= message.ballot,
           "I8 a round is on disk before it is used",
           () => `${track.name} prepares ${formatBallot(message.ballot)}`,
         );
@@ -236,7 +236,7 @@ export class ProtocolOracle {
   }
 
   #epochOnDisk(node: NodeId): number {
-    const { membership } = this.#options.diskOf(node - 1).log(GROUP_ZERO).summary;
+    const { membership } = this.#options.diskOf(node - 1).log(HOME_GROUP).summary;
     return membership?.membership.epoch ?? this.#options.genesis.epoch;
   }
 
@@ -327,7 +327,7 @@ export class ProtocolOracle {
   #promisedBy(ballot: Ballot): MemberSet {
     let set: MemberSet = 0;
     for (const [index, { id }] of this.#tracks.entries()) {
-      const { promised } = this.#options.diskOf(index).log(GROUP_ZERO).summary;
+      const { promised } = this.#options.diskOf(index).log(HOME_GROUP).summary;
       if (promised >= ballot) set |= memberBit(id);
     }
     return set;
@@ -338,7 +338,7 @@ export class ProtocolOracle {
     let floor = this.#learnedMax;
     for (const [index, { id }] of this.#tracks.entries()) {
       if (!this.isMember(id)) continue;
-      const { firstKept } = this.#options.diskOf(index).log(GROUP_ZERO).summary;
+      const { firstKept } = this.#options.diskOf(index).log(HOME_GROUP).summary;
       if (firstKept < floor) floor = firstKept;
     }
     this.#acceptances.forgetBelow(floor);

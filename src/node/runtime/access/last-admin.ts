@@ -5,15 +5,15 @@ import type { Principals } from "../../../core/kv/access/principals.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 
 /**
- * Keeps the leader of an encrypted cluster from admitting the revocation or demotion of its last admin. The state
+ * Keeps the leader of an encrypted cluster from proposing the revocation or demotion of its last admin. The state
  * machine cannot, because it does not know whether links are encrypted.
  */
 export class LastAdmin {
   /** The admins whose revocation was admitted, and the cluster time until which it may be applied. */
   readonly #leaving = new WeakMap<Principal, number>();
 
-  /** Why this revocation must not be admitted. If it may, it counts as admitted. */
-  admit(
+  /** Why this revocation must be refused. If it need not be, it counts as admitted. */
+  refusalOf(
     { id, untilMs }: { readonly id: string; readonly untilMs: number },
     principals: Pick<Principals, "get" | "entries">,
     timeMs: number,

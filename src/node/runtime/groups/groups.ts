@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
-import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../../core/base/ids.ts";
 import { HEARTBEAT_MS, HOME_AGE_MS_MAX } from "../../../core/base/limits.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { groupOf, type ShardGroup, type ShardMap } from "../../../core/kv/shards/map.ts";
@@ -17,14 +17,14 @@ import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
-import { RESTING_HEARTBEAT_MS } from "./home-rest.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "./home-quiescence.ts";
 import { HostedGroup } from "./hosted-group.ts";
 
 /** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;
 
 /** A node that has not learned of a group's loss serves it until its copy of home is too old. This adds a margin. */
-const FENCE_MS = HOME_AGE_MS_MAX + 2_000;
+const GRACE_PERIOD_MS = HOME_AGE_MS_MAX + 2_000;
 
 /**
  * The last revision of a lost group is unknown. No group makes this many revisions in a millisecond, so a multiple of
@@ -48,7 +48,7 @@ export class Groups {
   readonly #chosenAtStart: Slot;
   readonly #commands: OwnRequests;
   readonly #hosted = new Map<GroupId, HostedGroup>();
-  /** The groups that got an input in this turn. */
+  /** The groups that got an input in this iteration. */
   readonly #touched = new Set<HostedGroup>();
   /** The groups that are, or were until lately, awake. */
   readonly #awake = new Set<HostedGroup>();
@@ -64,8 +64,8 @@ export class Groups {
   #principalChanges = 0;
   #tickedMs = Number.NEGATIVE_INFINITY;
   #diskTickedMs = Number.NEGATIVE_INFINITY;
-  /** No resting group needs anything before this cluster time. */
-  #restUntilMs = 0;
+  /** No quiescent group needs anything before this cluster time. */
+  #quiescentUntilMs = 0;
 
   constructor(context: NodeContext, home: Group, time: ClusterClock) {
     this.home = home;
@@ -101,12 +101,12 @@ export class Groups {
   }
 
   /** Whether no group needs anything before the next heartbeat of a rest. A leader's lease needs a running clock. */
-  get mayRest(): boolean {
+  get mayQuiesce(): boolean {
     const { isSettled, queries, snapshots, state } = this.home;
     if (!isSettled || queries.isWaiting || snapshots.isWriting || this.isAwake) return false;
     const dueMs =
-      this.#hosted.size > 0 ? Math.min(state.machine.dueMs, this.#restUntilMs) : state.machine.dueMs;
-    return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * RESTING_HEARTBEAT_MS;
+      this.#hosted.size > 0 ? Math.min(state.machine.dueMs, this.#quiescentUntilMs) : state.machine.dueMs;
+    return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * QUIESCENT_HEARTBEAT_MS;
   }
 
   /** Whether a state is being written, made or deleted. */
@@ -136,7 +136,7 @@ export class Groups {
   }
 
   get statuses(): readonly GroupStatus[] {
-    const home = { group: this.home, isResting: false, stateBytes: this.home.state.bytes };
+    const home = { group: this.home, isQuiescent: false, stateBytes: this.home.state.bytes };
     return [home, ...this.#hosted.values()].map(statusOf);
   }
 
@@ -151,27 +151,27 @@ export class Groups {
 
   /** Any group that is about to get an input. */
   get(id: GroupId): Group | undefined {
-    return id === GROUP_ZERO ? this.home : this.touch(id)?.group;
+    return id === HOME_GROUP ? this.home : this.touch(id)?.group;
   }
 
   /** The same, after waking it. */
   wake(id: GroupId): Group | undefined {
-    if (id === GROUP_ZERO) return this.home;
+    if (id === HOME_GROUP) return this.home;
     const hosted = this.touch(id);
     hosted?.wake();
     return hosted?.group;
   }
 
   /** Whether no node serves this lost group any more, not even one that is cut off from home. */
-  isFenced(id: GroupId): boolean {
+  isGraceOver(id: GroupId): boolean {
     const { timeMs } = this.#time;
-    return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= FENCE_MS;
+    return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= GRACE_PERIOD_MS;
   }
 
   /** A page for the move out of a lost group, if this node is its survivor, or if no member survived. Undefined until it may be read. */
   salvage({ id, members }: ShardGroup, epoch: number, cursor: CopyCursor): CopyPage | undefined {
     const { move } = this.map;
-    if (move?.epoch !== epoch || move.from !== id || !this.isFenced(id)) return undefined;
+    if (move?.epoch !== epoch || move.from !== id || !this.isGraceOver(id)) return undefined;
     const releasedAt = this.#time.timeMs * REVISIONS_PER_MS_MAX;
     if (members.length === 0) return emptyLastPage(cursor, releasedAt);
     const { state, consensus } = this.touch(id)?.group ?? {};
@@ -193,21 +193,21 @@ export class Groups {
     this.#followRights();
     for (const hosted of this.#awake) {
       this.#discardLeftover(hosted);
-      if (!hosted.isResting) hosted.tick(nowMs);
+      if (!hosted.isQuiescent) hosted.tick(nowMs);
       this.#touched.add(hosted);
-      if (!hosted.isResting) continue;
+      if (!hosted.isQuiescent) continue;
       this.#awake.delete(hosted);
-      this.#restUntilMs = 0;
+      this.#quiescentUntilMs = 0;
     }
-    if (this.#time.timeMs >= this.#restUntilMs) this.#lookAfterResting();
+    if (this.#time.timeMs >= this.#quiescentUntilMs) this.#lookAfterQuiescent();
   }
 
-  /** Ends the turn of each group that got an input. True when there is more to do at once. */
-  endTurn(): boolean {
-    const hasMore = this.home.endTurn();
-    // After a start all groups apply their logs. A whole turn for each would keep the node from answering.
+  /** Ends the iteration of each group that got an input. True when there is more to do at once. */
+  endIteration(): boolean {
+    const hasMore = this.home.endIteration();
+    // After a start all groups apply their logs. A whole iteration for each would keep the node from answering.
     const { size } = this.#touched;
-    for (const hosted of this.#touched) if (!hosted.group.endTurn(size)) this.#touched.delete(hosted);
+    for (const hosted of this.#touched) if (!hosted.group.endIteration(size)) this.#touched.delete(hosted);
     return hasMore || this.#touched.size > 0;
   }
 
@@ -221,12 +221,13 @@ export class Groups {
     writes.admit({ link: OWN_LINK, id: 0 }, this.#commands.make({ kind: "move-step", step }, time.timeMs));
   }
 
-  #lookAfterResting(): void {
+  #lookAfterQuiescent(): void {
     const { timeMs } = this.#time;
-    this.#restUntilMs = Number.POSITIVE_INFINITY;
+    this.#quiescentUntilMs = Number.POSITIVE_INFINITY;
     for (const hosted of this.#hosted.values()) {
-      if (hosted.isResting) this.#restUntilMs = Math.min(this.#restUntilMs, hosted.lookAfter(timeMs));
-      if (!hosted.isResting) this.#awake.add(hosted);
+      if (hosted.isQuiescent)
+        this.#quiescentUntilMs = Math.min(this.#quiescentUntilMs, hosted.lookAfter(timeMs));
+      if (!hosted.isQuiescent) this.#awake.add(hosted);
     }
   }
 
@@ -320,7 +321,7 @@ export class Groups {
     });
   }
 
-  /** Scrubs the states, also of resting groups, and gives up the tail of a log that would stop the writes. */
+  /** Scrubs the states, also of quiescent groups, and gives up the tail of a log that would stop the writes. */
   #lookAfterDisk(nowMs: number): void {
     const { space } = this.#context;
     this.#diskTickedMs = nowMs;
@@ -347,15 +348,15 @@ function fixedMembership(ids: readonly NodeId[]): Membership {
 
 function statusOf({
   group,
-  isResting,
+  isQuiescent,
   stateBytes,
-}: Pick<HostedGroup, "group" | "isResting" | "stateBytes">): GroupStatus {
+}: Pick<HostedGroup, "group" | "isQuiescent" | "stateBytes">): GroupStatus {
   const { id, requests, state, consensus, replies } = group;
   const { keyCount, ownedShards } = state.machine;
   return {
     id,
     leader: replies.head.leader?.name ?? "",
-    resting: isResting,
+    resting: isQuiescent,
     chosen: consensus.view.chosen,
     applied: state.applied,
     keys: keyCount,

@@ -11,11 +11,11 @@ import { State } from "../state/state.ts";
 import { BorrowedClock } from "./borrowed-clock.ts";
 import { LeaderBalance } from "./leader-balance.ts";
 
-/** A leader lets its group rest after this long without a request. */
+/** A leader lets its group quiesce after this long without a request. */
 const QUIET_MS = 1_000;
 
 /**
- * A group besides home at this node. It rests while it has nothing to do: it gets no ticks and sends nothing, until a
+ * A group besides home at this node. It is quiescent while it has nothing to do: it gets no ticks and sends nothing, until a
  * request or a message wakes it. A member that misses the rest message calls an election, which wakes all, so a lost
  * message costs only time.
  */
@@ -28,7 +28,7 @@ export class HostedGroup {
   /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
   #currentMs: number;
   #balance = new LeaderBalance();
-  /** The size of the state at a watermark: asking the disk for it would be most of a resting group's cost. */
+  /** The size of the state at a watermark: asking the disk for it would be most of a quiescent group's cost. */
   #size = { durable: 0, bytes: 0 };
 
   constructor(context: NodeContext, id: GroupId, homeTime: ClusterClock) {
@@ -53,7 +53,7 @@ export class HostedGroup {
     if (member !== this.#balance.preferred) this.#balance = new LeaderBalance(member);
   }
 
-  get isResting(): boolean {
+  get isQuiescent(): boolean {
     return this.group.consensus.clock.isPaused;
   }
 
@@ -65,7 +65,7 @@ export class HostedGroup {
 
   /** Wakes the group at all of its members, and keeps it awake for a while. */
   wake(): void {
-    if (this.isResting) this.group.peerSender.sendWake();
+    if (this.isQuiescent) this.group.peerSender.sendWake();
     this.#wakeHere();
   }
 
@@ -107,7 +107,7 @@ export class HostedGroup {
     group.handOver(successor);
   }
 
-  /** Looks after a resting group. Returns the cluster time at which that is needed again. */
+  /** Looks after a quiescent group. Returns the cluster time at which that is needed again. */
   lookAfter(timeMs: number): number {
     const { state, queries, consensus } = this.group;
     const { dueMs } = state.machine;

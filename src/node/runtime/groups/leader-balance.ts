@@ -24,7 +24,7 @@ export class LeaderBalance {
     this.preferred = preferred;
   }
 
-  /** How long a group that owes a hand-over may rest. */
+  /** How long a group that owes a hand-over may quiesce. */
   get pauseMs(): number {
     return this.#pauseMs;
   }

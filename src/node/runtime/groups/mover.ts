@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
 import type { Operation } from "../../../core/kv/command.ts";
@@ -64,7 +64,7 @@ export class Mover {
     this.#commands = new OwnRequests(context.random);
   }
 
-  /** Call at the end of each turn. True when a request was made, which needs another turn. */
+  /** Call at the end of each iteration. True when a request was made, which needs another iteration. */
   run(): boolean {
     const { map, home } = this.#groups;
     if (map.groups.length === 0) return false;
@@ -99,7 +99,7 @@ export class Mover {
     const { move } = map;
     if (move !== undefined) {
       if (this.#progress?.move.epoch !== move.epoch) this.#progress = new MoveProgress(move);
-      const isServed = (id: GroupId): boolean => isLost(map, id) && !this.#groups.isFenced(id);
+      const isServed = (id: GroupId): boolean => isLost(map, id) && !this.#groups.isGraceOver(id);
       if (isServed(move.from) || isServed(move.to)) return undefined;
       return this.#progress.next(stageOf(map, move));
     }
@@ -136,7 +136,7 @@ export class Mover {
     const [group, operation]: [GroupId, Operation] =
       errand.kind === "step"
         ? [errand.group, { kind: "move-step", step: encodeShape(MOVE_STEP, errand.step) }]
-        : [GROUP_ZERO, mapOperation(epoch, errand.changes)];
+        : [HOME_GROUP, mapOperation(epoch, errand.changes)];
     const command = this.#commands.make(operation, this.#groups.home.time.timeMs).bytes;
     return { ...asked, kind: "mutate", group, command, forwarded: false };
   }

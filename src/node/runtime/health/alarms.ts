@@ -1,5 +1,5 @@
 import type { GroupId } from "../../../core/base/ids.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Log } from "../log.ts";
 
 /** Alarms that are remembered at once; beyond it all are forgotten. */
@@ -28,7 +28,7 @@ export class Alarms {
 
   /** The alarms of one group. Those of a group besides home name it. */
   of(group: GroupId): Pick<Alarms, "raise" | "clear"> {
-    if (group === GROUP_ZERO) return this;
+    if (group === HOME_GROUP) return this;
     const label = labelOf(group);
     return {
       raise: (subject, text) => this.raise(label + subject, label + text),

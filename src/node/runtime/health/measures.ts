@@ -162,16 +162,16 @@ export class RecentTimes {
   #previous = new Durations();
 
   add(elapsedMs: number, nowMs: number): void {
-    this.#turn(nowMs);
+    this.#rotate(nowMs);
     this.#current.add(elapsedMs);
   }
 
   counts(nowMs: number): readonly number[] {
-    this.#turn(nowMs);
+    this.#rotate(nowMs);
     return countsTogether([this.#current.counts, this.#previous.counts]);
   }
 
-  #turn(nowMs: number): void {
+  #rotate(nowMs: number): void {
     const ageMs = nowMs - this.#sinceMs;
     if (ageMs < HALF_MS) return;
     this.#previous = ageMs < 2 * HALF_MS ? this.#current : new Durations();

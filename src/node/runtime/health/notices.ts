@@ -1,4 +1,4 @@
-import { type Ballot, formatBallot, GROUP_ZERO } from "../../../core/base/ids.ts";
+import { type Ballot, formatBallot, HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Notice } from "../../../core/paxos/effects.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
@@ -20,7 +20,7 @@ export class Notices {
       this.#elected.set(notice.kind, notice.ballot);
     }
     const { group, log, alarms, counters, measures } = this.#context;
-    const isHome = group === GROUP_ZERO;
+    const isHome = group === HOME_GROUP;
     // Alerts count home's elections, so those of other groups have names of their own.
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
@@ -35,7 +35,7 @@ export class Notices {
 
   #fieldsOf({ kind: _, ...rest }: Notice | FetchNotice): Readonly<Record<string, string | number>> {
     const { roster, group } = this.#context;
-    const fields: Record<string, string | number> = group === GROUP_ZERO ? {} : { group };
+    const fields: Record<string, string | number> = group === HOME_GROUP ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
       if (name === "ballot") fields[name] = formatBallot(value);
       else if (name === "leader" || name === "source" || name === "member")

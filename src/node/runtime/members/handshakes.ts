@@ -3,7 +3,7 @@ import { type Silence, silenceText } from "../../../core/transport/echo.ts";
 import { hintText } from "../../../core/transport/handshake/hint.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
 import { SEALED_BODY_BYTES_MAX } from "../../../core/transport/handshake/sealed-handshake.ts";
-import type { Admission, DownReason, LinkId } from "../../../core/transport/service.ts";
+import type { DownReason, HelloVerdict, LinkId } from "../../../core/transport/service.ts";
 import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../../core/wire/members/hello-codec.ts";
 import type { HelloReply, PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { GroupCore } from "../group-context.ts";
@@ -31,7 +31,7 @@ export class Handshakes {
   }
 
   /** `remote`: who is at the other end, as far as the handshake has proven it. */
-  admit(bytes: Uint8Array, remote: Remote): Admission {
+  judge(bytes: Uint8Array, remote: Remote): HelloVerdict {
     const hello = decodeHello(bytes);
     if (typeof hello === "string") {
       this.#context.counters.add("hello_malformed");
@@ -76,7 +76,7 @@ export class Handshakes {
     else log("info", "peer_unreachable", { peer, cause, text });
   }
 
-  #judgeClient(clusterId: Uint8Array): Admission {
+  #judgeClient(clusterId: Uint8Array): HelloVerdict {
     if (clusterId.length > 0 && !equalBytes(clusterId, this.#context.identity.clusterId)) {
       return refuse({ kind: "refused", code: "foreign", message: "this node belongs to another cluster" });
     }
@@ -91,7 +91,7 @@ export class Handshakes {
     return { kind: "accept", reply, replaces: [] };
   }
 
-  #judgePeer(hello: PeerHello, remote: Remote): Admission {
+  #judgePeer(hello: PeerHello, remote: Remote): HelloVerdict {
     const verdict = this.#peers.judge(hello, remote);
     switch (verdict.kind) {
       case "welcome":
@@ -152,6 +152,6 @@ export function encodeWelcome(welcome: Extract<HelloReply, { kind: "welcome" }>)
   }
 }
 
-function refuse(reply: HelloReply): Admission {
+function refuse(reply: HelloReply): HelloVerdict {
   return { kind: "refuse", reply: encodeHelloReply(reply) };
 }

@@ -8,7 +8,7 @@ import {
   releaseOf,
   sharedVersion,
 } from "../../../core/base/cluster-version.ts";
-import { GROUP_ZERO, type GroupId, type NodeId } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type NodeId } from "../../../core/base/ids.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
@@ -232,11 +232,11 @@ export class PeerDisks {
       if (isWritten) accepted = Math.max(accepted, message.ballot);
     }
     if (promised === known.promised && accepted === known.accepted && end === known.end) return;
-    if (group !== GROUP_ZERO) witnesses.delete(group);
+    if (group !== HOME_GROUP) witnesses.delete(group);
     witnesses.set(group, { group, promised, accepted, end });
     disk.isUnsaved = true;
     if (witnesses.size <= WITNESSED_GROUPS_MAX) return;
-    const oldest = [...witnesses.keys()].find((one) => one !== GROUP_ZERO);
+    const oldest = [...witnesses.keys()].find((one) => one !== HOME_GROUP);
     if (oldest !== undefined) witnesses.delete(oldest);
   }
 
@@ -256,7 +256,7 @@ export class PeerDisks {
   helloTo(node: NodeId): PeerHello {
     const { identity, options } = this.#context;
     const { witnesses } = this.#diskOf(node);
-    const home = witnesses.get(GROUP_ZERO);
+    const home = witnesses.get(HOME_GROUP);
     return {
       kind: "peer",
       clusterId: identity.clusterId,
@@ -342,7 +342,7 @@ export class PeerDisks {
       // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
       return own !== undefined && (promised > own.promised || accepted > own.acceptedMax || end > own.end);
     };
-    if (![{ group: GROUP_ZERO, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
+    if (![{ group: HOME_GROUP, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
       return undefined;
     return (
       `${this.#context.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +

@@ -1,8 +1,8 @@
 import {
   BALLOT_ZERO,
   type Ballot,
-  GROUP_ZERO,
   type GroupId,
+  HOME_GROUP,
   type NodeId,
   type Slot,
   slot,
@@ -35,7 +35,7 @@ export class PeerSender {
   constructor(context: GroupContext, agreement: Pick<Agreement, "toTell" | "isSetAside">) {
     this.#context = context;
     this.#agreement = agreement;
-    this.#late = context.group === GROUP_ZERO ? new LateAccepts() : undefined;
+    this.#late = context.group === HOME_GROUP ? new LateAccepts() : undefined;
     this.spare = new SpareFollowers(context.groupRoster, (to, encoded) => this.#post(to, encoded));
   }
 
@@ -48,12 +48,12 @@ export class PeerSender {
 
   /** Sends one message to several members. */
   broadcast({ to, message }: Broadcast): void {
-    const { group, clock, time, homeRest } = this.#context;
+    const { group, clock, time, quiescence } = this.#context;
     const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
     const payload = encodePeer(group, message, {
       timeMs,
       state: this.#agreement.toTell(message.kind),
-      rests: group === GROUP_ZERO && homeRest.onSent(message),
+      rests: group === HOME_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
     });
     const encoded = { message, payload };

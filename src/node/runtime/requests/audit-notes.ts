@@ -1,5 +1,5 @@
 import { CLUSTER_0_3 } from "../../../core/base/cluster-version.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { FieldWriter } from "../../../core/base/layout.ts";
 import type { Clock, Random } from "../../../core/base/seams.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
@@ -16,7 +16,7 @@ const TRYING_MS = 600_000;
 const ATTEMPT_MS = 1_000;
 /** The longest notes take 2 KB each. */
 const NOTES_PER_COMMAND_MAX = 100;
-/** An operator's notes have twice as much room, so that a flood of range deletes cannot keep them out. */
+/** An operator's notes have twice the capacity, so that a flood of range deletes cannot keep them out. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 interface Waiting {
@@ -84,7 +84,7 @@ export class AuditNotes {
       }
       waiting.nextAttemptMs = nowMs + ATTEMPT_MS;
       const { command } = waiting;
-      const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: GROUP_ZERO, command, forwarded: false };
+      const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: HOME_GROUP, command, forwarded: false };
       router.ask({ kind: "mutate", ...asked }, (body) => {
         // A member of another version may have worded the same notes differently.
         if (body.kind !== "failure" || body.failure.code === "sequence_reused") this.#forget(waiting);

@@ -93,7 +93,7 @@ export class Queries {
     this.#refuseMoved(this.#context.state.machine.ownedShards);
   }
 
-  /** At the end of a turn: answers what can be answered; true when there is more to do. */
+  /** At the end of an iteration: answers what can be answered; true when there is more to do. */
   run(): boolean {
     if (this.#context.state.isMidSlot) return false;
     const isReading = this.#reads.answerReached();

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, NodeId } from "../../../core/base/ids.ts";
-import { GROUP_ZERO, NOBODY, slot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, NOBODY, slot } from "../../../core/base/ids.ts";
 import { WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
 import { groupOf } from "../../../core/kv/shards/map.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
@@ -57,7 +57,7 @@ export class Relay {
   /** `leader` is given by a member of the group, which knows it. */
   send(origin: Origin, request: Request, leader?: NodeId): void {
     const { clock, peers, transport } = this.#context;
-    const { group = GROUP_ZERO } = request;
+    const { group = HOME_GROUP } = request;
     const to = leader ?? this.#memberOf(group);
     const link = peers.linkTo(to);
     if (link === undefined) {
@@ -80,8 +80,8 @@ export class Relay {
   }
 
   /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
-  refuse(origin: Origin, { group = GROUP_ZERO }: Routing, reason: Failure): void {
-    (group === GROUP_ZERO ? this.#groups.home : this).replies.refuse(origin, reason);
+  refuse(origin: Origin, { group = HOME_GROUP }: Routing, reason: Failure): void {
+    (group === HOME_GROUP ? this.#groups.home : this).replies.refuse(origin, reason);
   }
 
   /** The watch that was asked for under this origin is not wanted any more. */
@@ -111,7 +111,7 @@ export class Relay {
     const refusal =
       request.kind === "mutate"
         ? undefined
-        : group === GROUP_ZERO || this.#groups.isCurrent
+        : group === HOME_GROUP || this.#groups.isCurrent
           ? rights.refusal(origin.link, request)
           : HOME_IS_AWAY;
     if (refusal === undefined) this.replies.passOn(origin, reply);
@@ -126,7 +126,7 @@ export class Relay {
       // This node knows home's leader first hand. Of another group it knows only what the last answer said.
       // After a silence a client tries another node, but the front relies on this one to try again.
       const isReplaced =
-        group === GROUP_ZERO
+        group === HOME_GROUP
           ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
           : isSilent && (origin.call !== undefined || (this.#leaders.get(group) ?? to) !== to);
       if (isSilent) this.#doubt(relayed, nowMs);
@@ -163,7 +163,7 @@ export class Relay {
 }
 
 function leaderText(group: GroupId): string {
-  return group === GROUP_ZERO ? "leader" : `leader of group ${group}`;
+  return group === HOME_GROUP ? "leader" : `leader of group ${group}`;
 }
 
 function originText({ link, id }: Origin): string {

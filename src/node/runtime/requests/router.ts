@@ -1,7 +1,7 @@
 import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
-import { GROUP_ZERO, type GroupId, NOBODY } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, NOBODY } from "../../../core/base/ids.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { idOfSender, narrowed, type Rights } from "../../../core/kv/access/rights.ts";
 import type { Command } from "../../../core/kv/command.ts";
@@ -26,7 +26,7 @@ import type { Status } from "../health/status.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
-import { Entrance, type Entrant } from "./entrance.ts";
+import { AdmissionControl, type Entrant } from "./admission-control.ts";
 import { CALLER_GONE, FrontCall, FrontCalls } from "./front-calls.ts";
 import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
@@ -58,7 +58,7 @@ const WAITING_PART = 0.8;
 
 /** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
 export class Router {
-  readonly entrance: Entrance;
+  readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
@@ -81,7 +81,7 @@ export class Router {
     this.#relay = relay;
     this.#status = status;
     this.waitNotices = new WaitNotices(context, groups.home);
-    this.entrance = new Entrance(context, relay, {
+    this.admission = new AdmissionControl(context, relay, {
       start: (entrant) => this.#resume(entrant),
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
@@ -91,7 +91,7 @@ export class Router {
 
   /** Whether requests wait for a tick. */
   get isWaiting(): boolean {
-    return this.#frontCalls.isWaiting || this.entrance.awaitsFront;
+    return this.#frontCalls.isWaiting || this.admission.awaitsFront;
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -138,7 +138,7 @@ export class Router {
       bytes,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
-    if (this.entrance.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
+    if (this.admission.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
   /** Makes a request of this node itself, which has all rights. */
@@ -157,11 +157,11 @@ export class Router {
   tick(): void {
     const { clock } = this.#context;
     this.#relay.tick(clock.nowMs());
-    this.entrance.tick(clock.nowMs());
+    this.admission.tick(clock.nowMs());
     if (this.#frontCalls.isWaiting) this.#repeatCalls(clock.nowMs());
     for (const [id, operator] of this.#operators) {
       operator.tick();
-      if (id !== GROUP_ZERO && !operator.isWaiting) this.#operators.delete(id);
+      if (id !== HOME_GROUP && !operator.isWaiting) this.#operators.delete(id);
     }
   }
 
@@ -181,17 +181,17 @@ export class Router {
 
   /** Drops the request with the same id, if it still waits. */
   #cancel(origin: Origin): void {
-    this.entrance.cancel(origin);
+    this.admission.cancel(origin);
     const call = origin.call && this.#frontCalls.take(origin.link, origin.id);
     if (call === undefined) return;
     call.isFinal = true;
     this.#relay.refuse({ ...origin, call }, call.request, CALLER_GONE);
   }
 
-  /** A request for a group that is elsewhere waits at the entrance of a member of that group. */
-  #isHere({ group = GROUP_ZERO }: Request): boolean {
+  /** A request for a group that is elsewhere waits in the queue of a member of that group. */
+  #isHere({ group = HOME_GROUP }: Request): boolean {
     return (
-      group === GROUP_ZERO || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
+      group === HOME_GROUP || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
     );
   }
 
@@ -213,17 +213,17 @@ export class Router {
   #route(origin: Origin, request: Request, rights: Rights | undefined, command?: Command): void {
     const { roster } = this.#context;
     const groups = this.#groups;
-    const { group: id = GROUP_ZERO } = request;
+    const { group: id = HOME_GROUP } = request;
     if (request.kind === "cancel") this.#cancel(origin);
-    if (id !== GROUP_ZERO && !groups.isCurrent) {
+    if (id !== HOME_GROUP && !groups.isCurrent) {
       // Home stamps no time after its last group is gone, and a client may still have a map with that group.
       const isKnown = groupOf(groups.map, id) !== undefined;
       return this.#relay.refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
     }
-    const named = id === GROUP_ZERO ? undefined : groupOf(groups.map, id);
+    const named = id === HOME_GROUP ? undefined : groupOf(groups.map, id);
     if (named?.isLost) return this.#askLost(origin, request, named);
     // A node may still hold a group that the map has dropped as lost.
-    if (named === undefined && id !== GROUP_ZERO)
+    if (named === undefined && id !== HOME_GROUP)
       return this.#relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (group === undefined) return this.#passOn(origin, request, rights);
@@ -289,7 +289,7 @@ export class Router {
   #noteOverload({ link }: Origin, named: string, rights: Rights | undefined): void {
     const { sources, clock } = this.#context;
     const sender = rights === undefined ? named || sources.of(link) : rights.role && rights.id;
-    if (sender !== undefined) this.entrance.overload.report(sender, clock.nowMs());
+    if (sender !== undefined) this.admission.overload.report(sender, clock.nowMs());
   }
 
   #pong(
@@ -301,7 +301,7 @@ export class Router {
     const isGiven = wantsVote && this.#context.vouching.mayVote;
     const vote = isGiven && this.#readVotes.askedAt(link, this.#context.clock.nowMs());
     if (vote) return { kind: "pong", vote };
-    const heldFrom = this.entrance.heldFrom(link);
+    const heldFrom = this.admission.heldFrom(link);
     return {
       kind: "pong",
       // Clients take the prefix for all that they may read, so an export would miss the keys of further grants.
@@ -326,7 +326,7 @@ export class Router {
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
     // The leader of another group may not have learned of a new principal yet. The first node has checked its rights.
-    const isChecked = !forwarded || principal === undefined || group.id !== GROUP_ZERO;
+    const isChecked = !forwarded || principal === undefined || group.id !== HOME_GROUP;
     const rights = isChecked ? linkRights : known.named(principal);
     const sender = known.senderOf(linkRights, principal);
     const source = this.#context.sources.of(origin.link, request.source);
@@ -370,7 +370,7 @@ export class Router {
     const id = demotedBy(command.operation);
     if (id === undefined || this.#context.keyring === undefined) return true;
     const leaving = { id, untilMs: command.identity.deadlineMs };
-    const refusal = this.#lastAdmin.admit(leaving, state.machine.principals, time.timeMs);
+    const refusal = this.#lastAdmin.refusalOf(leaving, state.machine.principals, time.timeMs);
     if (refusal !== undefined) replies.refuse(origin, refusal);
     return refusal === undefined;
   }
@@ -455,7 +455,7 @@ export class Router {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id, meter, call, onReplied: undefined };
-    const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
+    const onAnswer = this.#context.recorder?.onRequest(request.group ?? HOME_GROUP, link, request);
     return {
       link,
       id,

@@ -10,7 +10,7 @@ const NOTICE_EVERY_MS = 1_000;
 const GROWTH = 1.5;
 
 /**
- * Tells clients that their requests have to wait. Otherwise each client of a crowd would repeat its packets, ask whether
+ * Tells clients that their requests have to wait. Otherwise each of many clients would repeat its packets, ask whether
  * this node is alive, and at last connect anew. All of that lengthens the wait of the others, so it would never end.
  */
 export class WaitNotices {

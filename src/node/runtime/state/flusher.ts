@@ -1,8 +1,8 @@
 import { assert } from "../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { OVERLAY_BYTES_MAX } from "../../../core/base/limits.ts";
+import type { FlushBatch } from "../../../core/kv/memtable/flush-batch.ts";
 import type { Overlay } from "../../../core/kv/memtable/overlay.ts";
-import type { StateSlice } from "../../../core/kv/memtable/slice.ts";
 
 /** Applied effects stay in memory this long, unless a batch is full before. */
 const FLUSH_AGE_MS = 5000;
@@ -45,7 +45,7 @@ export class Flusher {
   }
 
   /** The batch to be written now, if one is due. None reaches past `learnedDurable`. `rank`: see `flushRank`. */
-  next(nowMs: number, learnedDurable: Slot, rank = 0): StateSlice | undefined {
+  next(nowMs: number, learnedDurable: Slot, rank = 0): FlushBatch | undefined {
     if (this.#overlay.bytes === 0) {
       this.#dirtySinceMs = undefined;
       return undefined;
@@ -57,7 +57,7 @@ export class Flusher {
       this.#overlay.seal();
     }
     if (this.#isFlushing || this.#isEarly(nowMs, rank)) return undefined;
-    const flushBatch = this.#overlay.nextSlice(learnedDurable);
+    const flushBatch = this.#overlay.nextFlush(learnedDurable);
     this.#isFlushing = flushBatch !== undefined;
     return flushBatch;
   }

@@ -166,7 +166,7 @@ export class State {
   }
 
   /** Whether the effects of more slots fit in memory. If not, a leader admits nothing. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     const { overlay, disk } = this.#loaded;
     // A flush frees its memory only at its end. Counting its progress turns a stop of seconds into many short ones.
     return overlay.bytes - (disk.flushedPart ?? 0) * overlay.sealedBytes < OVERLAY_BYTES_MAX;
@@ -174,7 +174,7 @@ export class State {
 
   /** Whether more could be applied at once. */
   get isBehind(): boolean {
-    return !this.#isIdle() && !this.#loaded.backlog.isEmpty && this.hasRoom;
+    return !this.#isIdle() && !this.#loaded.backlog.isEmpty && this.hasCapacity;
   }
 
   /** Adds chosen slots, ascending and without a gap. */
@@ -184,7 +184,7 @@ export class State {
 
   /** The value that is to be applied next, if it is known and its effects fit in memory. */
   next(): Value | undefined {
-    if (this.#isIdle() || !this.hasRoom) return undefined;
+    if (this.#isIdle() || !this.hasCapacity) return undefined;
     return this.#loaded.paused?.value ?? this.#loaded.backlog.first(this.#learnedDurable);
   }
 

@@ -109,7 +109,7 @@ export function markRetired(path: string, reason: string): void {
  * Keeps later starts from using the present state, and the snapshots made of it, until a state from another
  * member has replaced it. On disk when this returns. `reason` is one line.
  */
-export function markFenced(path: string, reason: string): void {
+export function markQuarantined(path: string, reason: string): void {
   mark(path, QUARANTINE_FILE, reason);
 }
 
@@ -153,7 +153,7 @@ export function readReason(path: string, name: string, files = SYSTEM_FILES): st
 }
 
 /** Call when another state has replaced the quarantined one. */
-export function liftFence(path: string, files: Files): void {
+export function liftQuarantine(path: string, files: Files): void {
   files.remove(join(path, QUARANTINE_FILE));
 }
 

@@ -26,10 +26,10 @@ const BALLOT_OFFSET = RECORD_HEADER_BYTES;
 const KIND_OFFSET = RECORD_HEADER_BYTES + 8;
 const CHOSEN_OFFSET = RECORD_HEADER_BYTES + 9;
 const VALUE_LENGTH_OFFSET = RECORD_HEADER_BYTES + 10;
-const REST_CHECKSUM_OFFSET = RECORD_HEADER_BYTES + 14;
+const REMAINDER_CHECKSUM_OFFSET = RECORD_HEADER_BYTES + 14;
 const HEAD_VALUE_OFFSET = RECORD_HEADER_BYTES + 18;
 const HEAD_VALUE_BYTES_MAX = LOG_ROW_BYTES_MAX - HEAD_VALUE_OFFSET;
-const REST_VALUE_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
+const REMAINDER_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
 /**
  * A long row fills four pages of LMDB exactly. It saves two fifths of the processor time that short rows take. Longer
  * ones save no more, and would need longer runs of free pages.
@@ -48,9 +48,7 @@ export interface EntryRow {
 /** How many rows an entry with a value of this many bytes takes. */
 function entryRowCount(valueBytes: number): number {
   const left = Math.max(0, valueBytes - HEAD_VALUE_BYTES_MAX);
-  return (
-    1 + Math.floor(left / LONG_VALUE_BYTES) + Math.ceil((left % LONG_VALUE_BYTES) / REST_VALUE_BYTES_MAX)
-  );
+  return 1 + Math.floor(left / LONG_VALUE_BYTES) + Math.ceil((left % LONG_VALUE_BYTES) / REMAINDER_BYTES_MAX);
 }
 
 /** Appends the entry's rows to `rows`, in new memory. Returns the checksum of the whole entry. */
@@ -69,12 +67,12 @@ export function cutEntry(crypto: Crypto, group: GroupId, entry: LogEntry, rows: 
   let taken = headBytes;
   let offset = head.length;
   for (let chunk = 1; chunk < count; chunk++) {
-    const partBytes = bytes.length - taken >= LONG_VALUE_BYTES ? LONG_VALUE_BYTES : REST_VALUE_BYTES_MAX;
+    const partBytes = bytes.length - taken >= LONG_VALUE_BYTES ? LONG_VALUE_BYTES : REMAINDER_BYTES_MAX;
     const part = bytes.subarray(taken, taken + partBytes);
     const row = memory.subarray(offset, offset + RECORD_HEADER_BYTES + part.length);
     row.set(part, RECORD_HEADER_BYTES);
     const key = entryKey(group, entry.slot, chunk);
-    putU32(checksums, (chunk - 1) * 4, sealRecord(crypto, RECORD_TYPE.entryRest, key, row));
+    putU32(checksums, (chunk - 1) * 4, sealRecord(crypto, RECORD_TYPE.entryRemainder, key, row));
     rows.push({ key, value: row });
     taken += part.length;
     offset += row.length;
@@ -83,13 +81,13 @@ export function cutEntry(crypto: Crypto, group: GroupId, entry: LogEntry, rows: 
   return sealRecord(crypto, RECORD_TYPE.entryHead, headKey, head);
 }
 
-function writeHead(head: Uint8Array, entry: LogEntry, restChecksum: number): void {
+function writeHead(head: Uint8Array, entry: LogEntry, remainderChecksum: number): void {
   const view = new DataView(head.buffer, head.byteOffset, head.length);
   putSafeInteger(view, BALLOT_OFFSET, entry.ballot);
   view.setUint8(KIND_OFFSET, VALUE_KINDS.indexOf(entry.value.kind));
   view.setUint8(CHOSEN_OFFSET, entry.chosen ? 1 : 0);
   view.setUint32(VALUE_LENGTH_OFFSET, entry.value.bytes.length);
-  view.setUint32(REST_CHECKSUM_OFFSET, restChecksum);
+  view.setUint32(REMAINDER_CHECKSUM_OFFSET, remainderChecksum);
 }
 
 /** An entry as read from disk. `checksum` is the one that the fingerprint in the log's summary counts. */
@@ -118,7 +116,9 @@ export function joinEntry(crypto: Crypto, slot: Slot, rows: readonly EntryRow[])
   const headPart = head.value.subarray(HEAD_VALUE_OFFSET);
   if (headPart.length !== Math.min(valueBytes, HEAD_VALUE_BYTES_MAX)) return undefined;
   bytes.set(headPart);
-  if (!joinRest(crypto, rest, bytes.subarray(headPart.length), view.getUint32(REST_CHECKSUM_OFFSET))) {
+  if (
+    !joinRemainder(crypto, rest, bytes.subarray(headPart.length), view.getUint32(REMAINDER_CHECKSUM_OFFSET))
+  ) {
     return undefined;
   }
   const chosen = view.getUint8(CHOSEN_OFFSET) === 1;
@@ -127,12 +127,17 @@ export function joinEntry(crypto: Crypto, slot: Slot, rows: readonly EntryRow[])
 }
 
 /** Fills `target` from the rows after the first. False when a row is missing, damaged or one too many. */
-function joinRest(crypto: Crypto, rest: readonly EntryRow[], target: Uint8Array, checksum: number): boolean {
+function joinRemainder(
+  crypto: Crypto,
+  rest: readonly EntryRow[],
+  target: Uint8Array,
+  checksum: number,
+): boolean {
   const checksums = new Uint8Array(rest.length * 4);
   let offset = 0;
   for (const [index, row] of rest.entries()) {
     if (readChunk(row.key) !== index + 1) return false;
-    const part = openRecord(crypto, RECORD_TYPE.entryRest, row.key, row.value);
+    const part = openRecord(crypto, RECORD_TYPE.entryRemainder, row.key, row.value);
     if (part === undefined || offset + part.length > target.length) return false;
     target.set(part, offset);
     offset += part.length;

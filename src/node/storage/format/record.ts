@@ -27,7 +27,7 @@ export const RECORD_TYPE = {
   peer: 5,
   logSummary: 6,
   entryHead: 7,
-  entryRest: 8,
+  entryRemainder: 8,
   stateMeta: 9,
   key: 10,
   executed: 11,

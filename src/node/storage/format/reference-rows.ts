@@ -1,7 +1,7 @@
 import { LayoutError } from "../../../core/base/layout.ts";
 import { EMPTY_ROW_BYTES } from "../../../core/kv/history/event-layout.ts";
 import type { KeyHead } from "../../../core/kv/key-record.ts";
-import type { ChangePlace } from "../../../core/kv/memtable/packed-rows.ts";
+import type { ChangeLocation } from "../../../core/kv/memtable/packed-rows.ts";
 import { decodeKeyRecord } from "../../../core/kv/row-bodies.ts";
 import { RECORD_HEADER_BYTES, RECORD_TYPE, typeOf, unsealedRecord } from "./record.ts";
 import { readChunk, readRevision } from "./schema.ts";
@@ -10,7 +10,7 @@ import { readChunk, readRevision } from "./schema.ts";
 //   create revision, mod revision, version, revision of the change's row less the mod revision, its part, offset
 
 /** What a put needs of its key, and where the change with the whole record lies. */
-export type Reference = KeyHead & ChangePlace;
+export type Reference = KeyHead & ChangeLocation;
 
 /** A varint has seven bits in each byte, the lowest first. This bit says that another byte follows. */
 const MORE = 0x80;
@@ -21,7 +21,7 @@ export function isReference(sealed: Uint8Array): boolean {
 }
 
 /** A record without its checksum. */
-export function encodeReference(head: KeyHead, { revision, part, offset }: ChangePlace): Uint8Array {
+export function encodeReference(head: KeyHead, { revision, part, offset }: ChangeLocation): Uint8Array {
   const { createRevision, modRevision, version } = head;
   const body: number[] = [];
   for (let rest of [createRevision, modRevision, version, revision - modRevision, part, offset]) {

@@ -1,5 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
-import { GROUP_ZERO, type GroupId, isSlot, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, isSlot, type NodeId, type Slot } from "../../../core/base/ids.ts";
 import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layout.ts";
 
 /**
@@ -118,7 +118,7 @@ export function peerKey(node: NodeId): Uint8Array {
 
 /** The key of the number of the group's `state-N`. */
 export function statePointerKey(group: GroupId): Uint8Array {
-  return textKey(group === GROUP_ZERO ? "state" : `state-${group}`);
+  return textKey(group === HOME_GROUP ? "state" : `state-${group}`);
 }
 
 export function membershipKey(group: GroupId): Uint8Array {

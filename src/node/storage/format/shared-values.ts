@@ -1,5 +1,5 @@
 import { CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { FieldReader, LayoutError } from "../../../core/base/layout.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -51,6 +51,6 @@ function keyRowOf(crypto: Crypto, { table, value }: StoredRow): StoredRow {
   const change = table === "events" && value !== undefined ? firstChange(value) : undefined;
   if (change?.record === undefined) throw new LayoutError("a row lacks the key that it should hold");
   const { key, record } = change;
-  const sealed = stateOperation(crypto, GROUP_ZERO, { table: "keys", key, record }).value;
-  return { table: "keys", key: userKey(GROUP_ZERO, key), value: sealed };
+  const sealed = stateOperation(crypto, HOME_GROUP, { table: "keys", key, record }).value;
+  return { table: "keys", key: userKey(HOME_GROUP, key), value: sealed };
 }

@@ -1,6 +1,6 @@
 import { assert } from "../../../core/base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO, type Slot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { getU32, LayoutError, putU32 } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { RowOperation } from "./record.ts";
@@ -42,7 +42,7 @@ export type StreamRow = RowOperation & Pick<StoredRow, "holdsKey">;
 
 /** The key of a chunk in its snapshot. Byte order is the order of the chunks. */
 export function chunkKey(index: number): Uint8Array {
-  return slotKey(GROUP_ZERO, index as Slot);
+  return slotKey(HOME_GROUP, index as Slot);
 }
 
 /** A chunk with its checksum, as it is stored and sent. */

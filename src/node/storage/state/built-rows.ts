@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
 import type { RowOperation } from "../format/record.ts";
@@ -51,8 +51,8 @@ export function rescuedKeys({ crypto, environment }: StateFiles, rows: readonly 
     if (removed === undefined) return [];
     const row = { revision: readRevision(rowKey), part: readChunk(rowKey) };
     return placedEvents(removed.subarray(ROW_HEADER_BYTES))
-      .filter(([offset, { key }]) => references.refers(userKey(GROUP_ZERO, key), { ...row, offset }))
-      .map(([, { key, record }]) => stateOperation(crypto, GROUP_ZERO, { table: "keys", key, record }));
+      .filter(([offset, { key }]) => references.refers(userKey(HOME_GROUP, key), { ...row, offset }))
+      .map(([, { key, record }]) => stateOperation(crypto, HOME_GROUP, { table: "keys", key, record }));
   });
 }
 

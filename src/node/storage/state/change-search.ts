@@ -1,9 +1,9 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import type { ChangePlace } from "../../../core/kv/memtable/packed-rows.ts";
+import type { ChangeLocation } from "../../../core/kv/memtable/packed-rows.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "../../../core/kv/row-bodies.ts";
 import type { RangeBounds, Row } from "../disk.ts";
 import { addChecksum } from "../format/record.ts";
@@ -19,7 +19,7 @@ import { isReferred } from "./value-references.ts";
 const BYTES_MIN = 8 * 1024 * 1024;
 const BYTES_PER_KEY = 32 * 1024;
 
-interface ChangeRow extends Omit<ChangePlace, "offset"> {
+interface ChangeRow extends Omit<ChangeLocation, "offset"> {
   readonly changes: ReturnType<typeof placedEvents>;
 }
 
@@ -56,7 +56,7 @@ export class ChangeSearch {
   }
 
   /** An import writes neighbouring keys together, and in their order. */
-  #findNear(key: Uint8Array, record: KeyRecord): ChangePlace | undefined {
+  #findNear(key: Uint8Array, record: KeyRecord): ChangeLocation | undefined {
     const last = this.#last;
     if (last === undefined) return undefined;
     const next = { revision: last.revision, part: last.part + 1 };
@@ -64,8 +64,12 @@ export class ChangeSearch {
     return placeIn(last, key, record) ?? (isInRevision ? this.#find(key, record, next) : undefined);
   }
 
-  #find(key: Uint8Array, record: KeyRecord, from: Omit<ChangePlace, "offset">): ChangePlace | undefined {
-    const start = eventKey(GROUP_ZERO, from.revision, from.part);
+  #find(
+    key: Uint8Array,
+    record: KeyRecord,
+    from: Omit<ChangeLocation, "offset">,
+  ): ChangeLocation | undefined {
+    const start = eventKey(HOME_GROUP, from.revision, from.part);
     for (const { key: rowKey, value } of this.#changeRows({ start, end: ALL_ROWS.end })) {
       if (this.#bytesLeft <= 0) break;
       this.#bytesLeft -= value.length;
@@ -87,7 +91,7 @@ function placeIn(
   { revision, part, changes }: ChangeRow,
   key: Uint8Array,
   record: KeyRecord,
-): ChangePlace | undefined {
+): ChangeLocation | undefined {
   const found = changes.find(([, change]) => equalBytes(change.key, key) && isSame(change.record, record));
   return found && { revision, part, offset: found[0] };
 }

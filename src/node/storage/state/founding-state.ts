@@ -1,6 +1,6 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
-import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../../../core/base/ids.ts";
+import { BALLOT_ZERO, HOME_GROUP, type NodeId, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
@@ -89,7 +89,7 @@ export function restoredState(source: RestoredSource, membership: Membership): F
 
 /** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
 export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
-  const { map, held } = new OwnedShards(GROUP_ZERO, sharding);
+  const { map, held } = new OwnedShards(HOME_GROUP, sharding);
   // Only home has a map.
   if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
   const message =

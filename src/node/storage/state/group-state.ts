@@ -1,6 +1,6 @@
 import { assert } from "../../../core/base/assert.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
-import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../../core/base/limits.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { FLUSH_ROWS_MAX, KEY_BYTES_MAX } from "../../../core/base/limits.ts";
 import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
 import { detached, type GroupDeps } from "../deps.ts";
@@ -17,7 +17,7 @@ import {
   type WalkStep,
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
-import { mapIncrementally, type Turns } from "../step-rows.ts";
+import { type Incremental, mapIncrementally } from "../step-rows.ts";
 import type { CommitTimer, MarkedBatch, RecoveredState, StateSpace, StateStorage } from "../storage.ts";
 import { DiskPace, PAUSE_MS } from "./disk-pace.ts";
 import { FlushCommit } from "./flush-commit.ts";
@@ -113,7 +113,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
     environment.prefetch?.(
       "keys",
-      valid.map((key) => userKey(GROUP_ZERO, key)),
+      valid.map((key) => userKey(HOME_GROUP, key)),
     );
   }
 
@@ -141,7 +141,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     // Small commits of several groups overlap, while the thread would sync them one after the other.
     const opening = this.#isLarge(batch) ? this.#parts.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
-      this.#inTurns(
+      this.#runIncrementally(
         thread === undefined ? this.#flushHere(batch, done) : this.#flushIn(thread, batch, done, isBehind),
       );
     if (opening === undefined) begin();
@@ -182,7 +182,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return rows.length > smallRowsMax || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
   }
 
-  *#flushHere(batch: MarkedBatch, done: () => void): Turns<void> {
+  *#flushHere(batch: MarkedBatch, done: () => void): Incremental<void> {
     const { environment, crypto, disk, onPath } = this.#parts;
     onPath?.("small-slice");
     const commit = new FlushCommit(this, yield* packBatch(batch), crypto, disk.sizes);
@@ -203,7 +203,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     });
   }
 
-  *#flushIn(thread: StateThread, batch: MarkedBatch, done: () => void, isBehind: () => boolean): Turns<void> {
+  *#flushIn(
+    thread: StateThread,
+    batch: MarkedBatch,
+    done: () => void,
+    isBehind: () => boolean,
+  ): Incremental<void> {
     const packed = yield* withOwnBlocks(yield* packBatch(batch));
     this.#whenRedone(async () => {
       // Only the present snapshot writer needs the flush's rows. One that begins during the flush has not read any row
@@ -261,7 +266,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
     return {
       bytes: super.bytes(),
-      rewrittenBytes: Math.min(leaves, SLICE_ROWS_MAX * PAGE_BYTES),
+      rewrittenBytes: Math.min(leaves, FLUSH_ROWS_MAX * PAGE_BYTES),
     };
   }
 
@@ -273,8 +278,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     else this.writer.whenRedone(begin);
   }
 
-  #inTurns(work: Turns<void>): void {
-    if (work.next().done !== true) this.#parts.timers.soon(() => this.#inTurns(work));
+  #runIncrementally(work: Incremental<void>): void {
+    if (work.next().done !== true) this.#parts.timers.soon(() => this.#runIncrementally(work));
   }
 
   /** Ends the process when the work fails or hangs. */

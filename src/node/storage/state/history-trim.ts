@@ -1,9 +1,9 @@
 import { broken } from "../../../core/base/assert.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
 import { eventCount, placedEvents } from "../../../core/kv/history/event-layout.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
-import type { ChangePlace } from "../../../core/kv/memtable/packed-rows.ts";
+import type { ChangeLocation } from "../../../core/kv/memtable/packed-rows.ts";
 import { type FirstRows, PAGE_BYTES, type RangeBounds } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 import { eventKey, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
@@ -129,15 +129,15 @@ export class HistoryTrim {
     }
   }
 
-  #rescue({ key, record }: ChangeRecord, place: ChangePlace): void {
-    if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
-      this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
+  #rescue({ key, record }: ChangeRecord, place: ChangeLocation): void {
+    if (this.#stored.references.refers(userKey(HOME_GROUP, key), place))
+      this.operations.push(unsealedOperation(HOME_GROUP, { table: "keys", key, record }));
   }
 
   #removeTombstone({ key, revision }: ChangeRecord): void {
     // If the key was made and deleted again since, its tombstone is younger and stays.
     if (this.#stored.tombstone(key) !== revision) return;
-    this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, key), value: undefined });
+    this.operations.push({ table: "tombstones", key: userKey(HOME_GROUP, key), value: undefined });
     this.#removed.add(keyText(key));
     this.#tombstones--;
   }
@@ -154,5 +154,5 @@ export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax
 }
 
 function forgottenRows(after: Uint8Array | undefined, compacted: number): RangeBounds {
-  return { ...rowsAfter(after), end: eventKey(GROUP_ZERO, compacted + 1, 0) };
+  return { ...rowsAfter(after), end: eventKey(HOME_GROUP, compacted + 1, 0) };
 }

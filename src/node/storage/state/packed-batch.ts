@@ -1,5 +1,5 @@
 import { copyBytes } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { BLOCK_BYTES_MAX, type ChangeBlocks } from "../../../core/kv/memtable/packed-rows.ts";
 import { takeBlock } from "../../../core/kv/memtable/spare-blocks.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
@@ -7,7 +7,7 @@ import type { RowOperation } from "../format/record.ts";
 import { streamOf } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
 import type { StateMark } from "../snapshot.ts";
-import { mapIncrementally, type Turns } from "../step-rows.ts";
+import { type Incremental, mapIncrementally } from "../step-rows.ts";
 import type { MarkedBatch } from "../storage.ts";
 
 /** Copying this much takes less than a millisecond. */
@@ -21,7 +21,7 @@ export interface PackedBatch {
   readonly changes: ChangeBlocks;
 }
 
-export function* packBatch(batch: MarkedBatch): Turns<PackedBatch> {
+export function* packBatch(batch: MarkedBatch): Incremental<PackedBatch> {
   const { watermark, meta: machine, digest, stateHash, membership, changes } = batch;
   const rows = yield* mapIncrementally(unsealedOperations(batch.rows), streamOf);
   return { mark: { watermark, machine, digest, stateHash, membership }, rows, changes };
@@ -31,7 +31,7 @@ export function* packBatch(batch: MarkedBatch): Turns<PackedBatch> {
  * Copies the blocks, because reads need them until the flush is durable. Shared memory would save the copy, but V8 does
  * not count it when it decides to collect garbage.
  */
-export function* withOwnBlocks(batch: PackedBatch): Turns<PackedBatch> {
+export function* withOwnBlocks(batch: PackedBatch): Incremental<PackedBatch> {
   const { rows, keys, arrived } = batch.changes;
   const blocks: Uint8Array[] = [];
   let bytes = 0;
@@ -53,5 +53,5 @@ function copyBlock(block: Uint8Array): Uint8Array {
 }
 
 function* unsealedOperations(rows: readonly Row[]): Generator<RowOperation> {
-  for (const row of rows) yield unsealedOperation(GROUP_ZERO, row);
+  for (const row of rows) yield unsealedOperation(HOME_GROUP, row);
 }

@@ -1,5 +1,5 @@
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
-import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { GroupDeps } from "../deps.ts";
@@ -42,7 +42,7 @@ export async function openUsableState(
     return await StateDirectory.open(stateNumber, deps, recovered);
   } catch (error) {
     const number = stateNumber + 1;
-    const reason = group === GROUP_ZERO ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
+    const reason = group === HOME_GROUP ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
     if (rebuildsLeft === 0 || !(await makeState(number, deps, source))) {
       if (isAlone(recovered.membership.membership, log.identity.node)) throw unusableState(path, error);
       deps.onStateLost?.(reason, "fetched");

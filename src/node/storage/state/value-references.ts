@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { FieldReader } from "../../../core/base/layout.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import { newCopy } from "../../../core/base/new-bytes.ts";
@@ -6,7 +6,7 @@ import type { Crypto } from "../../../core/base/seams.ts";
 import { EMPTY_ROW_BYTES, ROW_HEADER_BYTES, readEventRecord } from "../../../core/kv/history/event-layout.ts";
 import type { KeyHead, KeyRecord } from "../../../core/kv/key-record.ts";
 import {
-  type ChangePlace,
+  type ChangeLocation,
   type PackedKeyRow,
   placeOf,
   type RowPlaces,
@@ -71,7 +71,7 @@ export class ValueReferences {
   }
 
   /** Whether the key's row refers to the change at this place. */
-  refers(key: Uint8Array, place: ChangePlace): boolean {
+  refers(key: Uint8Array, place: ChangeLocation): boolean {
     const sealed = this.#read("keys", key);
     if (sealed === undefined || !isReference(sealed)) return false;
     const { revision, part, offset } = this.#reference(key, sealed);
@@ -82,7 +82,7 @@ export class ValueReferences {
   holdsKey(key: Uint8Array, sealed: Uint8Array): boolean {
     const change = firstChange(sealed);
     const place = { revision: readRevision(key), part: readChunk(key), offset: EMPTY_ROW_BYTES };
-    return isShared(change, place.offset) && this.refers(userKey(GROUP_ZERO, change.key), place);
+    return isShared(change, place.offset) && this.refers(userKey(HOME_GROUP, change.key), place);
   }
 
   /** The value of a key that such a row holds; else undefined. The next read may overwrite it. */
@@ -105,10 +105,10 @@ export class ValueReferences {
   }
 
   /** Undefined when the row is missing or damaged. */
-  #changeRow({ revision, part }: ChangePlace): FieldReader | undefined {
+  #changeRow({ revision, part }: ChangeLocation): FieldReader | undefined {
     const last = this.#lastRow;
     if (last?.revision === revision && last.part === part) return last.reader;
-    const key = eventKey(GROUP_ZERO, revision, part);
+    const key = eventKey(HOME_GROUP, revision, part);
     const row = this.#read("events", key);
     if (row === undefined || !isSoundRecord(this.#crypto, RECORD_TYPE.events, key, row)) return undefined;
     if (row.length > EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX) return new FieldReader(row);
@@ -133,7 +133,7 @@ export function keyOperation(row: PackedKeyRow, rows: RowPlaces, compacted: numb
   if (isReferred(record)) {
     const place = placeOf(rows, row.position);
     if (place !== undefined && place.revision > compacted)
-      return { table: "keys", key: userKey(GROUP_ZERO, key), value: encodeReference(record, place) };
+      return { table: "keys", key: userKey(HOME_GROUP, key), value: encodeReference(record, place) };
   }
-  return unsealedOperation(GROUP_ZERO, { table: "keys", key, record });
+  return unsealedOperation(HOME_GROUP, { table: "keys", key, record });
 }

@@ -1,5 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
-import { GROUP_ZERO, offsetSlot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, offsetSlot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
@@ -101,8 +101,8 @@ async function replay(
   check(mark.watermark);
   await new Promise<void>((resolve, reject) => {
     new Replay({
-      group: survivors[0]?.log.group ?? GROUP_ZERO,
-      state: storage.state(GROUP_ZERO),
+      group: survivors[0]?.log.group ?? HOME_GROUP,
+      state: storage.state(HOME_GROUP),
       valueAt: (at) => salvage.read(at),
       end: path.end,
       crypto,
@@ -121,12 +121,12 @@ async function replay(
 }
 
 function writtenSnapshot(storage: Storage): Promise<SnapshotManifest> {
-  return new Promise((resolve) => storage.snapshots(GROUP_ZERO).write(resolve));
+  return new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
 }
 
 function* chunksOf(storage: Storage, { chunks }: SnapshotManifest): Generator<Uint8Array> {
   for (let index = 0; index < chunks; index++) {
-    const chunk = storage.snapshots(GROUP_ZERO).readChunk(index);
+    const chunk = storage.snapshots(HOME_GROUP).readChunk(index);
     if (chunk === undefined) {
       const message =
         "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";

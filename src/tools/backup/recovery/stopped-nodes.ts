@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { ownMember } from "../../../node/runtime/members/roster.ts";
@@ -127,7 +127,7 @@ async function basesOf(
     });
   }
   if (firstKept <= slot(1)) {
-    const genesis = log.group === GROUP_ZERO ? log.identity.genesis : log.recovered.membership.membership;
+    const genesis = log.group === HOME_GROUP ? log.identity.genesis : log.recovered.membership.membership;
     bases.push({ title: `the log of ${name} alone`, founding: emptyState(genesis) });
   }
   return bases;

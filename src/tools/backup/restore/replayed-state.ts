@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { present } from "../../../core/base/assert.ts";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { isPrincipalRow, principalsMeta } from "../../../core/kv/access/principals.ts";
@@ -226,7 +226,7 @@ export class ReplayedState {
   }
 
   #recordOf(key: Uint8Array): KeyRecord | undefined {
-    return decoded([this.#rows.get("keys", userKey(GROUP_ZERO, key))], "keys")[0]?.record;
+    return decoded([this.#rows.get("keys", userKey(HOME_GROUP, key))], "keys")[0]?.record;
   }
 
   #applySide(entries: readonly SideEntry[]): Promise<void> {
@@ -354,7 +354,7 @@ export class ReplayedState {
 type RowOf<Table> = Extract<StateRow, { table: Table }>;
 
 function encoded(row: Row): StoredRow {
-  return { ...stateOperation(crypto, GROUP_ZERO, row), table: row.table };
+  return { ...stateOperation(crypto, HOME_GROUP, row), table: row.table };
 }
 
 function decoded<Table extends StateRow["table"]>(page: readonly StoredRow[], table: Table): RowOf<Table>[] {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { entryFor, type Scope, shardsIn } from "../../../core/kv/shards/shard.ts";
@@ -30,7 +30,7 @@ export async function fetchParts(first: SnapshotStream, scratch: string, fetchin
     await writeSnapshot(snapshot, await WholeFile.create(file, false), job);
     return partOf(id, file, snapshot.manifest);
   };
-  let parts = partsOf(await keep(GROUP_ZERO, first), [], "backup");
+  let parts = partsOf(await keep(HOME_GROUP, first), [], "backup");
   for (let round = 0; parts.cover.gaps.length > 0; round++) {
     if (round === ROUNDS_MAX) throw uncovered(parts.cover.gaps);
     const members = await pollMembers(client, timeoutMs);
@@ -43,7 +43,7 @@ export async function fetchParts(first: SnapshotStream, scratch: string, fetchin
       groups.filter(({ id }) => wanted.has(id)),
       async (group) => keep(group.id, await fetchSnapshot(await askGroup(client, group, members), recent)),
     );
-    const home = fetched.find(({ ownedShards }) => ownedShards.group === GROUP_ZERO) ?? parts.home;
+    const home = fetched.find(({ ownedShards }) => ownedShards.group === HOME_GROUP) ?? parts.home;
     parts = partsOf(home, [...fetched.filter((part) => part !== home), ...parts.others], "backup");
   }
   return parts;
@@ -66,7 +66,7 @@ async function inBatches<Item>(
 function ownersOf({ prefixes }: ShardMap, gaps: readonly Scope[]): Set<GroupId> {
   return new Set(
     gaps.flatMap(({ prefix, shards }) =>
-      shardsIn(shards).map((shard) => entryFor(prefixes, prefix)?.owners[shard] ?? GROUP_ZERO),
+      shardsIn(shards).map((shard) => entryFor(prefixes, prefix)?.owners[shard] ?? HOME_GROUP),
     ),
   );
 }

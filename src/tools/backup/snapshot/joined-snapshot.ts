@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ALL_HOME, groupOf } from "../../../core/kv/shards/map.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
@@ -60,7 +60,7 @@ export async function writeJoined(
       const isTaken = ({ table, key }: StoredRow): boolean =>
         table === "keys" || table === "expiries"
           ? takes(readUserKey(key))
-          : ownedShards.group === GROUP_ZERO &&
+          : ownedShards.group === HOME_GROUP &&
             (table === "leases" || table === "principals" || table === "audit");
       for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows()) {
         job.signal.throwIfAborted();
@@ -84,7 +84,7 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
   const revision = Math.max(...machines.map((machine) => machine.revision));
   const timeMs = Math.max(...machines.map((machine) => machine.timeMs));
   const { map } = home.ownedShards;
-  const whole = new OwnedShards(GROUP_ZERO, undefined);
+  const whole = new OwnedShards(HOME_GROUP, undefined);
   const prefixes = map.prefixes.map((prefix) => ({ ...prefix, owners: ALL_HOME }));
   whole.setMap({ ...map, epoch: map.epoch + 1, prefixes, move: undefined, past: [] });
   const sharding = present(whole.encoded, "owned shards with a map are encoded");
@@ -101,7 +101,7 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
 
 /** The commands that spread a restored cluster's keys as they were. */
 export function shardCommands({ machine }: SnapshotManifest): readonly string[] {
-  const { map } = new OwnedShards(GROUP_ZERO, machine.sharding);
+  const { map } = new OwnedShards(HOME_GROUP, machine.sharding);
   return map.prefixes.flatMap((sharded) => {
     const groups = targetGroups(sharded);
     const text = showKey(sharded.prefix);

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { GROUP_ZERO, type Slot, slot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -42,7 +42,7 @@ export async function fetchSnapshot(
   fetching: Fetching,
 ): Promise<SnapshotStream & { readonly node: string }> {
   const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
-  const address = group.id === GROUP_ZERO && sender !== undefined ? sender : bestOf(group).address;
+  const address = group.id === HOME_GROUP && sender !== undefined ? sender : bestOf(group).address;
   const least = await watermarkOf(fetching, group, address);
   job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
   const limits = { timeoutMs: chunkTimeoutMs, signal: job.signal };
@@ -59,10 +59,10 @@ async function watermarkOf(
   const limits = { timeoutMs };
   const reader = leaderOf(members)?.address ?? address;
   try {
-    return await (id === GROUP_ZERO ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
+    return await (id === HOME_GROUP ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
   } catch (error) {
     if (needsQuorum || !(error instanceof KvdError && error.failure.retryable)) throw error;
-    const whose = id === GROUP_ZERO ? "" : ` of group ${id}`;
+    const whose = id === HOME_GROUP ? "" : ` of group ${id}`;
     job.onNote(`no quorum${whose} answers: saving one node's state, which may not be the latest`);
     return members.find(({ endpoint }) => endpoint === formatEndpoint(address))?.status?.applied ?? slot(0);
   }
@@ -75,7 +75,7 @@ function bestOf({ id, members }: AskedGroup): PolledMember {
   const [first] = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
   if (first === undefined) {
     const message =
-      id === GROUP_ZERO
+      id === HOME_GROUP
         ? "no member answers"
         : `no member of group ${id} answers, and a snapshot needs its keys: see kvadm status`;
     throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });

@@ -1,4 +1,4 @@
-import { GROUP_ZERO, type GroupId } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
@@ -20,8 +20,8 @@ export interface Saved {
 export async function saveWhole(sink: Sink, beside: string | undefined, fetching: Fetching): Promise<Saved> {
   const { client, timeoutMs, job } = fetching;
   const members = await pollMembers(client, timeoutMs);
-  const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
-  if (new OwnedShards(GROUP_ZERO, home.manifest.machine.sharding).isWhole) {
+  const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
+  if (new OwnedShards(HOME_GROUP, home.manifest.machine.sharding).isWhole) {
     await writeSnapshot(home, sink, job);
     return { ...home, groups: [] };
   }

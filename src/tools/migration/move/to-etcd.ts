@@ -11,7 +11,7 @@ import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { saveForEtcd } from "../snapshot/etcd-save.ts";
-import { NO_CHECKS, WOULD_ADMIT } from "../snapshot/kvd-to-etcd.ts";
+import { NO_CHECKS, WOULD_ACCEPT } from "../snapshot/kvd-to-etcd.ts";
 import {
   asAdmin,
   type Journal,
@@ -206,7 +206,7 @@ async function refuseLooser(
         );
     const isChecking = measures?.settings.get("etcd.trust_authority") === "off" && move.plan.is_encrypted;
     const onNote = (note: string) =>
-      note.includes(WOULD_ADMIT) || (isChecking && note === NO_CHECKS)
+      note.includes(WOULD_ACCEPT) || (isChecking && note === NO_CHECKS)
         ? reasons.push(note)
         : move.job.onNote(note);
     const nowhere = {

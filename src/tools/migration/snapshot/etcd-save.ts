@@ -1,4 +1,4 @@
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { type Fetching, fetchSnapshot } from "../../backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
@@ -12,7 +12,7 @@ import { Stage } from "./stage.ts";
 export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<Saved> {
   const { client, timeoutMs, job } = fetching;
   const members = await pollMembers(client, timeoutMs);
-  const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
+  const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
   const manifest = { ...home.manifest, bytes: 0 };
   await ScratchFile.during(directory, async (scratch) => {
     let stage: Stage | undefined;

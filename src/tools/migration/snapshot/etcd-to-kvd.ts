@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
-import { GROUP_ZERO, slot } from "../../../core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
@@ -141,7 +141,7 @@ async function* batches(
   const batch: StoredRow[] = [];
   let bytes = 0;
   for await (const row of rows) {
-    const { key, value } = stateOperation(crypto, GROUP_ZERO, row);
+    const { key, value } = stateOperation(crypto, HOME_GROUP, row);
     batch.push({ table: row.table, key, value });
     bytes += key.length + (value?.length ?? 0);
     if (bytes < BATCH_BYTES && batch.length < BATCH_ROWS) continue;

@@ -1,5 +1,5 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { decodeShape } from "../../../core/base/shape.ts";
@@ -30,7 +30,7 @@ import type { ScratchFile } from "./scratch-file.ts";
 /** The way back stops at notes with these words. */
 export const NO_CHECKS =
   "etcd will not check the users' passwords and rights until you run etcdctl auth enable";
-export const WOULD_ADMIT = "etcd would admit any former one of";
+export const WOULD_ACCEPT = "etcd would admit any former one of";
 
 const TABLES: readonly RowTable[] = [
   "keys",
@@ -52,7 +52,7 @@ export async function etcdBuckets(
   job: Job,
 ): Promise<Buckets> {
   const { machine } = snapshot.manifest;
-  if (!new OwnedShards(GROUP_ZERO, machine.sharding).isWhole) {
+  if (!new OwnedShards(HOME_GROUP, machine.sharding).isWhole) {
     const message =
       "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
     throw new ProgramError(message, { reason: "refused", code: "sharded" });
@@ -116,7 +116,7 @@ function noteWithdrawn({ isEnabled, users }: AuthStore, withdrawn: ReadonlySet<s
   const names = [...withdrawn].filter(
     (id) => id !== "" && !isBackupPrincipal(id) && (!isEnabled || users.some(({ name }) => name === id)),
   );
-  const outcome = names.length === 0 ? "the audit trail shows none" : `${WOULD_ADMIT} ${names.join(", ")}`;
+  const outcome = names.length === 0 ? "the audit trail shows none" : `${WOULD_ACCEPT} ${names.join(", ")}`;
   job.onNote(
     `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
       "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new authority",

@@ -8,7 +8,7 @@ const BLOCK_BYTES = 32 * 1024;
 /** The memory of an entry besides its key. */
 const ENTRY_BYTES = 128;
 /** A merge lets other work run after this many entries. */
-const TURN_ENTRIES = 1000;
+const ENTRIES_PER_PASS = 1000;
 
 type Entry<Value> = readonly [key: string, value: Value];
 
@@ -60,7 +60,7 @@ export class SortedIndex<Value extends readonly (number | undefined)[]> {
       if (key !== last && value !== null) yield [Buffer.from(key, "latin1"), value];
       last = key;
       advance(head.run, head.remainder);
-      if (count % TURN_ENTRIES === 0) await setImmediate(undefined, { signal: this.#signal });
+      if (count % ENTRIES_PER_PASS === 0) await setImmediate(undefined, { signal: this.#signal });
     }
   }
 

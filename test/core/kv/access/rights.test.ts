@@ -10,7 +10,7 @@ import {
   type Rights,
 } from "../../../../src/core/kv/access/rights.ts";
 import { declarationOf, type Operation } from "../../../../src/core/kv/command.ts";
-import { stepsOf } from "../../../../src/core/kv/operations/txn-steps.ts";
+import { stepsOf } from "../../../../src/core/kv/operations/txn/txn-steps.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";

@@ -3,8 +3,8 @@ import fc from "fast-check";
 import t from "tap";
 import type { Slot } from "../../../../src/core/base/ids.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
+import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
-import { sliceRows } from "../../../../src/core/kv/memtable/slice.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
 import { Bench, code } from "../test-bench.ts";
 import { batch, command, del, put, TestState, testCrypto, text } from "../test-state.ts";
@@ -95,7 +95,7 @@ t.test("rows that no longer count are deleted, a bounded number in each slot", a
   bench.one(0, command(put("a", "z"), { sequence: 101, acknowledged: 100, deadlineMs: 1000 }));
   t.equal(bench.machine.tableSize, 1);
   t.equal(bench.state.executed.size, 101 - 16);
-  for (let turn = 0; turn < 10; turn++) bench.apply(0);
+  for (let iteration = 0; iteration < 10; iteration++) bench.apply(0);
   t.equal(bench.state.executed.size, 1, "superseded by the acknowledgement");
   bench.apply(31_000);
   t.equal(bench.state.executed.size, 1);
@@ -172,10 +172,10 @@ t.test(
           deepStrictEqual(actual, expected);
           deepStrictEqual(rebuilt.tableSize, live.machine.tableSize);
           if (flushes || restarts) overlay.seal();
-          const slice = flushes || restarts ? overlay.nextSlice(live.slot as Slot) : undefined;
-          if (slice !== undefined) {
-            disk.write(sliceRows(slice), slice.meta);
-            overlay.flushed(slice.watermark);
+          const flushBatch = flushes || restarts ? overlay.nextFlush(live.slot as Slot) : undefined;
+          if (flushBatch !== undefined) {
+            disk.write(flushRows(flushBatch), flushBatch.meta);
+            overlay.flushed(flushBatch.watermark);
           }
           if (!restarts) continue;
           deepStrictEqual(new Map([...disk.executed].sort()), new Map([...live.state.executed].sort()));

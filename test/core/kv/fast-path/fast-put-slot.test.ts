@@ -5,8 +5,8 @@ import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import {
   BALLOT_ZERO,
   ballot,
-  GROUP_ZERO,
   type GroupId,
+  HOME_GROUP,
   nodeId,
   offsetSlot,
   slot,
@@ -15,9 +15,9 @@ import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../..
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { encodeBindings } from "../../../../src/core/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
+import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { keyHash } from "../../../../src/core/kv/memtable/key-index.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
-import { sliceRows } from "../../../../src/core/kv/memtable/slice.ts";
 import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import { ALL_SHARDS, shardBit, shardOf } from "../../../../src/core/kv/shards/shard.ts";
 import { StateHash } from "../../../../src/core/kv/state-hash.ts";
@@ -35,7 +35,7 @@ class Replica {
   #hash = 0;
   shortcuts = 0;
 
-  constructor(ownedShards = new OwnedShards(GROUP_ZERO, undefined)) {
+  constructor(ownedShards = new OwnedShards(HOME_GROUP, undefined)) {
     const { group, encoded: sharding } = ownedShards;
     const recovered = this.#disk.recovered();
     const meta = { ...recovered.meta, ...(sharding && { sharding }) };
@@ -64,11 +64,11 @@ class Replica {
 
   /** Returns the rows of the oldest sealed generation, the changes with their bytes. */
   flush() {
-    const slice = this.#overlay.nextSlice(this.#slot);
-    if (slice === undefined) return undefined;
-    const rows = sliceRows(slice);
-    this.#disk.write(rows, slice.meta);
-    this.#overlay.flushed(slice.watermark);
+    const flushBatch = this.#overlay.nextFlush(this.#slot);
+    if (flushBatch === undefined) return undefined;
+    const rows = flushRows(flushBatch);
+    this.#disk.write(rows, flushBatch.meta);
+    this.#overlay.flushed(flushBatch.watermark);
     return rows.map((row) => (row.table === "keys" ? { key: row.key, record: row.record } : row));
   }
 }

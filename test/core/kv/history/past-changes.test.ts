@@ -21,9 +21,9 @@ t.test("a key's changes come newest first, each once, however little is done in 
         const changes = new PastChanges(events, text("b"), upTo);
         const found: number[] = [];
         const take = ({ revision }: { readonly revision: number }): boolean => found.push(revision) < most;
-        for (let turn = 0; !changes.run(new WorkBudget(1), take); turn++) {
-          recorded.apply(slots[turn % slots.length]?.operations ?? []);
-          if (turn > 1000) throw new Error("it never ends");
+        for (let iteration = 0; !changes.run(new WorkBudget(1), take); iteration++) {
+          recorded.apply(slots[iteration % slots.length]?.operations ?? []);
+          if (iteration > 1000) throw new Error("it never ends");
         }
         const own = all.filter(
           ({ key, revision }) => Buffer.from(key).toString() === "b" && revision <= upTo,

@@ -22,7 +22,7 @@ function allPages(
   between: () => void,
 ): readonly KeyDifference[] {
   const search = new PastDifferences(recorded, query);
-  for (let turn = 0; turn < 10_000; turn++) {
+  for (let iteration = 0; iteration < 10_000; iteration++) {
     const page = search.run(new WorkBudget(1));
     between();
     if (page === undefined) continue;

@@ -12,11 +12,11 @@ const NO_VALUE = new Uint8Array(0);
 const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };
 
 /** Runs something over iterations of little budget; `between` is what happens meanwhile. */
-function overTurns<Found>(
+function incrementally<Found>(
   search: { run(budget: WorkBudget): Found | undefined },
   between: () => void,
 ): Found {
-  for (let turn = 0; turn < 10_000; turn++) {
+  for (let iteration = 0; iteration < 10_000; iteration++) {
     const found = search.run(new WorkBudget(1));
     if (found !== undefined) return found;
     between();
@@ -53,7 +53,7 @@ t.test("an interval is as it was at any revision that is kept, while more is cha
       const asked = { ...ALL, start: text(query.start), end, limit, keysOnly, revision };
       const later = [...laterSlots];
       const search = new PastRange(recorded, asked);
-      const answer = overTurns(search, () => {
+      const answer = incrementally(search, () => {
         const slot = later.shift();
         if (slot !== undefined) step(slot);
       });

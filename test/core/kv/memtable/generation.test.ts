@@ -1,13 +1,13 @@
 import t from "tap";
+import { type FlushBatch, flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
-import { type StateSlice, sliceRows } from "../../../../src/core/kv/memtable/slice.ts";
 import { FRESH_META } from "../../../../src/core/kv/state.ts";
 import { at, changeRows, effects, keyRow, record } from "../test-rows.ts";
 import { TestState, text } from "../test-state.ts";
 
-const keyRowsOf = (slice?: StateSlice) =>
-  slice &&
-  sliceRows(slice).flatMap((row) =>
+const keyRowsOf = (flushBatch?: FlushBatch) =>
+  flushBatch &&
+  flushRows(flushBatch).flatMap((row) =>
     row.table === "keys" ? [{ table: "keys", key: row.key, record: row.record }] : [],
   );
 
@@ -19,9 +19,14 @@ t.test(
     overlay.add(effects(2, ...changeRows("a", record(3))));
     overlay.seal();
     overlay.add(effects(3, ...changeRows("a", undefined), ...changeRows("b", record(4))));
-    const slice = overlay.nextSlice(at(3));
+    const flushBatch = overlay.nextFlush(at(3));
     t.same(
-      { from: slice?.from, watermark: slice?.watermark, meta: slice?.meta, rows: keyRowsOf(slice) },
+      {
+        from: flushBatch?.from,
+        watermark: flushBatch?.watermark,
+        meta: flushBatch?.meta,
+        rows: keyRowsOf(flushBatch),
+      },
       {
         from: 1,
         watermark: 3,
@@ -45,15 +50,15 @@ t.test("a flush closes at the first slot boundary past 16,384 rows or 8 MiB", as
     rows.add(effects(slot, ...wide));
     large.add(effects(slot, ...changeRows("same", record(slot, 1024 * 1024))));
   }
-  t.match(rows.nextSlice(at(100)), { watermark: 18 }, "17,000 rows: a slot is never cut");
-  t.match(large.nextSlice(at(100)), { watermark: 9 }, "overwritten rows count: their changes are kept");
+  t.match(rows.nextFlush(at(100)), { watermark: 18 }, "17,000 rows: a slot is never cut");
+  t.match(large.nextFlush(at(100)), { watermark: 9 }, "overwritten rows count: their changes are kept");
 });
 
 t.test("a row that is overwritten before its flush closes is written once", async (t) => {
   const overlay = new Overlay(new TestState(), at(1));
   for (let slot = 1; slot <= 1000; slot++) overlay.add(effects(slot, ...changeRows("same", record(slot))));
   overlay.seal();
-  t.same(keyRowsOf(overlay.nextSlice(at(2000))), [keyRow("same", record(1000))]);
+  t.same(keyRowsOf(overlay.nextFlush(at(2000))), [keyRow("same", record(1000))]);
 });
 
 t.test("an exactly-once row dropped within its flush never reaches the disk", async (t) => {
@@ -67,5 +72,5 @@ t.test("an exactly-once row dropped within its flush never reaches the disk", as
   );
   overlay.add(effects(4, { table: "executed", slot: at(3), records: undefined }));
   overlay.seal();
-  t.same(overlay.nextSlice(at(9))?.rows, [{ table: "executed", slot: 1, records: undefined }]);
+  t.same(overlay.nextFlush(at(9))?.rows, [{ table: "executed", slot: 1, records: undefined }]);
 });

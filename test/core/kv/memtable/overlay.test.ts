@@ -2,8 +2,8 @@ import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { knownHeads, knownRecords } from "../../../../src/core/kv/history/known-keys.ts";
+import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
-import { sliceRows } from "../../../../src/core/kv/memtable/slice.ts";
 import type { Row } from "../../../../src/core/kv/slot-effects.ts";
 import { at, changeRows, effects, record } from "../test-rows.ts";
 import { TestState, text } from "../test-state.ts";
@@ -51,13 +51,13 @@ t.test("reads see overlay and state as one, whatever was flushed", async () => {
         whole.add(effects(slot, ...made));
         overlay.add(effects(slot, ...made));
         if (seals) overlay.seal();
-        const slice = flushes ? overlay.nextSlice(at(flushedTo + limit)) : undefined;
-        if (slice !== undefined) {
-          deepStrictEqual(slice.from, flushedTo);
-          deepStrictEqual(slice.watermark <= flushedTo + limit, true);
-          disk.write(sliceRows(slice), slice.meta);
-          overlay.flushed(slice.watermark);
-          flushedTo = slice.watermark;
+        const flushBatch = flushes ? overlay.nextFlush(at(flushedTo + limit)) : undefined;
+        if (flushBatch !== undefined) {
+          deepStrictEqual(flushBatch.from, flushedTo);
+          deepStrictEqual(flushBatch.watermark <= flushedTo + limit, true);
+          disk.write(flushRows(flushBatch), flushBatch.meta);
+          overlay.flushed(flushBatch.watermark);
+          flushedTo = flushBatch.watermark;
         }
         const [start, end] = [new Uint8Array(interval[0]), interval[1] ?? undefined];
         deepStrictEqual([...overlay.range(start, end)], [...whole.range(start, end)]);
@@ -104,15 +104,15 @@ t.test("slots that leave a gap, and flushes of what was never applied, are bugs"
 t.test("there is a flush once slots are sealed, and all of them lie below the limit", async (t) => {
   const overlay = new Overlay(new TestState(), at(5));
   overlay.seal();
-  t.equal(overlay.nextSlice(at(9)), undefined, "nothing to seal");
+  t.equal(overlay.nextFlush(at(9)), undefined, "nothing to seal");
   overlay.add(effects(5, ...changeRows("a", record(1))));
   overlay.add(effects(6));
-  t.equal(overlay.nextSlice(at(9)), undefined, "more may be merged into it");
+  t.equal(overlay.nextFlush(at(9)), undefined, "more may be merged into it");
   overlay.seal();
   overlay.add(effects(7));
-  t.equal(overlay.nextSlice(at(6)), undefined);
-  t.match(overlay.nextSlice(at(7)), { from: 5, watermark: 7 });
-  t.match(overlay.nextSlice(at(100)), { from: 5, watermark: 7 });
+  t.equal(overlay.nextFlush(at(6)), undefined);
+  t.match(overlay.nextFlush(at(7)), { from: 5, watermark: 7 });
+  t.match(overlay.nextFlush(at(100)), { from: 5, watermark: 7 });
 });
 
 t.test("batches are flushed one by one, oldest first", async (t) => {
@@ -121,7 +121,7 @@ t.test("batches are flushed one by one, oldest first", async (t) => {
   overlay.seal();
   overlay.add(effects(2, ...changeRows("a", record(2))));
   overlay.seal();
-  t.match(overlay.nextSlice(at(9)), { from: 1, watermark: 2 });
+  t.match(overlay.nextFlush(at(9)), { from: 1, watermark: 2 });
   t.throws(() => overlay.flushed(at(3)), /I18/);
 });
 

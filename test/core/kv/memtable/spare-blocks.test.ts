@@ -1,15 +1,15 @@
 import { serialize } from "node:v8";
 import t from "tap";
-import { SLICE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
+import { FLUSH_BYTES_MAX } from "../../../../src/core/base/limits.ts";
+import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { BLOCK_BYTES_MAX } from "../../../../src/core/kv/memtable/packed-rows.ts";
-import { sliceRows } from "../../../../src/core/kv/memtable/slice.ts";
 import { releaseBlocks, takeBlock } from "../../../../src/core/kv/memtable/spare-blocks.ts";
 import { at, changeRows, effects, record } from "../test-rows.ts";
 import { TestState, text } from "../test-state.ts";
 
 t.test("spare blocks take at most the memory of two flushes", async (t) => {
-  const bound = (2 * SLICE_BYTES_MAX) / BLOCK_BYTES_MAX;
+  const bound = (2 * FLUSH_BYTES_MAX) / BLOCK_BYTES_MAX;
   const blocks = new Set(Array.from({ length: bound + 10 }, takeBlock));
   releaseBlocks([new Uint8Array(8), ...blocks]);
   t.equal(Array.from(blocks, takeBlock).filter((block) => blocks.has(block)).length, bound);
@@ -25,10 +25,10 @@ t.test("what was read from an overlay stays the same when its blocks are used ag
     const rows = Array.from({ length: 500 }, (_, index) => changeRows(`${slot}/${index}`, kept(index)));
     overlay.add(effects(slot, ...rows.flat()));
     overlay.seal();
-    return overlay.nextSlice(at(slot + 1));
+    return overlay.nextFlush(at(slot + 1));
   };
   const first = fill(1);
-  const rows = first === undefined ? [] : sliceRows(first).filter((row) => row.table === "events");
+  const rows = first === undefined ? [] : flushRows(first).filter((row) => row.table === "events");
   const read = [
     overlay.get(text("1/499")),
     [...overlay.range(text("1/"), undefined)],

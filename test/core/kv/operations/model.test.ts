@@ -16,8 +16,8 @@ import type { ChangeRecord, EventReader } from "../../../../src/core/kv/history/
 import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
+import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
-import { sliceRows } from "../../../../src/core/kv/memtable/slice.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
 import { changesOf } from "../recorded.ts";
 import { Bench } from "../test-bench.ts";
@@ -181,9 +181,9 @@ t.test(
         let other = new Machine(overlay, disk.recovered(), testCrypto);
         const flush = (limit: Slot): void => {
           overlay.seal();
-          for (let slice = overlay.nextSlice(limit); slice; slice = overlay.nextSlice(limit)) {
-            disk.write(sliceRows(slice), slice.meta);
-            overlay.flushed(slice.watermark);
+          for (let flushBatch = overlay.nextFlush(limit); flushBatch; flushBatch = overlay.nextFlush(limit)) {
+            disk.write(flushRows(flushBatch), flushBatch.meta);
+            overlay.flushed(flushBatch.watermark);
           }
         };
         let sequence = 0;

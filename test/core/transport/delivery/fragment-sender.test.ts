@@ -51,14 +51,17 @@ class Bench {
   }
 }
 
-t.test("messages under way take turns, and no more bulk starts than the receiver holds", async (t) => {
-  const bench = new Bench();
-  for (let count = 0; count < 4; count++) bench.submit(MEDIUM_BYTES_MAX + 1);
-  bench.submit(2000);
-  const orders = Array.from({ length: 30 }, () => bench.next()?.order);
-  t.equal(new Set(orders).size, BULK_ACTIVE_MAX + 1);
-  t.ok(orders.indexOf(4) < 3, "the short one does not wait for the long ones");
-});
+t.test(
+  "messages under way are served round-robin, and no more bulk starts than the receiver holds",
+  async (t) => {
+    const bench = new Bench();
+    for (let count = 0; count < 4; count++) bench.submit(MEDIUM_BYTES_MAX + 1);
+    bench.submit(2000);
+    const orders = Array.from({ length: 30 }, () => bench.next()?.order);
+    t.equal(new Set(orders).size, BULK_ACTIVE_MAX + 1);
+    t.ok(orders.indexOf(4) < 3, "the short one does not wait for the long ones");
+  },
+);
 
 t.test(
   "bulk messages do not wait for acknowledgements, up to a bound on their bytes and one on their number",

@@ -45,7 +45,7 @@ t.test("a message that is refused leaves no trace", async (t) => {
   t.equal(box.heldBytes, 0);
 });
 
-t.test("pieces and whole messages take turns", async (t) => {
+t.test("pieces and whole messages are served round-robin", async (t) => {
   const box = outbox();
   box.submit(new Uint8Array(50_000), undefined);
   for (let count = 0; count < 100; count++) box.submit(new Uint8Array(900), undefined);

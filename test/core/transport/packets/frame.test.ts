@@ -3,7 +3,7 @@ import {
   FRAGMENT_OFFSET,
   frameEnd,
   inspectFrames,
-  readFragmentPlace,
+  readFragmentPosition,
   WHOLE_OFFSET,
   writeAbandon,
   writeClose,
@@ -29,7 +29,7 @@ t.test("frames follow one another and read back as written", async (t) => {
   t.equal(inspectFrames(bytes.subarray(0, end), 0), "eliciting");
   t.equal(readU48(bytes, WHOLE_OFFSET.id), ID);
   t.same(bytes.subarray(WHOLE_OFFSET.body, frameEnd(bytes, 0)), body);
-  t.same(readFragmentPlace(bytes, fragmentAt), { id: ID, index: 300, count: 301 });
+  t.same(readFragmentPosition(bytes, fragmentAt), { id: ID, index: 300, count: 301 });
   t.same(bytes.subarray(fragmentAt + FRAGMENT_OFFSET.body, datagramAt), body);
   t.equal(inspectFrames(bytes.subarray(datagramAt, pingAt), 0), "silent");
   t.equal(inspectFrames(bytes.subarray(closeAt, end), 0), "silent");

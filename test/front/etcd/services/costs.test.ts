@@ -122,7 +122,7 @@ t.test("a compare of revisions and a list of keys read no value from the disk", 
   const door = await openDoor(t);
   const { cluster, client } = door;
   const { leaseId } = await cluster.ended(client.grantLease({ ttlMs: 600_000 }));
-  // The last slice that was written stays in memory, so another one has to follow it.
+  // The last flush that was written stays in memory, so another one has to follow it.
   for (const key of ["pods/leased", "other"]) {
     await cluster.ended(client.put(key, VALUE, { leaseId }));
     await cluster.runFor(8000);

@@ -72,8 +72,8 @@ t.test("two principals with the same key are two requests", async (t) => {
 });
 
 t.test("a retry that is turned away does not say that the write was not applied", async (t) => {
-  let admit = (): Authentication => ({ kind: "accepted", principal: ANONYMOUS });
-  const { ask, nodes } = simulatedGateway(t, async () => admit());
+  let judge = (): Authentication => ({ kind: "accepted", principal: ANONYMOUS });
+  const { ask, nodes } = simulatedGateway(t, async () => judge());
   const incr = (headers: Record<string, string> = key("k")) =>
     ask("POST /kv/rmw?key=n&op=incr&timeout=200ms", { headers });
   t.match(await incr(), { status: 200 });
@@ -84,9 +84,9 @@ t.test("a retry that is turned away does not say that the write was not applied"
     json: { code: "no_leader", outcome: "unknown" },
   });
   t.match(await incr({}), { status: 503, json: { outcome: "not_applied" } });
-  admit = () => ({ kind: "refused", status: 401, message: "rotated" });
+  judge = () => ({ kind: "refused", status: 401, message: "rotated" });
   t.match(await incr(), { status: 401, json: { outcome: "unknown" } });
-  admit = () => {
+  judge = () => {
     throw new HttpError(503, "no_leader", "tokens cannot be checked");
   };
   t.match(await incr(), { status: 504, json: { status: 504, outcome: "unknown" } });

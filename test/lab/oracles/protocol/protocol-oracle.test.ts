@@ -3,7 +3,7 @@ import {
   BALLOT_ZERO,
   type Ballot,
   ballot,
-  GROUP_ZERO,
+  HOME_GROUP,
   NOBODY,
   nodeId,
   type Slot,
@@ -71,7 +71,7 @@ class World {
     this.#views[index] = { ...(this.#views[index] ?? VIEW), ...view };
     const writeSequence = effects.writes === undefined ? 0 : ++this.#sequence;
     this.#oracle.onStep(index, {
-      group: GROUP_ZERO,
+      group: HOME_GROUP,
       nowMs: 0,
       input,
       effects: { ...NO_EFFECTS, ...effects, writeSequence },
@@ -82,7 +82,7 @@ class World {
   /** The writes of one step, and then that they are on disk. */
   write(index: number, input: Input, writes: readonly Write[], view: Partial<ReplicaView> = {}): void {
     this.step(index, input, { writes }, view);
-    (this.disks[index] as DiskRecord).log(GROUP_ZERO).apply(writes);
+    (this.disks[index] as DiskRecord).log(HOME_GROUP).apply(writes);
     this.step(index, { kind: "durable", writeSequence: this.#sequence });
   }
 

@@ -30,7 +30,7 @@ function linkTo(
       keyring,
       transmit: (to, datagram) => network.send(to, datagram),
       handler: {
-        admit: () => ({ kind: "ignore" }),
+        judge: () => ({ kind: "ignore" }),
         onUp: () => events.push("up"),
         onPayload: () => undefined,
         onDown: (_link, reason) => events.push(reason),

@@ -13,7 +13,7 @@ async function spreadCluster(members: number, groups: number) {
   return { cluster, client, ended, node };
 }
 
-t.test("resting groups outlive their leader, and it gets its share back", async (t) => {
+t.test("quiescent groups outlive their leader, and it gets its share back", async (t) => {
   const { cluster, client, ended, node } = await spreadCluster(3, 6);
   const ledCounts = (): readonly number[] =>
     cluster.members.map(({ groups }) => groups.slice(1).filter(({ isLeading }) => isLeading).length);
@@ -61,25 +61,25 @@ t.test("an empty group keeps its majority when nodes leave, because a later spre
 });
 
 t.test(
-  "after a start the groups share each turn, so that the node answers while it applies its log",
+  "after a start the groups share each iteration, so that the node answers while it applies its log",
   async (t) => {
     const { cluster, client, ended, node } = await spreadCluster(3, 6);
     // With more rounds the states would be flushed, and leave little to apply.
     for (let round = 0; round < 30; round++)
       await ended(Promise.all(Array.from({ length: 20 }, (_, tag) => client.put(`p/{${tag}}`, "v"))));
     node(1).kill();
-    const { endTurn } = Groups.prototype;
+    const { endIteration } = Groups.prototype;
     const turns: number[] = [];
-    t.capture(Groups.prototype, "endTurn", function (this: Groups) {
+    t.capture(Groups.prototype, "endIteration", function (this: Groups) {
       const applied = () => this.all.slice(1).reduce((sum, { state }) => sum + state.applied, 0);
       const before = applied();
-      const hasMore = endTurn.call(this);
+      const hasMore = endIteration.call(this);
       turns.push(applied() - before);
       return hasMore;
     });
     node(1).start();
     await cluster.runFor(500);
-    t.ok(turns.reduce((sum, slots) => sum + slots) > 64 + 6, "the log has more than one turn may apply");
+    t.ok(turns.reduce((sum, slots) => sum + slots) > 64 + 6, "the log has more than one iteration may apply");
     t.ok(Math.max(...turns) <= 64 + 6, `a turn applied ${Math.max(...turns)} slots`);
   },
 );

@@ -1,7 +1,7 @@
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { present } from "../../../../src/core/base/assert.ts";
-import { GROUP_ZERO, type GroupId, nodeId } from "../../../../src/core/base/ids.ts";
+import { type GroupId, HOME_GROUP, nodeId } from "../../../../src/core/base/ids.ts";
 import { keyText, textBytes } from "../../../../src/core/kv/key-text.ts";
 import { ALL_HOME, groupOf } from "../../../../src/core/kv/shards/map.ts";
 import type { MovePart } from "../../../../src/core/kv/shards/owned-shards.ts";
@@ -65,7 +65,7 @@ t.test(
   "a move to a group without a majority is cancelled, and the group deletes its copy when it returns",
   async (t) => {
     const { cluster, ended, node, change, assign, failAt, entries } = await fiveNodes();
-    await failAt(ONE, GROUP_ZERO, "offered");
+    await failAt(ONE, HOME_GROUP, "offered");
     await change(() => [{ kind: "cancel-moves" }]);
     await awaitMoves(cluster);
     t.same(cluster.ledger.map.prefixes, []);
@@ -85,7 +85,7 @@ t.test(
 
 for (const [group, kind] of [
   [ONE, "copying"],
-  [GROUP_ZERO, "released"],
+  [HOME_GROUP, "released"],
   [ONE, "adopted"],
 ] as const) {
   t.test(`no key is lost with a target group that fails at '${kind}'`, async (t) => {
@@ -105,16 +105,16 @@ for (const [group, kind] of [
 }
 
 for (const [group, kind] of [
-  [GROUP_ZERO, "copying"],
+  [HOME_GROUP, "copying"],
   [ONE, "offered"],
   [ONE, "released"],
-  [GROUP_ZERO, "adopted"],
+  [HOME_GROUP, "adopted"],
 ] as const) {
   t.test(`a source group that fails at '${kind}' is recovered from its survivor`, async (t) => {
     const { cluster, ended, assign, failAt, lose, entries } = await fiveNodes();
     await ended(assign(ONE));
     await awaitMoves(cluster);
-    await failAt(GROUP_ZERO, group, kind);
+    await failAt(HOME_GROUP, group, kind);
     await lose(3);
     await awaitMoves(cluster);
     t.same(await entries(), ALL);

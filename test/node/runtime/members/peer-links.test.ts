@@ -5,7 +5,7 @@ import {
   CLUSTER_0_4,
   type ClusterVersion,
 } from "../../../../src/core/base/cluster-version.ts";
-import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ballot, HOME_GROUP, nodeId, slot } from "../../../../src/core/base/ids.ts";
 import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
@@ -99,12 +99,12 @@ function harness(records: readonly PeerRecord[] = []) {
     () => home.clusterVersion,
     undefined,
   );
-  disks.onOpened(GROUP_ZERO, {
+  disks.onOpened(HOME_GROUP, {
     promised: ballot(5, nodeId(1)),
     acceptedMax: ballot(4, nodeId(1)),
     end: slot(9),
   });
-  const witness = (message: Message): void => disks.witness(nodeId(1), received(GROUP_ZERO, message));
+  const witness = (message: Message): void => disks.witness(nodeId(1), received(HOME_GROUP, message));
   const links = new PeerLinks({ identity, roster, transport }, disks, new HostNames(), undefined);
   return { home, links, disks, witness, roster, remembered, dialed, closed };
 }

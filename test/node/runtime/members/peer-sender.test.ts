@@ -24,7 +24,7 @@ t.test(
         consensus: { view: { leader: N2 } },
         time: { toldMs: 5 },
         groupRoster: new Roster({}, membershipOf(3)),
-        homeRest: { onSent: () => false },
+        quiescence: { onSent: () => false },
       }),
       { toTell: () => undefined, isSetAside: false },
     );

@@ -1,5 +1,5 @@
 import t from "tap";
-import { GROUP_ZERO, type GroupId, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeReply, decodeRequest } from "../../../../src/core/wire/client-codec.ts";
@@ -18,7 +18,7 @@ const HEAD = { applied: 1, revision: 1, leader: undefined, servedBy: "n2" } as R
 class Bench {
   nowMs = 0;
   leader: NodeId = nodeId(2);
-  hasRoom = true;
+  hasCapacity = true;
   readonly sent: Request[] = [];
   readonly told: string[] = [];
   readonly #context = fakeContext({
@@ -35,7 +35,7 @@ class Bench {
     isCurrent: true,
   });
 
-  ask(timeoutMs = 10, group = GROUP_ZERO): void {
+  ask(timeoutMs = 10, group = HOME_GROUP): void {
     const command = new Uint8Array(1);
     this.relay.send(
       ORIGIN,
@@ -58,8 +58,8 @@ class Bench {
 
   #note(payload: Uint8Array): boolean {
     const request = decodeRequest(payload);
-    if (typeof request !== "string" && this.hasRoom) this.sent.push(request);
-    return this.hasRoom;
+    if (typeof request !== "string" && this.hasCapacity) this.sent.push(request);
+    return this.hasCapacity;
   }
 }
 
@@ -95,7 +95,7 @@ t.test(
   "without a leader, or room on the way to it, a request is refused, and is surely not applied",
   async (t) => {
     const bench = new Bench();
-    bench.hasRoom = false;
+    bench.hasCapacity = false;
     bench.ask();
     bench.leader = nodeId(4);
     bench.ask();

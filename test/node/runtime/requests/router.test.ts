@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { GROUP_ZERO, type GroupId, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import { type GroupId, HOME_GROUP, nodeId, slot } from "../../../../src/core/base/ids.ts";
 import type { Principal } from "../../../../src/core/kv/access/principal.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
@@ -90,7 +90,7 @@ class Bench {
       changeRefusal: () => "busy",
     };
     const group = {
-      id: GROUP_ZERO,
+      id: HOME_GROUP,
       voters: ["n1", "n2", "n3"],
       consensus,
       replies,

@@ -1,5 +1,5 @@
 import t from "tap";
-import { BALLOT_ZERO, GROUP_ZERO, type Slot, slot } from "../../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, HOME_GROUP, type Slot, slot } from "../../../../src/core/base/ids.ts";
 import { OVERLAY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import type { Batch } from "../../../../src/core/kv/command.ts";
 import type { LogEntry } from "../../../../src/core/paxos/log/log-reader.ts";
@@ -9,8 +9,8 @@ import type { StateStorage } from "../../../../src/node/storage/storage.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { command, put, TestState } from "../../../core/kv/test-state.ts";
 
-/** Slots applied in one turn. */
-const TURN_SLOTS = 64;
+/** Slots applied in one iteration. */
+const ITERATION_SLOTS = 64;
 const BATCH: Batch = { stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO, commands: [] };
 
 function value(size = 1): Value {
@@ -40,7 +40,7 @@ function harness(applied: number, chosen: number) {
   const values: Value[] = [];
   const disk = diskAt(applied);
   const state = new State(
-    GROUP_ZERO,
+    HOME_GROUP,
     {
       storage: { state: () => disk },
       crypto: new SystemCrypto(),
@@ -48,9 +48,9 @@ function harness(applied: number, chosen: number) {
     },
     slot(chosen),
   );
-  /** Applies what a turn may; true when there is more to do at once. */
+  /** Applies what an iteration may; true when there is more to do at once. */
   const run = (batch = BATCH): boolean => {
-    for (let count = 0; count < TURN_SLOTS; count++) {
+    for (let count = 0; count < ITERATION_SLOTS; count++) {
       const next = state.next();
       if (next === undefined) return false;
       order.push(state.applied);
@@ -98,7 +98,7 @@ t.test("slots arrive without a gap (I14)", async (t) => {
   t.throws(() => state.add([{ slot: slot(2), value: value() }]), { message: /I14/ });
 });
 
-t.test("long replays leave the loop its turns", async (t) => {
+t.test("long replays leave the loop its iterations", async (t) => {
   const { run, order, store } = harness(1, 201);
   for (let at = 1; at <= 200; at++) store(at);
   t.equal(run(), true);
@@ -174,14 +174,14 @@ t.test("nothing is applied while memory is full of what is not on disk", async (
     const fat = command(put(`k${at}`, "x".repeat(VALUE_BYTES_MAX)), { sequence: at });
     run({ ...BATCH, commands: [fat] });
   }
-  t.equal(state.hasRoom, false);
+  t.equal(state.hasCapacity, false);
   t.equal(run(), false);
   t.ok(order.length > slots / 4 && order.length <= slots / 2, `${order.length} of ${slots}`);
 
   const applied = order.length;
   Object.assign(disk, { flushedPart: 0.5 });
   run({ ...BATCH, commands: [command(put("more", "x".repeat(VALUE_BYTES_MAX)), { sequence: slots + 1 })] });
-  t.ok(order.length > applied, "a slice that is half written makes room");
+  t.ok(order.length > applied, "a flush that is half written makes room");
 });
 
 t.test("a slot that pauses is applied once, and gives the same state as one that does not", async (t) => {

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { GROUP_ZERO, slot } from "../../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { putU32 } from "../../../../src/core/base/layout.ts";
 import { cutEntry, type EntryRow, joinEntry } from "../../../../src/node/storage/format/entry-rows.ts";
 import {
@@ -15,11 +15,11 @@ import { crypto, entryAt, pattern } from "../../../contract/storage-fixture.ts";
 
 /** The bytes of the value in the first row, in a short one and in a long one. */
 const [HEAD, SHORT, LONG] = [1973, 1991, 16_351];
-const REST_CHECKSUM_OFFSET = 23;
+const REMAINDER_CHECKSUM_OFFSET = 23;
 
 function cut(bytes: number) {
   const [entry, rows] = [entryAt(1, pattern(bytes, 1)), [] as EntryRow[]];
-  cutEntry(crypto, GROUP_ZERO, entry, rows);
+  cutEntry(crypto, HOME_GROUP, entry, rows);
   return { entry, rows };
 }
 
@@ -40,14 +40,14 @@ t.test("a large entry of the formats before 21, which has only short rows, is re
   const { entry, rows } = cut(HEAD + 20 * SHORT);
   const checksums = new Uint8Array(20 * 4);
   const short = Array.from({ length: 20 }, (_, index) => {
-    const key = entryKey(GROUP_ZERO, slot(1), index + 1);
+    const key = entryKey(HOME_GROUP, slot(1), index + 1);
     const part = entry.value.bytes.subarray(HEAD + index * SHORT, HEAD + (index + 1) * SHORT);
-    const value = makeRecord(crypto, RECORD_TYPE.entryRest, key, part);
+    const value = makeRecord(crypto, RECORD_TYPE.entryRemainder, key, part);
     putU32(checksums, index * 4, checksumOf(value));
     return { key, value };
   });
   const head = present(rows[0], "an entry has a first row");
-  putU32(head.value, REST_CHECKSUM_OFFSET, crypto.crc32(checksums));
+  putU32(head.value, REMAINDER_CHECKSUM_OFFSET, crypto.crc32(checksums));
   sealRecord(crypto, RECORD_TYPE.entryHead, head.key, head.value);
   deepStrictEqual(joinEntry(crypto, slot(1), [head, ...short])?.entry, entry);
 });

@@ -30,7 +30,7 @@ function ringWith(from: number, ...commits: (readonly RowOperation[])[]): Memory
 }
 
 function isSound({ key, value }: RowOperation): boolean {
-  return value === undefined || isSoundRecord(crypto, RECORD_TYPE.entryRest, key, value);
+  return value === undefined || isSoundRecord(crypto, RECORD_TYPE.entryRemainder, key, value);
 }
 
 t.test("commits are read back in order, also across the end of the ring and in late laps", async (t) => {

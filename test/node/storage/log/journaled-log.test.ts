@@ -1,5 +1,5 @@
 import { ok } from "node:assert";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { STORAGE_HANG_MS } from "../../../../src/core/base/limits.ts";
@@ -152,7 +152,7 @@ for (const [disk, commitChance] of Object.entries({ fast: 0.4, slow: 0.01 }))
           done.apply(operations);
         });
       }
-      await nextTurn();
+      await nextPass();
       const isWhole = (rows: RowReader, tables: readonly string[]) =>
         [done, begun].some((model) => tables.every((one) => contentOf(rows, one) === contentOf(model, one)));
       const chance = random.pick([0.5, 0.99, 1]);
@@ -170,7 +170,7 @@ t.test("a large commit never shows a mix of its rows and the recent ones of the 
   const seen = new Set([contentOf(rig.log.rows)]);
   rig.log.append([rowOf("entries", 0, 20), rowOf("entries", 1, LARGE_BYTES)], () => undefined);
   for (let step = 0; step < 6; step++) {
-    await nextTurn();
+    await nextPass();
     rig.advanceCommit();
     seen.add(contentOf(rig.log.rows));
   }
@@ -183,7 +183,7 @@ t.test("a log at rest has everything in LMDB, and no timeout", async (t) => {
   rig.endWrite();
   for (const fire of [...rig.timeouts]) fire();
   for (let step = 0; step < 3; step++) {
-    await nextTurn();
+    await nextPass();
     rig.advanceCommit();
   }
   t.same([rig.stored.keys("entries", EVERY_KEY).length, rig.timeouts.size, rig.log.bytes()], [1, 0, 0]);
@@ -198,7 +198,7 @@ t.test(
     rig.log.discard([rowOf("entries", 0)]);
     t.equal(rig.write, undefined);
     void rig.log.checkpoint();
-    await nextTurn();
+    await nextPass();
     rig.advanceCommit();
     t.same([contentOf(rig.stored), rig.stored.keys("groups", EVERY_KEY).length], ["", 1]);
   },
@@ -215,7 +215,7 @@ t.test("a checkpoint that hangs or fails is fatal, and none follows it", async (
   const rig = new Rig();
   void rig.log.checkpoint([rowOf("entries", 0, 10)]);
   const second = rig.log.checkpoint([rowOf("entries", 1, 10)]);
-  await nextTurn();
+  await nextPass();
   t.throws(() => {
     for (let ms = 0; ms < STORAGE_HANG_MS; ms += 1000) for (const tick of rig.ticks) tick();
   }, /the disk hangs/);

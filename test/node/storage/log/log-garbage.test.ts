@@ -1,16 +1,16 @@
 import * as lmdb from "lmdb";
 import t from "tap";
-import { GROUP_ZERO } from "../../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import {
   deps,
   entryWrite,
   flush,
+  flushOf,
   learned,
   pattern,
   promise,
-  sliceOf,
   stillTimers,
   truncate,
   write,
@@ -30,7 +30,7 @@ t.test("a few large slots that were truncated leave the disk without another wri
   await write(storage, promise(1));
   for (let at = 1; at <= 12; at++)
     await write(storage, entryWrite(at, pattern(500_000, at)), learned(at + 1));
-  await flush(storage.state(GROUP_ZERO), sliceOf(1, 13, [], 0));
+  await flush(storage.state(HOME_GROUP), flushOf(1, 13, [], 0));
   await write(storage, truncate(13));
   const before = storage.logBytes();
   t.ok(before > 6_000_000);

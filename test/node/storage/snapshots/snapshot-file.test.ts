@@ -1,5 +1,5 @@
 import t from "tap";
-import { GROUP_ZERO } from "../../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
 import {
@@ -15,10 +15,10 @@ import {
   crypto,
   deps,
   flush,
+  flushOf,
   keyRow,
   pattern,
   record,
-  sliceOf,
 } from "../../../contract/storage-fixture.ts";
 import { IN_MEMORY, initialisedInMemory } from "../memory-disk.ts";
 
@@ -26,8 +26,8 @@ const KEYS = 2000;
 
 const storage = await openDataDirectory(IN_MEMORY, { ...deps, disk: await initialisedInMemory() });
 const rows = Array.from({ length: KEYS }, (_, at) => keyRow(bytesOf(`key-${at}`), record(pattern(300, at))));
-await flush(storage.state(GROUP_ZERO), sliceOf(1, 9, rows, KEYS));
-const snapshots = storage.snapshots(GROUP_ZERO);
+await flush(storage.state(HOME_GROUP), flushOf(1, 9, rows, KEYS));
+const snapshots = storage.snapshots(HOME_GROUP);
 const manifest = await new Promise<SnapshotManifest>((resolve) => snapshots.write(resolve));
 const chunks = Array.from(
   { length: manifest.chunks },

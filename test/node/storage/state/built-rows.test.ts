@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { GROUP_ZERO } from "../../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import type { RowOperation } from "../../../../src/node/storage/format/record.ts";
 import { isReference } from "../../../../src/node/storage/format/reference-rows.ts";
 import { STATE_TABLES } from "../../../../src/node/storage/format/schema.ts";
@@ -27,8 +27,8 @@ t.test("a key refers to its change, and gets its value back when a later row rem
   };
   const [key, made] = [bytesOf("key"), { ...record(pattern(300)), createRevision: 5, modRevision: 5 }];
   const events = [{ key, revision: 5, previousRevision: 0, record: made }];
-  const change = stateOperation(crypto, GROUP_ZERO, { table: "events", revision: 5, part: 0, events });
-  const whole = stateOperation(crypto, GROUP_ZERO, keyRow(key, made));
+  const change = stateOperation(crypto, HOME_GROUP, { table: "events", revision: 5, part: 0, events });
+  const whole = stateOperation(crypto, HOME_GROUP, keyRow(key, made));
   const stored = () => Buffer.from(present(environment.get("keys", whole.key), "the key is there"));
 
   await write(change, whole);

@@ -3,7 +3,7 @@ import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { DiskPace } from "../../../../src/node/storage/state/disk-pace.ts";
 
 /** Writes one flush, each piece at the given pages per millisecond, and returns the sizes of its pieces. */
-function writeSlice(pace: DiskPace, ...speeds: number[]): number[] {
+function writeFlush(pace: DiskPace, ...speeds: number[]): number[] {
   const sizes = speeds.map((speed) => {
     const pages = pace.pages(false);
     pace.onPiece(pages, pages / speed);
@@ -15,14 +15,14 @@ function writeSlice(pace: DiskPace, ...speeds: number[]): number[] {
 
 function learned(speed: number): DiskPace {
   const pace = new DiskPace(SIZES);
-  for (let slice = 0; slice < 10; slice++) writeSlice(pace, speed);
+  for (let flushBatch = 0; flushBatch < 10; flushBatch++) writeFlush(pace, speed);
   return pace;
 }
 
 t.test("pieces begin small, and double with each flush that a fast disk takes", async (t) => {
   const pace = new DiskPace(SIZES);
-  t.same(writeSlice(pace, 500, 500, 500), [64, 64, 64]);
-  t.same(writeSlice(pace, 500, 500), [128, 128]);
+  t.same(writeFlush(pace, 500, 500, 500), [64, 64, 64]);
+  t.same(writeFlush(pace, 500, 500), [128, 128]);
   t.equal(learned(Number.POSITIVE_INFINITY).pages(false), SIZES.piecePagesMax);
 });
 
@@ -32,10 +32,10 @@ t.test("pieces settle at what the disk writes in 20 ms, and never get tiny", asy
 });
 
 t.test(
-  "one slow piece shrinks the next at once, and fast ones of the same slice do not undo that",
+  "one slow piece shrinks the next at once, and fast ones of the same flush do not undo that",
   async (t) => {
     const pace = learned(500);
-    t.same(writeSlice(pace, 500, 5, 500, 500), [512, 512, 100, 100]);
+    t.same(writeFlush(pace, 500, 5, 500, 500), [512, 512, 100, 100]);
     t.equal(pace.pages(false), 100);
   },
 );

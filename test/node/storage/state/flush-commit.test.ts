@@ -1,5 +1,5 @@
 import t from "tap";
-import { GROUP_ZERO, slot } from "../../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { Generation } from "../../../../src/core/kv/memtable/generation.ts";
 import { NEVER, runToEnd } from "../../../../src/core/kv/pausable.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
@@ -10,10 +10,10 @@ import {
   comparable,
   fatal,
   flush,
+  flushOf,
   keyRow,
   pattern,
   record,
-  sliceOf,
 } from "../../../contract/storage-fixture.ts";
 import { text } from "../../../core/kv/test-state.ts";
 import { newStorage, threadDeps } from "../disk-machine.ts";
@@ -37,7 +37,7 @@ for (const [where, length] of [
       onDetached: (work) => void work.catch(() => undefined),
     });
     const rows = Array.from({ length }, (_, key) => keyRow(text(`k${key}`), record(pattern(9))));
-    storage.state(GROUP_ZERO).flush(sliceOf(1, 2, rows, length - 1), () => end("readers see it"));
+    storage.state(HOME_GROUP).flush(flushOf(1, 2, rows, length - 1), () => end("readers see it"));
     t.match(await outcome, `it holds ${length} keys instead of ${length - 1}`);
     await storage.close();
   });
@@ -45,17 +45,17 @@ for (const [where, length] of [
 
 t.test("a key that comes with its shard counts as new, also if the same flush changes it", async (t) => {
   const { storage } = await newStorage(t);
-  const state = storage.state(GROUP_ZERO);
-  await flush(state, sliceOf(1, 2, [], 0));
+  const state = storage.state(HOME_GROUP);
+  await flush(state, flushOf(1, 2, [], 0));
   const [changed, kept, old] = [text("changed"), text("kept"), record(pattern(9))];
-  const slice = sliceOf(2, 3, [], 2);
+  const flushBatch = flushOf(2, 3, [], 2);
   const generation = new Generation(slot(2));
   const change = { key: changed, revision: 25, record: { ...old, modRevision: 25 }, previousRevision: 2 };
   runToEnd(
     generation.adding(
       {
         slot: slot(2),
-        meta: slice.meta,
+        meta: flushBatch.meta,
         rows: [
           ...[changed, kept].map((key) => ({ table: "keys", key, record: old, isMoved: true }) as const),
           { table: "events", revision: 25, part: 0, events: [change] },
@@ -65,10 +65,10 @@ t.test("a key that comes with its shard counts as new, also if the same flush ch
     ),
   );
   const checks = t.capture(PinnedState.prototype, "verifyWrites", PinnedState.prototype.verifyWrites);
-  await flush(state, { ...slice, ...generation.slice() });
+  await flush(state, { ...flushBatch, ...generation.flushBatch() });
   t.same(
     comparable(checks()[0]?.args),
-    comparable(["keys", [changed, kept].map((key) => userKey(GROUP_ZERO, key))]),
+    comparable(["keys", [changed, kept].map((key) => userKey(HOME_GROUP, key))]),
   );
   await storage.close();
 });

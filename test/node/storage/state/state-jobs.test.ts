@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { GROUP_ZERO } from "../../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import type { Timers } from "../../../../src/core/base/seams.ts";
 import { NO_CHANGES } from "../../../../src/core/kv/memtable/packed-rows.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
@@ -17,7 +17,7 @@ import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { PAUSE_MS } from "../../../../src/node/storage/state/disk-pace.ts";
 import type { GroupState } from "../../../../src/node/storage/state/group-state.ts";
 import { installFrom, snapshotOf } from "../../../contract/snapshot-contract.ts";
-import { crypto, deps, keyRow, pattern, record, sliceOf } from "../../../contract/storage-fixture.ts";
+import { crypto, deps, flushOf, keyRow, pattern, record } from "../../../contract/storage-fixture.ts";
 import { del, text } from "../../../core/kv/test-state.ts";
 import { afterEachPiece, contentOf, newStorage, put, setUp, threadDeps } from "../disk-machine.ts";
 import { initialised, scratch } from "../scratch.ts";
@@ -25,7 +25,7 @@ import { initialised, scratch } from "../scratch.ts";
 const large = (seed = 0) => Array.from({ length: SIZES.smallRowsMax + 1 }, (_, key) => put(key, 100, seed));
 
 t.test(
-  "the thread trims and commits the large slices, and a reader sees no slice before its end",
+  "the thread trims and commits the large flushes, and a reader sees no flush before its end",
   async (t) => {
     const { path, storage, state, model, write } = await setUp(t);
     const { prototype } = LmdbEnvironment;
@@ -62,7 +62,7 @@ t.test(
 );
 
 t.test(
-  "the disk rests between the pieces of a slice, unless the next slice or a snapshot waits",
+  "the disk rests between the pieces of a flush, unless the next flush or a snapshot waits",
   async (t) => {
     const [path, parts, rests] = [await initialised(t), [] as number[], [] as number[]];
     const sizes: number[] = [];
@@ -77,11 +77,11 @@ t.test(
       return base.timers.after(delayMs, action);
     };
     const storage = await openDataDirectory(path, { ...base, timers: { ...base.timers, after } });
-    const state = storage.state(GROUP_ZERO) as GroupState;
+    const state = storage.state(HOME_GROUP) as GroupState;
     const rows = Array.from({ length: 3000 }, (_, key) => keyRow(text(`k${key}`), record(pattern(1800))));
     const write = async (at: number, isBehind: boolean) => {
       await new Promise<void>((done) =>
-        state.flush(sliceOf(at, at + 1, rows, rows.length), done, () => isBehind),
+        state.flush(flushOf(at, at + 1, rows, rows.length), done, () => isBehind),
       );
       return {
         seen: parts.splice(0),
@@ -118,7 +118,7 @@ t.test("a commit that fails late leaves nothing, and damage is told from other f
     tables: STATE_TABLES,
     mode: "write",
   });
-  await environment.commit([{ table: "events", key: eventKey(GROUP_ZERO, 1, 0), value: new Uint8Array(50) }]);
+  await environment.commit([{ table: "events", key: eventKey(HOME_GROUP, 1, 0), value: new Uint8Array(50) }]);
   const thread = present(await openStateThread(environment.options), "it starts");
   const rows = [
     streamOf(
@@ -147,7 +147,7 @@ t.test("the main thread hashes no chunk of a large snapshot, and writes none of 
   await installFrom(storage, other, await snapshotOf(storage));
   t.same(hashes().filter(({ args: [bytes] }) => bytes.length > 1000).length, 0);
   t.notOk(commits().some(({ args: [rows] }) => [...rows].some(({ table }) => table === "keys")));
-  deepStrictEqual(contentOf(other.state(GROUP_ZERO)), contentOf(model));
+  deepStrictEqual(contentOf(other.state(HOME_GROUP)), contentOf(model));
   await Promise.all([storage.close(), other.close()]);
 });
 
@@ -173,7 +173,7 @@ t.test("without a thread the same work is done, with a warning", async (t) => {
   await write(...large());
   const other = (await newStorage(t, fail)).storage;
   await installFrom(storage, other, await snapshotOf(storage));
-  deepStrictEqual(contentOf(other.state(GROUP_ZERO)), contentOf(model));
+  deepStrictEqual(contentOf(other.state(HOME_GROUP)), contentOf(model));
   t.match(await warning, { message: /their thread did not start/ });
   await Promise.all([storage.close(), other.close()]);
 });

@@ -1,6 +1,6 @@
 import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
-import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { MOMENT_FORMS, momentOf } from "../../../../core/base/moment.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
@@ -188,7 +188,7 @@ function existing(group: AskedGroup, revision: number): number {
 function leaderIn({ id, members }: AskedGroup): PolledMember {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
-  const message = id === GROUP_ZERO ? "no leader" : `group ${id} has no leader`;
+  const message = id === HOME_GROUP ? "no leader" : `group ${id} has no leader`;
   throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
 }
 

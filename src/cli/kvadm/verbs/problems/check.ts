@@ -1,6 +1,6 @@
 import type { Operator } from "../../../../client/operator.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
 import { formatStateHash } from "../../../../core/kv/state-hash.ts";
 import type { HashAnswer } from "../../../../core/wire/reply-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
@@ -59,7 +59,7 @@ function check(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const members = await pollMembers(client, timeoutOf(run));
     const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
-    const home = await compare(run, { id: GROUP_ZERO, operator: client.operator, members }, endMs);
+    const home = await compare(run, { id: HOME_GROUP, operator: client.operator, members }, endMs);
     const poll = await pollGroups(client, members);
     const others: Checked[] = [];
     for (const group of poll === undefined ? [] : groupsInUse(poll))

@@ -2,7 +2,7 @@ import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { unreachable } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import {
@@ -43,7 +43,7 @@ async function failover(run: Run): Promise<ExitCode> {
   const id = groupOption(run);
   const leads = await withClient(run, async (client) => {
     await client.ping();
-    const group = id === GROUP_ZERO ? undefined : await askNamedGroup(run, client);
+    const group = id === HOME_GROUP ? undefined : await askNamedGroup(run, client);
     const names = (group ?? client).members.map((member) => member.name);
     if (to !== "" && !names.includes(to)) {
       throw usageError(`no member is called '${to}'; the members are ${names.join(", ")}`);
@@ -59,7 +59,7 @@ async function failover(run: Run): Promise<ExitCode> {
   });
   if (leads === undefined) return EXIT_CODES.done;
   printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
-  if (id !== GROUP_ZERO)
+  if (id !== HOME_GROUP)
     print(run, {
       note: "kvadm: the cluster spreads the leaders of groups evenly, and may hand this one back\n",
     });

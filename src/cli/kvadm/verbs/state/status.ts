@@ -1,6 +1,6 @@
 import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
@@ -77,7 +77,7 @@ interface Seen {
 
 async function look(run: Run, client: Client): Promise<Seen> {
   const { id, members } = await askNamedGroup(run, client);
-  return { members, groups: id === GROUP_ZERO ? await pollGroups(client, members) : undefined };
+  return { members, groups: id === HOME_GROUP ? await pollGroups(client, members) : undefined };
 }
 
 function textOf(seen: Seen, columns: number): string {

@@ -3,7 +3,7 @@ import type { ClusterReport, MemberReport } from "../../reports.ts";
 import { colourOf } from "../theme.ts";
 
 const RING = 78;
-/** A circle has room for this many characters. Names tend to differ at their end. */
+/** This many characters fit into a circle. Names tend to differ at their end. */
 const LABEL_MAX = 4;
 
 /** The members on a ring, with a line for each path. The table beside it has the same facts as text. */

@@ -51,7 +51,7 @@ export class WatchStream {
   readonly #limits: WatchLimits;
   readonly #call: DoorCall;
   readonly #watches = new Map<bigint, Watch>();
-  /** The watches that may have events to send, in the order of their turns. */
+  /** The watches that may have events to send, in round-robin order. */
   readonly #due = new Set<Watch>();
   /** The request that has arrived, or the error with which the requests have ended. */
   #arrived: { readonly request: CheckedRequest } | { readonly error: unknown } | undefined;

@@ -1,5 +1,5 @@
 import { failure } from "../../../../core/base/errors.ts";
-import { type Ballot, GROUP_ZERO, NOBODY } from "../../../../core/base/ids.ts";
+import { type Ballot, HOME_GROUP, NOBODY } from "../../../../core/base/ids.ts";
 import type { Request } from "../../../../core/wire/request-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -44,7 +44,7 @@ export class HandOvers {
     const target = to === "" ? undefined : roster.idNamed(to);
     if (to !== "" && target === undefined) return this.#refuse(origin, `no member is named ${to}`);
     if (target !== undefined && !group.voters.includes(to)) {
-      const why = group.id === GROUP_ZERO ? "is a learner" : `is not a member of group ${group.id}`;
+      const why = group.id === HOME_GROUP ? "is a learner" : `is not a member of group ${group.id}`;
       return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
     }
     if (to === name) return replies.answer(origin, { kind: "handed-over", to });

@@ -1,5 +1,5 @@
 import { failure } from "../../../../core/base/errors.ts";
-import { GROUP_ZERO, type Slot, slot } from "../../../../core/base/ids.ts";
+import { HOME_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
 import { KEY_BYTES } from "../../../../core/base/seams.ts";
 import type { AuditKind } from "../../../../core/kv/audit/entry.ts";
 import type { ChangeKeysRequest, Request } from "../../../../core/wire/request-messages.ts";
@@ -64,7 +64,7 @@ export class OperatorRequests {
     const group = this.#group;
     const status = this.#status;
     const { writes, consensus, replies } = group;
-    if (group.id !== GROUP_ZERO && (request.kind === "members" || request.kind === "change-members"))
+    if (group.id !== HOME_GROUP && (request.kind === "members" || request.kind === "change-members"))
       return this.#refuse(origin, "only home changes its members; see kvadm group members");
     switch (request.kind) {
       case "status":
@@ -177,7 +177,7 @@ export class OperatorRequests {
     if (body.kind === "snapshot" && body.offered !== undefined) {
       const { id, context } = this.#group;
       const revision = context.snapshotStorage.latest?.machine.revision;
-      const part = id === GROUP_ZERO ? "" : ` of group ${id}`;
+      const part = id === HOME_GROUP ? "" : ` of group ${id}`;
       this.#note(origin, "snapshot", `fetched revision ${revision}${part} from ${context.name}`);
     }
     this.#context.replies.answer(origin, body);

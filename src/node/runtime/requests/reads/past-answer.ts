@@ -31,7 +31,7 @@ import type { ReadRequest } from "./waiting-reads.ts";
 /** One request counts about this many keys, in well under a second. The client asks again for the rest. */
 const COUNT_WORK_MAX = 50_000;
 
-/** The answer to a read of the past, found over several turns: the past does not change meanwhile. */
+/** The answer to a read of the past, found over several iterations: the past does not change meanwhile. */
 export interface PastAnswer {
   /** The answer; undefined when the budget was spent before it was found. */
   run(budget: WorkBudget): ReplyBody | undefined;

@@ -6,13 +6,13 @@ import type { Origin, Replies } from "../../replies.ts";
 import type { PastAnswer } from "./past-answer.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
-/** Changes that all reads together may look at in one turn: a few ms. */
-export const WORK_PER_TURN = 4_000;
-/** The same for one read, so that the others get their turn. */
+/** Changes that all reads together may look at in one iteration: a few ms. */
+export const WORK_PER_ITERATION = 4_000;
+/** The same for one read, so that the others are served too. */
 const WORK_PER_READ = 1_000;
 /** The cost of a read that is answered at once. */
 const READ_COST = 8;
-/** At most this many reads take turns, each filling a page. The others wait until one of them ends. */
+/** At most this many reads run round-robin, each filling a page. The others wait until one of them ends. */
 const UNDER_WAY_MAX = 16;
 /** Beyond it the node refuses with `overloaded`. */
 export const PAST_READS_MAX = 4_096;
@@ -26,7 +26,7 @@ export interface PastRead {
   readonly past: PastAnswer;
 }
 
-/** Reads of the past that are under way, each a part of its work in every turn. */
+/** Reads of the past that are under way, each a part of its work in every iteration. */
 export class PastReads {
   readonly #replies: Pick<Replies, "answer" | "refuse">;
   /** The first UNDER_WAY_MAX are under way, the next one to go on first. */
@@ -40,23 +40,23 @@ export class PastReads {
     return this.#reads.length;
   }
 
-  /** To be answered in this turn's `run` or later. */
+  /** To be answered in this iteration's `run` or later. */
   add(read: PastRead): void {
     if (this.#reads.length < PAST_READS_MAX) this.#reads.push(read);
     else
       this.#refuse(read, "overloaded", "too many history reads are waiting at this node; try another node");
   }
 
-  /** At the end of a turn: whether there is more to do. */
+  /** At the end of an iteration: whether there is more to do. */
   run(): boolean {
     if (this.#reads.length === 0) return false;
-    const turn = new WorkBudget(WORK_PER_TURN);
-    while (!turn.isSpent) {
+    const iteration = new WorkBudget(WORK_PER_ITERATION);
+    while (!iteration.isSpent) {
       const read = this.#reads.shift();
       if (read === undefined) return false;
       const budget = new WorkBudget(WORK_PER_READ);
       const body = read.past.run(budget);
-      turn.spend(READ_COST + budget.spent);
+      iteration.spend(READ_COST + budget.spent);
       if (body === undefined) this.#reads.splice(UNDER_WAY_MAX - 1, 0, read);
       else this.#replies.answer(read.origin, body, read.freshness);
     }

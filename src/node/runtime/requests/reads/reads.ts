@@ -1,5 +1,5 @@
 import { type Failure, failure } from "../../../../core/base/errors.ts";
-import { GROUP_ZERO, type Slot } from "../../../../core/base/ids.ts";
+import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
 import { isDoomed, meetsClearing } from "../../../../core/kv/clearings.ts";
@@ -26,10 +26,10 @@ const DELETING = failure(
   "the cluster is still removing the keys of a large range delete; try again in a moment",
 );
 const LINEARIZABLE: Freshness = { level: "linearizable" };
-/** A turn begins no further read of keys after this long, so that heartbeats and renewals get their turn. */
-const TURN_MS = 10;
-/** Such reads then pause for this many turns, because each turn takes in only a few dozen of the datagrams that wait. */
-const PAUSE_TURNS = 8;
+/** An iteration begins no further read of keys after this long, so that heartbeats and renewals do not wait. */
+const ITERATION_MS = 10;
+/** Such reads then pause for this many iterations, because each iteration takes in only a few dozen of the datagrams that wait. */
+const PAUSE_ITERATIONS = 8;
 
 /**
  * The reads that a node was asked for, until they are answered. A linearizable one gets a confirmed index and waits
@@ -38,15 +38,15 @@ const PAUSE_TURNS = 8;
  */
 export class Reads {
   readonly #context: GroupContext;
-  /** Answers what is asked of the past, over several turns. */
+  /** Answers what is asked of the past, over several iterations. */
   readonly #pastReads: Pick<PastReads, "add">;
   readonly #waiting = new WaitingReads();
   readonly #staleness = new Staleness();
   /** The state goes on ageing while the machine is suspended. */
   readonly #ageClock: SuspensionClock;
-  /** The time that answers have taken in this turn. */
+  /** The time that answers have taken in this iteration. */
   #spentMs = 0;
-  #pausedTurns = 0;
+  #pausedIterations = 0;
 
   constructor(context: GroupContext, pastReads: Pick<PastReads, "add">) {
     this.#context = context;
@@ -69,7 +69,7 @@ export class Reads {
     };
     const { consistency } = request;
     // A session's token is a slot of home, and says nothing in other groups.
-    const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== GROUP_ZERO;
+    const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== HOME_GROUP;
     if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
     this.#await(
@@ -112,18 +112,18 @@ export class Reads {
     }
   }
 
-  /** Answers the reads that waited for what may have been applied since the last call. True if the turn was too short. */
+  /** Answers the reads that waited for what may have been applied since the last call. True if the iteration was too short. */
   answerReached(): boolean {
-    this.#pausedTurns = this.isTurnSpent ? (this.#pausedTurns + 1) % PAUSE_TURNS : 0;
-    if (this.#pausedTurns === 0) this.#spentMs = 0;
+    this.#pausedIterations = this.isIterationSpent ? (this.#pausedIterations + 1) % PAUSE_ITERATIONS : 0;
+    if (this.#pausedIterations === 0) this.#spentMs = 0;
     this.#staleness.onApplied(this.#context.state.applied);
     for (const { read, isConfirmed } of this.#waiting.takeReached(this.#context.state))
-      this.#answerInTurn(read, isConfirmed);
-    return this.isTurnSpent;
+      this.#answerInTime(read, isConfirmed);
+    return this.isIterationSpent;
   }
 
-  get isTurnSpent(): boolean {
-    return this.#spentMs >= TURN_MS;
+  get isIterationSpent(): boolean {
+    return this.#spentMs >= ITERATION_MS;
   }
 
   /** Refuses each read for which `refusal` returns a failure. */
@@ -160,16 +160,16 @@ export class Reads {
     if (refusal !== undefined) return this.#context.replies.refuse(read.origin, refusal);
     if (!isReached(floor, this.#context.state)) return this.#waiting.waitFor(floor, [read]);
     this.#staleness.onApplied(applied);
-    this.#answerInTurn(read, floor.isConfirmed);
+    this.#answerInTime(read, floor.isConfirmed);
   }
 
-  /** Leaves a read of keys to a later turn if this one has taken long enough, or if a delete is in its way. */
-  #answerInTurn(read: WaitingRead, isConfirmed: boolean): void {
+  /** Leaves a read of keys to a later iteration if this one has taken long enough, or if a delete is in its way. */
+  #answerInTime(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state } = this.#context;
     const { kind } = read.request;
     const awaitsDelete = this.#awaitsDelete(read.request);
     read.origin.isAnswerable = !awaitsDelete;
-    if (awaitsDelete || (this.isTurnSpent && (kind === "get" || kind === "range")))
+    if (awaitsDelete || (this.isIterationSpent && (kind === "get" || kind === "range")))
       return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
     const startMs = clock.nowMs();
     this.#answer(read, isConfirmed);

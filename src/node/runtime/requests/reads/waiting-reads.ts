@@ -1,3 +1,4 @@
+import { assert } from "../../../../core/base/assert.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Rights } from "../../../../core/kv/access/rights.ts";
@@ -76,7 +77,7 @@ export interface Reached {
 export const WAITING_READS_MAX = 65_536;
 
 /**
- * Reads that need an index wait twice: for an index that is confirmed after they arrived, which all reads of a turn
+ * Reads that need an index wait twice: for an index that is confirmed after they arrived, which all reads of an iteration
  * share, and then, like the other reads, until the state has reached it.
  */
 export class WaitingReads {
@@ -155,7 +156,7 @@ export class WaitingReads {
     return [...arrived, ...this.#takeWhere(isTaken).map(({ read }) => read)];
   }
 
-  /** The same for the reads that arrived in an earlier turn. */
+  /** The same for the reads that arrived in an earlier iteration. */
   #takeWhere(
     isTaken: (read: WaitingRead) => boolean,
   ): readonly { readonly read: WaitingRead; readonly confirmed: boolean }[] {
@@ -166,8 +167,10 @@ export class WaitingReads {
       taken.push({ read, confirmed });
       return false;
     };
+    let left = this.#arrived.length;
     for (const [id, { askedMs, reads }] of this.#confirming.entries()) {
       const live = reads.filter(isLeft(false));
+      left += live.length;
       if (live.length !== reads.length) {
         this.#count -= reads.length - live.length;
         this.#confirming.set(id, { askedMs, reads: live });
@@ -176,9 +179,11 @@ export class WaitingReads {
     const applying = this.#applying.splice(0);
     for (const entry of applying) {
       const live = entry.reads.filter(isLeft(true));
+      left += live.length;
       this.#count -= entry.reads.length - live.length;
       if (live.length > 0) this.#applying.push({ floor: entry.floor, reads: live });
     }
+    assert(left === this.#count, "I39: the bound counts each waiting read once");
     return taken;
   }
 }

@@ -25,7 +25,7 @@ export interface LateWatch {
 
 /**
  * Moves the first watch, and those that stand near it, up to the first event in their intervals. One pass serves
- * them all. Those that it leaves behind have had their turn, and go to the end of the set. Returns the cost, in events.
+ * them all. Those that it leaves behind have been served, and go to the end of the set. Returns the cost, in events.
  */
 export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): number {
   const untouched = nearFirst(watches, reader.compacted);

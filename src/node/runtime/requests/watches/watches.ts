@@ -24,9 +24,9 @@ import { WatchPage } from "./watch-page.ts";
 
 /** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
 export const WATCHES_MAX = 65_536;
-/** Old events that all watches together may look at in one turn: a few ms. */
-export const EVENTS_PER_TURN_MAX = 1_000;
-/** The same for one watch, so that the others get their turn. */
+/** Old events that all watches together may look at in one iteration: a few ms. */
+export const EVENTS_PER_ITERATION_MAX = 1_000;
+/** The same for one watch, so that the others are served too. */
 const EVENTS_PER_WATCH_MAX = 500;
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;
@@ -51,7 +51,7 @@ interface Watch extends LateWatch {
 /**
  * Watches that wait for an answer. Each gets one page of events as soon as there are any, and the client asks again from
  * where the page ended. Watches that have seen everything are live: an event finds them by its key. The others catch up:
- * they go through the old events, a few in each turn.
+ * they go through the old events, a few in each iteration.
  */
 export class Watches {
   readonly #context: GroupContext;
@@ -122,7 +122,7 @@ export class Watches {
     return undefined;
   }
 
-  /** At the end of a turn: tells live watches what is new, and has others catch up. True when some are still behind. */
+  /** At the end of an iteration: tells live watches what is new, and has others catch up. True when some are still behind. */
   run(nowMs: number): boolean {
     this.#tellLive();
     this.#answerOvertaken();
@@ -158,7 +158,7 @@ export class Watches {
     }
   }
 
-  /** More has changed at once than can be told in a turn: live watches have to catch up. */
+  /** More has changed at once than can be told in an iteration: live watches have to catch up. */
   fallBehind(): void {
     for (const watch of this.#live) {
       this.#index.remove(watch.interval, watch);
@@ -238,7 +238,7 @@ export class Watches {
     else this.#answer(watch);
   }
 
-  /** Refuses watches that miss events which were forgotten in the very turn in which they happened. */
+  /** Refuses watches that miss events which were forgotten in the very iteration in which they happened. */
   #refuseCompacted(): void {
     if (this.#context.state.events.compacted <= this.#told) return;
     for (const watch of this.#live) {
@@ -258,7 +258,7 @@ export class Watches {
   }
 
   #catchUp(nowMs: number): void {
-    let budget = EVENTS_PER_TURN_MAX;
+    let budget = EVENTS_PER_ITERATION_MAX;
     if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#context.state.events);
     const unfinished: Watch[] = [];
     for (const watch of this.#behind) {

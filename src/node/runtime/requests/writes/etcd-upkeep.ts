@@ -1,11 +1,11 @@
 import { CLUSTER_0_4 } from "../../../../core/base/cluster-version.ts";
-import { GROUP_ZERO } from "../../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import type { GroupContext } from "../../group-context.ts";
 
 /** A client needs no longer than this to find a new leader, so a lease with more time left needs no help. */
 const ENDANGERED_MS = 60_000;
-/** The leader's own renewals fill its queue only this far, so that the writes of clients get their turn. */
+/** The leader's own renewals fill its queue only this far, so that the writes of clients still fit. */
 const QUEUED_MAX = 256;
 
 /** What a leader does for etcd's clients, if any member has a door. */
@@ -51,6 +51,6 @@ export class EtcdUpkeep {
 
   #hasDoors(): boolean {
     const { group, roster, disks } = this.#context;
-    return group === GROUP_ZERO && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
+    return group === HOME_GROUP && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
   }
 }

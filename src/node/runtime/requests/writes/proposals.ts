@@ -1,3 +1,4 @@
+import { assert } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
@@ -86,6 +87,7 @@ export class Proposals {
     this.#head = end;
     this.#queuedBytes -= bytes;
     if (this.#head === this.#queue.length) {
+      assert(this.#queuedBytes === 0, "an empty queue of commands holds no bytes");
       this.#queue = [];
       this.#head = 0;
     }

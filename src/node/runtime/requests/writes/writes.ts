@@ -7,7 +7,7 @@ import {
   releaseOf,
 } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
-import { GROUP_ZERO, type Slot } from "../../../../core/base/ids.ts";
+import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import {
   COMMAND_BYTES_MAX,
   DEADLINE_AHEAD_MS_MAX,
@@ -47,7 +47,7 @@ const EMPTY_BATCH_MS = 100;
 
 /**
  * The commands that this node has admitted as the leader of a group, until they are proposed. All that arrives
- * during a turn of the loop is proposed together at its end.
+ * during an iteration of the loop is proposed together at its end.
  */
 export class Writes {
   readonly #context: GroupContext;
@@ -60,8 +60,8 @@ export class Writes {
   #readyAt: Slot | undefined;
   /** The first commands of a new cluster, until they are proposed. */
   #founding: readonly Admitted[] | undefined;
-  /** Cluster time at the first admission of this turn, which is exact enough for all of them. */
-  #turnTimeMs: number | undefined;
+  /** Cluster time at the first admission of this iteration, which is exact enough for all of them. */
+  #iterationTimeMs: number | undefined;
   /** The latest wall-clock time that a read waits for. */
   #awaitedMs: number | undefined;
 
@@ -92,12 +92,12 @@ export class Writes {
   admit(origin: Origin, { bytes, command, principal, source }: EncodedCommand): void {
     const { state, time, space, replies } = this.#context;
     const { machine } = state;
-    this.#turnTimeMs ??= time.timeMs;
+    this.#iterationTimeMs ??= time.timeMs;
     const refusal = admissionRefusal(command, {
       commandBytes: bytes.length,
-      timeMs: this.#turnTimeMs,
+      timeMs: this.#iterationTimeMs,
       // A renewal counts from the time of its slot, however late that is applied.
-      isFull: this.#proposals.isFull || (!state.hasRoom && command.operation.kind !== "lease-keep-alive"),
+      isFull: this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
       results: machine.tableSize,
       expiries: machine.expiries.size,
       principals: machine.principals.used,
@@ -126,10 +126,10 @@ export class Writes {
     this.#readyAt = chosen;
   }
 
-  /** Call before `next` in each turn: begins to stamp when it is time, and adds what the leader itself wants. */
+  /** Call before `next` in each iteration: begins to stamp when it is time, and adds what the leader itself wants. */
   prepare(): void {
     this.#becomeReady();
-    this.#turnTimeMs = undefined;
+    this.#iterationTimeMs = undefined;
     if (!this.#context.time.isLeading) return;
     this.#compact();
     for (let due = this.#etcd.next(); due !== undefined; due = this.#etcd.next())
@@ -179,7 +179,7 @@ export class Writes {
 
   #becomeReady(): void {
     const { consensus, state, time, group, keys } = this.#context;
-    const founder = group === GROUP_ZERO ? keys?.founder : undefined;
+    const founder = group === HOME_GROUP ? keys?.founder : undefined;
     const { role, ballot } = consensus.view;
     if (this.#readyAt === undefined || state.applied < this.#readyAt || role !== "leader") return;
     const isFounding = founder !== undefined && !state.hasBegun;
@@ -301,7 +301,7 @@ export class Writes {
   /** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
   #usableVersion(): ClusterVersion {
     const { group, state, disks } = this.#context;
-    return group === GROUP_ZERO
+    return group === HOME_GROUP
       ? disks.commonVersion
       : laterVersion(state.machine.clusterVersion, disks.clusterVersion);
   }
@@ -330,14 +330,14 @@ export interface Load {
   readonly commandBytes: number;
   /** Cluster time now. */
   readonly timeMs: number;
-  /** There is no room to queue or apply more. */
+  /** No more can be queued or applied. */
   readonly isFull: boolean;
   readonly results: number;
   readonly expiries: number;
   readonly principals: number;
   /** The version under which the command would be executed. */
   readonly clusterVersion: ClusterVersion;
-  /** Why writes that need room on the disk are refused; undefined while there is room. */
+  /** Why writes that need free space on the disk are refused; undefined while there is enough. */
   readonly noSpace: Failure | undefined;
 }
 

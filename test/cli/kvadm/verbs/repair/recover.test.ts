@@ -5,10 +5,13 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { GROUP_ZERO, nodeId, slot } from "../../../../../src/core/base/ids.ts";
+import { HOME_GROUP, nodeId, slot } from "../../../../../src/core/base/ids.ts";
 import { without } from "../../../../../src/core/paxos/membership/membership-step.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
-import { markFenced, markRetired } from "../../../../../src/node/storage/directory/directory-contents.ts";
+import {
+  markQuarantined,
+  markRetired,
+} from "../../../../../src/node/storage/directory/directory-contents.ts";
 import {
   entryKey,
   LOG_TABLES,
@@ -63,7 +66,7 @@ async function recovered(...paths: string[]) {
   const restored = await kvadm("snapshot", "restore", file, "--single", "--data-dir", home);
   if (restored.status !== 0) throw new Error(restored.stderr);
   const storage = await openDataDirectory(home, deps);
-  for (const [key, { value }] of storage.state(GROUP_ZERO).range(new Uint8Array(0), undefined))
+  for (const [key, { value }] of storage.state(HOME_GROUP).range(new Uint8Array(0), undefined))
     keys.set(new TextDecoder().decode(key), new TextDecoder().decode(value));
   await storage.close();
   return { ...result, keys };
@@ -103,7 +106,7 @@ async function tamper(
 }
 
 const flipped = (value: Uint8Array): Uint8Array => value.with(value.length - 1, (value.at(-1) ?? 0) ^ 1);
-const entry = (at: number): Uint8Array => entryKey(GROUP_ZERO, slot(at), 0);
+const entry = (at: number): Uint8Array => entryKey(HOME_GROUP, slot(at), 0);
 
 t.test("accepted values not known to be chosen are recovered, and the directory is unchanged", async (t) => {
   const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
@@ -239,7 +242,7 @@ t.test("another directory's value stands for a damaged record, and the slot is n
 });
 
 t.test("a damaged state is replaced by a snapshot, or by the log, and never taken as it is", async (t) => {
-  const key = userKey(GROUP_ZERO, bytesOf("k2"));
+  const key = userKey(HOME_GROUP, bytesOf("k2"));
   const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3, hasSnapshot: true });
   await tamper(path, "keys", key, flipped);
   const result = await recovered(path);
@@ -264,7 +267,7 @@ t.test(
   async (t) => {
     const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
     await tamper(path, "entries", entry(2), flipped);
-    await tamper(path, "keys", userKey(GROUP_ZERO, bytesOf("k2")), flipped);
+    await tamper(path, "keys", userKey(HOME_GROUP, bytesOf("k2")), flipped);
     t.match((await planned(path)).plan, { base: "state-1 of n1", end: 7 });
     t.match(await recovered(path), {
       status: 7,
@@ -329,7 +332,7 @@ t.test("a retired directory is taken with a warning, a fenced state is not taken
   const { status, plan } = await planned(path);
   t.equal(status, 0);
   t.match(plan.directories[0].faults, [/^retired: others remember more/]);
-  markFenced(path, "its state is wrong");
+  markQuarantined(path, "its state is wrong");
   const fenced = await planned(path);
   t.match(fenced.plan, { base: "the log of n1 alone" });
   t.match(fenced.plan.directories[0].faults, [/^retired/, /fenced: its state is wrong/]);

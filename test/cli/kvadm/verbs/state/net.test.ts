@@ -75,7 +75,7 @@ function recorded(logger: "initiator" | "responder" = "responder"): { capture: U
   };
   const crypto = new SystemCrypto();
   const handler = {
-    admit: () => ({ kind: "accept", reply: new Uint8Array(0), replaces: [] }) as const,
+    judge: () => ({ kind: "accept", reply: new Uint8Array(0), replaces: [] }) as const,
     onUp: () => undefined,
     onPayload: () => undefined,
     onDown: () => undefined,

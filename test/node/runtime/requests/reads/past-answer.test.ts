@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../../src/core/base/assert.ts";
-import { GROUP_ZERO } from "../../../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
 import { Expiries } from "../../../../../src/core/kv/expiries.ts";
 import { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
@@ -31,7 +31,7 @@ function past() {
     events.change(...keys);
   events.compacted = 3;
   const expiries = new Expiries({ leases: () => [], expiries: () => [] });
-  const machine = { floor: 0, expiries, ownedShards: new OwnedShards(GROUP_ZERO, undefined) };
+  const machine = { floor: 0, expiries, ownedShards: new OwnedShards(HOME_GROUP, undefined) };
   return { events, state: stateOf(events), machine };
 }
 
@@ -145,27 +145,30 @@ t.test("keys are counted at any retained revision, even without their old record
   t.same(counts, ["compacted 4", "4 at 3", "5 at 4", "4 at 5", "6 at 7", "5 at 8", "bad_request"]);
 });
 
-t.test("a count of the present keeps its revision over its turns, unless that is compacted", async (t) => {
-  const countDuring = (meanwhile: (events: EventLog) => void): string => {
-    const source = past();
-    const count = pastAnswer(COUNT, source);
-    t.equal(count.run(new WorkBudget(2)), undefined, "a turn is bounded");
-    source.events.change("-a", "-old", "z");
-    const later = stateOf(source.events);
-    source.state.heads = (start, end) => later.heads(start, end);
-    source.state.tombstones = (start, end) => later.tombstones(start, end);
-    meanwhile(source.events);
-    return shown(present(count.run(new WorkBudget(1000)), "a short past"));
-  };
-  t.equal(
-    countDuring(() => undefined),
-    "5 at 8",
-  );
-  t.equal(
-    countDuring((events) => Object.assign(events, { compacted: 9 })),
-    "4 at 9",
-  );
-});
+t.test(
+  "a count of the present keeps its revision over its iterations, unless that is compacted",
+  async (t) => {
+    const countDuring = (meanwhile: (events: EventLog) => void): string => {
+      const source = past();
+      const count = pastAnswer(COUNT, source);
+      t.equal(count.run(new WorkBudget(2)), undefined, "an iteration is bounded");
+      source.events.change("-a", "-old", "z");
+      const later = stateOf(source.events);
+      source.state.heads = (start, end) => later.heads(start, end);
+      source.state.tombstones = (start, end) => later.tombstones(start, end);
+      meanwhile(source.events);
+      return shown(present(count.run(new WorkBudget(1000)), "a short past"));
+    };
+    t.equal(
+      countDuring(() => undefined),
+      "5 at 8",
+    );
+    t.equal(
+      countDuring((events) => Object.assign(events, { compacted: 9 })),
+      "4 at 9",
+    );
+  },
+);
 
 t.test("a read of the present is not treated as a past read", async (t) => {
   const get = { kind: "get", id: 1, timeoutMs: 1, key: text("a"), consistency: LINEARIZABLE } as const;

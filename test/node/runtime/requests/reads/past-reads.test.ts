@@ -4,7 +4,7 @@ import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import {
   PAST_READS_MAX,
   PastReads,
-  WORK_PER_TURN,
+  WORK_PER_ITERATION,
 } from "../../../../../src/node/runtime/requests/reads/past-reads.ts";
 import { text } from "../../../../core/kv/test-state.ts";
 
@@ -15,11 +15,11 @@ class Bench {
     answer: ({ id }, _body, freshness) => this.#tell(id, freshness?.level ?? ""),
     refuse: ({ id }, { code }) => this.#tell(id, code),
   });
-  turn = 0;
+  iteration = 0;
   #id = 0;
 
   #tell(id: number, what: string): void {
-    this.told.set(id, `${what} in turn ${this.turn}`);
+    this.told.set(id, `${what} in iteration ${this.iteration}`);
   }
 
   /** Adds a read that needs `cost` budget. */
@@ -44,35 +44,35 @@ class Bench {
   }
 
   run(): boolean {
-    this.turn++;
+    this.iteration++;
     return this.reads.run();
   }
 }
 
-t.test("a short search is answered in the same turn", async (t) => {
+t.test("a short search is answered in the same iteration", async (t) => {
   const bench = new Bench();
   const ids = [bench.add(0), bench.add(100)];
   t.equal(bench.run(), false);
   t.strictSame(
     ids.map((id) => bench.told.get(id)),
-    ["linearizable in turn 1", "linearizable in turn 1"],
+    ["linearizable in iteration 1", "linearizable in iteration 1"],
   );
   t.equal(bench.reads.count, 0);
 });
 
-t.test("a turn's budget is bounded, and a long search does not hold up a short one", async (t) => {
+t.test("an iteration's budget is bounded, and a long search does not hold up a short one", async (t) => {
   const bench = new Bench();
-  const long = bench.add(WORK_PER_TURN * 3);
+  const long = bench.add(WORK_PER_ITERATION * 3);
   const short = bench.add(10);
   t.equal(bench.run(), true);
-  t.equal(bench.told.get(short), "linearizable in turn 1");
+  t.equal(bench.told.get(short), "linearizable in iteration 1");
   while (bench.run());
-  t.equal(bench.told.get(long), "linearizable in turn 3");
+  t.equal(bench.told.get(long), "linearizable in iteration 3");
 });
 
 t.test("many long searches run a few at a time, and all finish", async (t) => {
   const bench = new Bench();
-  const ids = Array.from({ length: 40 }, () => bench.add(WORK_PER_TURN));
+  const ids = Array.from({ length: 40 }, () => bench.add(WORK_PER_ITERATION));
   while (bench.run());
   const turns = ids.map((id) => Number(bench.told.get(id)?.split(" ").at(-1)));
   t.ok(Math.max(...turns) < 60, "nothing is done twice");
@@ -84,14 +84,14 @@ t.test("many long searches run a few at a time, and all finish", async (t) => {
 
 t.test("an expired search is refused, and an abandoned one dropped", async (t) => {
   const bench = new Bench();
-  const late = bench.add(WORK_PER_TURN * 10, { deadlineMs: 50 });
-  const gone = bench.add(WORK_PER_TURN * 10, { link: 2 });
+  const late = bench.add(WORK_PER_ITERATION * 10, { deadlineMs: 50 });
+  const gone = bench.add(WORK_PER_ITERATION * 10, { link: 2 });
   bench.run();
   bench.reads.expire(49);
   bench.reads.dropLink(2 as LinkId);
   t.equal(bench.reads.count, 1);
   bench.reads.expire(50);
-  t.equal(bench.told.get(late), "timeout in turn 1");
+  t.equal(bench.told.get(late), "timeout in iteration 1");
   t.notOk(bench.told.has(gone));
   t.equal(bench.run(), false);
 });
@@ -101,5 +101,5 @@ t.test("more searches than there is room for are refused", async (t) => {
   for (let index = 0; index < PAST_READS_MAX; index++) bench.add(1);
   t.equal(bench.told.size, 0);
   const refused = bench.add(1);
-  t.equal(bench.told.get(refused), "overloaded in turn 0");
+  t.equal(bench.told.get(refused), "overloaded in iteration 0");
 });

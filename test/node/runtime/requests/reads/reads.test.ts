@@ -1,6 +1,6 @@
 import t from "tap";
 import { type Failure, failure } from "../../../../../src/core/base/errors.ts";
-import { GROUP_ZERO, type Slot, slot } from "../../../../../src/core/base/ids.ts";
+import { HOME_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import type { Freshness } from "../../../../../src/core/wire/reply-messages.ts";
@@ -48,7 +48,7 @@ class Bench {
         return bench.refusal;
       },
       machine: {
-        ownedShards: new OwnedShards(GROUP_ZERO, undefined),
+        ownedShards: new OwnedShards(HOME_GROUP, undefined),
         get revision() {
           return bench.revision;
         },

@@ -76,7 +76,7 @@ class StaleWorld {
 
   async run(ms: number): Promise<void> {
     for (const member of this.members) member.start();
-    this.asker.turn(() => {
+    this.asker.iterate(() => {
       void this.#count();
       for (let reader = 0; reader < 3; reader++) void this.#readOn();
     });

@@ -39,7 +39,7 @@ const stateAt = (applied: number, revision: number) => ({
   machine: { revision, mustSkip: false, hasPassed: () => true },
 });
 
-t.test("reads of one turn share one question, later ones take another", async (t) => {
+t.test("reads of one iteration share one question, later ones take another", async (t) => {
   const reads = new WaitingReads();
   reads.arrive(read(1));
   reads.arrive(read(2));

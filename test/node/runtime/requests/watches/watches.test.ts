@@ -1,13 +1,13 @@
 import t from "tap";
 import { prefixEnd } from "../../../../../src/core/base/bytes.ts";
-import { GROUP_ZERO, NOBODY, nodeId } from "../../../../../src/core/base/ids.ts";
+import { HOME_GROUP, NOBODY, nodeId } from "../../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import type { ReplyBody } from "../../../../../src/core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../../../src/core/wire/request-messages.ts";
 import {
-  EVENTS_PER_TURN_MAX,
+  EVENTS_PER_ITERATION_MAX,
   WATCHES_MAX,
   Watches,
 } from "../../../../../src/node/runtime/requests/watches/watches.ts";
@@ -32,7 +32,7 @@ class Bench {
     log?.(this.log);
     this.hub = new Watches(
       fakeContext({
-        state: { machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) }, events: this.log },
+        state: { machine: { ownedShards: new OwnedShards(HOME_GROUP, undefined) }, events: this.log },
         replies: {
           answer: ({ id }, body) => void this.answers.set(id, body),
           refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
@@ -240,7 +240,7 @@ t.test("a quiet watch is told its position as soon as a compaction passes its st
   t.equal(bench.told(later.id), undefined);
 });
 
-t.test("old events are read a few at a time, and every watch gets a turn", async (t) => {
+t.test("old events are read a few at a time, and every watch is served", async (t) => {
   const bench = new Bench((log) => {
     for (let index = 0; index < 8000; index++) log.change("x");
     log.change("a");
@@ -251,7 +251,7 @@ t.test("old events are read a few at a time, and every watch gets a turn", async
   for (let more = true; more; turns++) {
     const before = bench.log.looked;
     more = bench.hub.run(0);
-    t.ok(bench.log.looked - before <= EVENTS_PER_TURN_MAX + 600, "a bounded number");
+    t.ok(bench.log.looked - before <= EVENTS_PER_ITERATION_MAX + 600, "a bounded number");
     if (turns === 3) t.equal(bench.told(quick.id), "a@8001 >8002", "the others are not waited for");
   }
   for (const { id } of slow) t.equal(bench.told(id), "a@8001 >8002");
@@ -321,7 +321,7 @@ t.test("watches are dropped when their link goes down", async (t) => {
   t.strictSame([...bench.answers.keys()], [kept.id], "nothing is sent there");
 });
 
-t.test("a watch that does not want to wait is answered in its own turn", async (t) => {
+t.test("a watch that does not want to wait is answered in its own iteration", async (t) => {
   const bench = new Bench();
   const { id } = bench.watch({ waitMs: 0 }, 5);
   bench.hub.run(5);
@@ -330,7 +330,7 @@ t.test("a watch that does not want to wait is answered in its own turn", async (
 
 t.test("a watch that is given up waits no longer, wherever it has come to; the others do", async (t) => {
   const bench = new Bench((log) => {
-    for (let count = 0; count <= EVENTS_PER_TURN_MAX; count++) log.change("b");
+    for (let count = 0; count <= EVENTS_PER_ITERATION_MAX; count++) log.change("b");
   });
   const other = 2 as LinkId;
   const live = bench.watch(prefix("a/"));
@@ -429,7 +429,7 @@ t.test("a history that is too costly to follow is tried once, and does not slow 
     return at(key, revision);
   });
   const { id } = bench.watch({ ...one("a"), from: 1 });
-  for (let turn = 0; turn < 5; turn++) bench.hub.run(0);
+  for (let iteration = 0; iteration < 5; iteration++) bench.hub.run(0);
   t.same([bench.told(id), lookups().length], ["a@2001 a@2002 >2003", 1]);
 });
 
@@ -440,7 +440,7 @@ function deleteMany(log: EventLog, count: number): void {
   for (const key of keys) log.all.push({ key: text(key), revision, record: undefined, previousRevision: 0 });
 }
 
-/** Runs the hub until it has nothing to do, and returns the most changes that one turn has read. */
+/** Runs the hub until it has nothing to do, and returns the most changes that one iteration has read. */
 function runAll({ hub, log }: Bench): number {
   let most = 0;
   for (let hasMore = true; hasMore; ) {
@@ -451,7 +451,7 @@ function runAll({ hub, log }: Bench): number {
   return most;
 }
 
-t.test("a huge revision reaches live and late watches over several turns", async (t) => {
+t.test("a huge revision reaches live and late watches over several iterations", async (t) => {
   const bench = new Bench();
   const live = bench.watch(prefix("z"));
   bench.hub.run(0);
@@ -459,7 +459,7 @@ t.test("a huge revision reaches live and late watches over several turns", async
   t.ok(runAll(bench) < 11_000);
   t.equal(bench.told(live.id), "-z@1 >2");
   const late = bench.watch({ ...prefix("z"), from: 1 });
-  t.ok(runAll(bench) < 2 * EVENTS_PER_TURN_MAX);
+  t.ok(runAll(bench) < 2 * EVENTS_PER_ITERATION_MAX);
   t.equal(bench.told(late.id), "-z@1 >2");
 });
 

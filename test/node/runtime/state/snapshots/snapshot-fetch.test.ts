@@ -352,7 +352,7 @@ t.test("a path on which a chunk takes long is given ever more time, and late chu
 });
 
 t.test(
-  "a transfer that was interrupted goes on, although its own chunks have used up the room",
+  "a transfer that was interrupted goes on, although its own chunks have used up the space",
   async (t) => {
     const bench = new Bench();
     const manifest = manifestAt(20);

@@ -6,17 +6,17 @@ import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
 import type { PausingClock } from "../pausing-clock.ts";
 
-/** The time between two heartbeats of a resting cluster. */
-export const RESTING_HEARTBEAT_MS = 1_000;
-/** A member agrees to rest after this long without any work. */
+/** The time between two heartbeats of a quiescent cluster. */
+export const QUIESCENT_HEARTBEAT_MS = 1_000;
+/** A member agrees to quiesce after this long without any work. */
 const QUIET_MS = 3_000;
 
 /**
  * Slows home's heartbeats down while no member has work. Followers say in their acknowledgements that they agree. The
- * leader then offers a rest with each heartbeat, and all pause the protocol's clock until the next one is due. The
+ * leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the next one is due. The
  * leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
  */
-export class HomeRest {
+export class HomeQuiescence {
   readonly #clock: PausingClock;
   readonly #roster: Pick<Roster, "members">;
   readonly #log: Log;
@@ -36,7 +36,7 @@ export class HomeRest {
     return this.#clock.leftMs;
   }
 
-  /** Call for any work. True when this ends a rest, so that the other members must be woken too. */
+  /** Call for any work. True when this ends the quiescence, so that the other members must be woken too. */
   end(): boolean {
     this.#quietSinceMs = undefined;
     if (!this.#agrees) return false;
@@ -55,7 +55,7 @@ export class HomeRest {
     if (this.#agrees && this.#roster.members.length === 1 && !this.#clock.isPaused) this.#pause();
   }
 
-  /** Call for each message that leaves. True when it offers a rest, or agrees to one. */
+  /** Call for each message that leaves. True when it offers quiescence, or agrees to one. */
   onSent(message: Message): boolean {
     if (!this.#agrees || message.kind !== "heartbeat") return this.#agrees;
     this.#beat = { round: message.round, isOffer: this.#isUnanimous(), agreed: new Set() };
@@ -79,6 +79,6 @@ export class HomeRest {
   }
 
   #pause(): void {
-    this.#clock.pause(RESTING_HEARTBEAT_MS - HEARTBEAT_MS);
+    this.#clock.pause(QUIESCENT_HEARTBEAT_MS - HEARTBEAT_MS);
   }
 }

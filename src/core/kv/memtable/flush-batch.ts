@@ -7,7 +7,7 @@ import { type ChangeBlocks, packedEventRows, packedKeyRows } from "./packed-rows
  * Merged effects of the whole slots [from, watermark): each row as it stood after the last of them. A slot
  * is never cut, because half of one, flushed and then replayed, would be executed twice.
  */
-export interface StateSlice {
+export interface FlushBatch {
   readonly from: Slot;
   readonly watermark: Slot;
   /** The rows besides those in `changes`. */
@@ -17,6 +17,6 @@ export interface StateSlice {
 }
 
 /** All rows that a flush writes. Changes that are compacted already are left out. */
-export function sliceRows({ rows, changes, meta }: StateSlice): Row[] {
+export function flushRows({ rows, changes, meta }: FlushBatch): Row[] {
   return [...rows, ...packedEventRows(changes, meta.compacted + 1), ...packedKeyRows(changes)];
 }

@@ -4,10 +4,10 @@ import {
   type TxnDo,
   type TxnRequest,
   txnOperation,
-} from "../../../../src/client/arguments/txn.ts";
-import { invalidReason } from "../../../../src/core/kv/command.ts";
-import { Asker, asRepeat, code } from "../test-bench.ts";
-import { putAll, text, txn } from "../test-state.ts";
+} from "../../../../../src/client/arguments/txn.ts";
+import { invalidReason } from "../../../../../src/core/kv/command.ts";
+import { Asker, asRepeat, code } from "../../test-bench.ts";
+import { putAll, text, txn } from "../../test-state.ts";
 
 const JOBS = { prefix: "j/" };
 

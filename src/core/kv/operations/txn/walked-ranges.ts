@@ -1,8 +1,8 @@
-import { isOneKey } from "../access/key-access.ts";
-import type { Draft } from "../draft.ts";
-import type { KeyInterval, KeyRecord } from "../key-record.ts";
-import { keyText, textBytes } from "../key-text.ts";
-import type { Scanned } from "../scan.ts";
+import { isOneKey } from "../../access/key-access.ts";
+import type { Draft } from "../../draft.ts";
+import type { KeyInterval, KeyRecord } from "../../key-record.ts";
+import { keyText, textBytes } from "../../key-text.ts";
+import type { Scanned } from "../../scan.ts";
 
 /** Sorts above the text of every key. */
 const NO_END = "\u0100";

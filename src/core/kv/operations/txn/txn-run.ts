@@ -1,7 +1,7 @@
-import { unreachable } from "../../base/assert.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
-import { conditionFailed, type Failure, failure } from "../../base/errors.ts";
+import { unreachable } from "../../../base/assert.ts";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { CLUSTER_0_4 } from "../../../base/cluster-version.ts";
+import { conditionFailed, type Failure, failure } from "../../../base/errors.ts";
 import {
   ITEM_BYTES,
   RANGE_READ_BYTES_MAX,
@@ -9,17 +9,24 @@ import {
   TXN_BYTES_MAX,
   TXN_DELETED_BYTES_MAX,
   TXN_KEYS_MAX,
-} from "../../base/limits.ts";
-import type { Choice, Compare, RangeStep, StepAnswer, Txn, TxnStep } from "../arguments/operation-parts.ts";
-import type { Draft, FoundKey } from "../draft.ts";
-import type { KeyInterval, KeyRecord } from "../key-record.ts";
-import { shownKey } from "../key-text.ts";
-import type { Pausable } from "../pausable.ts";
+} from "../../../base/limits.ts";
+import type {
+  Choice,
+  Compare,
+  RangeStep,
+  StepAnswer,
+  Txn,
+  TxnStep,
+} from "../../arguments/operation-parts.ts";
+import type { Draft, FoundKey } from "../../draft.ts";
+import type { KeyInterval, KeyRecord } from "../../key-record.ts";
+import { shownKey } from "../../key-text.ts";
+import type { Pausable } from "../../pausable.ts";
+import { tooLargeRange } from "../delete-range.ts";
+import { expiryOf, lifetimeFailure } from "../lifetime.ts";
+import { nextValue } from "../modify.ts";
 import { holds } from "./compare.ts";
-import { tooLargeRange } from "./delete-range.ts";
 import { CHANGED_TWICE, changesTwice } from "./invalid-txn-reason.ts";
-import { expiryOf, lifetimeFailure } from "./lifetime.ts";
-import { nextValue } from "./modify.ts";
 import { WalkedRanges } from "./walked-ranges.ts";
 
 type StepOf<Kind> = Extract<TxnStep, { readonly kind: Kind }>;

@@ -1,7 +1,7 @@
-import { unreachable } from "../../base/assert.ts";
-import { SLOT_KEYS_MAX } from "../../base/limits.ts";
-import { isOneKey, type KeyAccess, keyAccess, writeAccess } from "../access/key-access.ts";
-import type { Change, Choice, Compare, TxnStep } from "../arguments/operation-parts.ts";
+import { unreachable } from "../../../base/assert.ts";
+import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
+import { isOneKey, type KeyAccess, keyAccess, writeAccess } from "../../access/key-access.ts";
+import type { Change, Choice, Compare, TxnStep } from "../../arguments/operation-parts.ts";
 
 /** The work of finding the first key of a range, in keys. The search may have to pass many that were just deleted. */
 const SEARCH_KEYS = SLOT_KEYS_MAX / 32;

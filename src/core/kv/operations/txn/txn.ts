@@ -1,12 +1,12 @@
-import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5 } from "../../base/cluster-version.ts";
-import type { Failure } from "../../base/errors.ts";
-import { fence, field, flag, owner } from "../arguments/fields.ts";
-import type { Choice, Lifetime, StepAnswer, TxnStep } from "../arguments/operation-parts.ts";
-import { type Act, deletionActs } from "../audit/entry.ts";
-import type { Draft } from "../draft.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5 } from "../../../base/cluster-version.ts";
+import type { Failure } from "../../../base/errors.ts";
+import { fence, field, flag, owner } from "../../arguments/fields.ts";
+import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
+import { type Act, deletionActs } from "../../audit/entry.ts";
+import type { Draft } from "../../draft.ts";
+import { usableLease } from "../lifetime.ts";
+import { operation } from "../operation.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
-import { usableLease } from "./lifetime.ts";
-import { operation } from "./operation.ts";
 import { runTxn } from "./txn-run.ts";
 import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from "./txn-steps.ts";
 

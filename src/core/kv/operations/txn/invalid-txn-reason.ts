@@ -1,6 +1,6 @@
-import { unreachable } from "../../base/assert.ts";
-import type { Failure } from "../../base/errors.ts";
-import { ITEM_BYTES, TXN_BYTES_MAX, TXN_DEPTH_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
+import { unreachable } from "../../../base/assert.ts";
+import type { Failure } from "../../../base/errors.ts";
+import { ITEM_BYTES, TXN_BYTES_MAX, TXN_DEPTH_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
 import {
   badRequest,
   invalidChangeReason,
@@ -10,10 +10,10 @@ import {
   invalidRangeReason,
   invalidValueReason,
   tooLarge,
-} from "../arguments/invalid-reasons.ts";
-import type { Choice, Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
-import type { KeyInterval } from "../key-record.ts";
-import { keyText } from "../key-text.ts";
+} from "../../arguments/invalid-reasons.ts";
+import type { Choice, Compare, Txn, TxnStep } from "../../arguments/operation-parts.ts";
+import type { KeyInterval } from "../../key-record.ts";
+import { keyText } from "../../key-text.ts";
 import { comparesOf, stepBytes, stepsOf } from "./txn-steps.ts";
 
 export const CHANGED_TWICE = badRequest(

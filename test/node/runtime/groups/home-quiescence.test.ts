@@ -6,7 +6,7 @@ import { virtualCluster } from "../virtual-cluster.ts";
 
 // All times are virtual.
 
-async function restingCluster(members = 3, seed = 1, weather = CALM) {
+async function quiescentCluster(members = 3, seed = 1, weather = CALM) {
   const world = virtualCluster(members, seed, weather);
   const { cluster, client, ended } = world;
   await cluster.runFor(3000);
@@ -24,7 +24,7 @@ async function restingCluster(members = 3, seed = 1, weather = CALM) {
 
 t.test("an idle cluster sends one heartbeat a second, and keeps its leader", async (t) => {
   for (const members of [3, 5]) {
-    const { cluster, client, ended, leader, heartbeatRate } = await restingCluster(members);
+    const { cluster, client, ended, leader, heartbeatRate } = await quiescentCluster(members);
     const ballot = leader().status()?.ballot;
     t.equal(await heartbeatRate(), 1);
     await cluster.runFor(120_000);
@@ -35,7 +35,11 @@ t.test("an idle cluster sends one heartbeat a second, and keeps its leader", asy
 });
 
 t.test("lost heartbeats and answers start no election", async (t) => {
-  const { cluster, leader } = await restingCluster(3, 2, { ...CALM, lossChance: 0.1, duplicateChance: 0.1 });
+  const { cluster, leader } = await quiescentCluster(3, 2, {
+    ...CALM,
+    lossChance: 0.1,
+    duplicateChance: 0.1,
+  });
   const ballot = leader().status()?.ballot;
   await cluster.runFor(300_000);
   t.ok((cluster.trace.counts.get("rests") ?? 0) > 100);
@@ -43,14 +47,14 @@ t.test("lost heartbeats and answers start no election", async (t) => {
 });
 
 t.test("a leader that dies at rest is replaced without any request", async (t) => {
-  const { cluster, leader } = await restingCluster();
+  const { cluster, leader } = await quiescentCluster();
   leader().kill();
   await cluster.runFor(1700);
   t.doesNotThrow(leader);
 });
 
 t.test("a request at one follower wakes the other too", async (t) => {
-  const { cluster, client, ended, leader } = await restingCluster();
+  const { cluster, client, ended, leader } = await quiescentCluster();
   const rests = cluster.trace.counts.get("rests");
   await cluster.runFor(2000, () => cluster.trace.counts.get("rests") !== rests);
   leader().kill();
@@ -61,7 +65,7 @@ t.test("a request at one follower wakes the other too", async (t) => {
 });
 
 t.test("a leader that is cut off at rest stops serving", async (t) => {
-  const { cluster, leader } = await restingCluster();
+  const { cluster, leader } = await quiescentCluster();
   const old = leader();
   for (const { name } of cluster.members) cluster.network.cut(name, old.name);
   await cluster.runFor(1400);
@@ -69,7 +73,7 @@ t.test("a leader that is cut off at rest stops serving", async (t) => {
 });
 
 t.test("a member that has died at rest does not count for the majority after a removal", async (t) => {
-  const { cluster, client, ended, leader, node } = await restingCluster();
+  const { cluster, client, ended, leader, node } = await quiescentCluster();
   const dead = node((leader().id % 3) + 1);
   const step = { kind: "remove", name: node((dead.id % 3) + 1).name } as const;
   dead.kill();
@@ -81,7 +85,7 @@ t.test("a member that has died at rest does not count for the majority after a r
 
 t.test("a key expires on time", async (t) => {
   for (const members of [1, 3]) {
-    const { cluster, client, ended, leader } = await restingCluster(members);
+    const { cluster, client, ended, leader } = await quiescentCluster(members);
     await ended(client.put("key", "1", { ttlMs: 9500 }));
     const { state, time } = present(leader().groups[0], "home runs");
     const dueMs = state.machine.timeMs + 9500;
@@ -90,15 +94,15 @@ t.test("a key expires on time", async (t) => {
   }
 });
 
-t.test("a leader's lease keeps the cluster awake, and holds after a rest", async (t) => {
-  const { client, ended, leader, heartbeatRate } = await restingCluster();
+t.test("a leader's lease keeps the cluster awake, and holds after quiescence", async (t) => {
+  const { client, ended, leader, heartbeatRate } = await quiescentCluster();
   await ended(client.operator.setLeaderLease(300));
   t.ok((await heartbeatRate()) >= 16);
   t.ok(leader().status()?.leased);
 });
 
 t.test("a missing member keeps the cluster awake until it is back", async (t) => {
-  const { cluster, leader, node, heartbeatRate } = await restingCluster();
+  const { cluster, leader, node, heartbeatRate } = await quiescentCluster();
   const follower = node((leader().id % 3) + 1);
   follower.kill();
   t.ok((await heartbeatRate()) >= 7);
@@ -111,7 +115,7 @@ t.test("no write is lost when nodes die or are cut off around rests", async (t) 
   for (let seed = 1; seed <= 6; seed++) {
     const random = new SeededRandom(seed);
     const members = seed % 2 === 0 ? 3 : 5;
-    const { cluster, client, ended, node, leader } = await restingCluster(members, seed, {
+    const { cluster, client, ended, node, leader } = await quiescentCluster(members, seed, {
       ...CALM,
       lossChance: 0.03,
     });

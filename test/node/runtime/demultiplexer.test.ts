@@ -1,9 +1,9 @@
 import t from "tap";
-import { GROUP_ZERO } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../../src/core/base/limits.ts";
 import type { LinkId } from "../../../src/core/transport/service.ts";
 import { encodePeer } from "../../../src/core/wire/members/peer-codec.ts";
-import { Inbox } from "../../../src/node/runtime/inbox.ts";
+import { Demultiplexer } from "../../../src/node/runtime/demultiplexer.ts";
 import { b, batch, s } from "../../core/paxos/fixtures.ts";
 
 const CHOSEN = 10;
@@ -13,7 +13,7 @@ const NOTHING = () => undefined;
 function taken({ entries = 0, isLogOversized = false, isExhausted = false }): boolean[] {
   let isTaken = false;
   const home = {
-    id: GROUP_ZERO,
+    id: HOME_GROUP,
     consensus: { view: { chosen: CHOSEN } },
     receive: () => {
       isTaken = true;
@@ -23,14 +23,19 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
     space: { isLogOversized, isExhausted },
     storage: { unlearnedEntries: () => entries },
     counters: { add: NOTHING, trafficWith: () => ({ receivedBytes: 0 }) },
-    homeRest: { onReceived: NOTHING },
+    quiescence: { onReceived: NOTHING },
   };
   const members = {
     peers: { followRoster: NOTHING, memberOf: () => 2, hears: () => true },
     founding: { allows: () => true },
     disks: { witness: NOTHING },
   };
-  const inbox = new Inbox(context as never, { home, touch: NOTHING } as never, {} as never, members as never);
+  const demultiplexer = new Demultiplexer(
+    context as never,
+    { home, touch: NOTHING } as never,
+    {} as never,
+    members as never,
+  );
   return [CHOSEN + WINDOW_SLOTS - 1, 5_000_000].map((at) => {
     isTaken = false;
     const accept = {
@@ -40,7 +45,7 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
       chosen: s(at),
       value: batch("v"),
     } as const;
-    inbox.take(1 as LinkId, encodePeer(GROUP_ZERO, accept));
+    demultiplexer.take(1 as LinkId, encodePeer(HOME_GROUP, accept));
     return isTaken;
   });
 }

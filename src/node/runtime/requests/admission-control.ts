@@ -2,7 +2,7 @@ import { wasServed } from "../../../core/admission/cost.ts";
 import { FairQueue, type Job, type Ticket } from "../../../core/admission/fair-queue.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
-import { GROUP_ZERO } from "../../../core/base/ids.ts";
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Command } from "../../../core/kv/command.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
@@ -13,7 +13,7 @@ import type { Origin } from "../replies.ts";
 import { CALLER_GONE } from "./front-calls.ts";
 import type { Relay } from "./relay.ts";
 
-/** The repeats that may share the answer of one write. Further ones wait for their own turn. */
+/** The repeats that may share the answer of one write. Further ones wait in the queue. */
 const REPEATS_MAX = 4;
 
 /** The front has capacity for no more calls, so the queue must turn a heavy sender away before that. */
@@ -43,21 +43,21 @@ interface Held {
   repeats: readonly Origin[];
 }
 
-export interface EntranceHandler {
+export interface AdmissionHandler {
   /** A request has arrived over this link, and will wait for about this long. */
   onWait(link: LinkId, waitMs: number): void;
-  /** Gets each request that had to wait, when its turn has come. */
+  /** Gets each request that had to wait, when it may begin. */
   start(entrant: Entrant): void;
 }
 
 const NO_REPEATS: readonly Origin[] = [];
 
-/** The node's queue. Every request for data passes it, and is held from its arrival until its answer. */
-export class Entrance {
+/** The node's fair queue. Every request for data passes it, and is held from its arrival until its answer. */
+export class AdmissionControl {
   readonly overload: Overload;
   readonly #context: NodeContext;
   readonly #relay: Pick<Relay, "refuse" | "replies">;
-  readonly #handler: EntranceHandler;
+  readonly #handler: AdmissionHandler;
   readonly #queue: FairQueue<Entrant>;
   readonly #byLink = new Map<LinkId, Map<number, Held>>();
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
@@ -65,7 +65,7 @@ export class Entrance {
   /** Answered calls that the front may not have read yet, with the sizes of their answers. */
   readonly #unread: (readonly [Ticket<Entrant>, number])[] = [];
 
-  constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: EntranceHandler) {
+  constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: AdmissionHandler) {
     this.#context = context;
     this.#relay = relay;
     this.#handler = handler;
@@ -151,7 +151,7 @@ export class Entrance {
     this.#queue.noteWait(sender, waitMs);
   }
 
-  /** Starts the requests for which answers have made room. */
+  /** Starts the requests for which answers have freed the window. */
   run(): void {
     if (this.awaitsFront && !this.#isFrontBehind())
       for (const [ticket, bytes] of this.#unread.splice(0)) this.#queue.end(ticket, bytes);
@@ -206,7 +206,7 @@ export class Entrance {
  */
 function isInGoodHands({ ticket: { state, job } }: Held): boolean {
   if (state === "waiting" || job.origin.isAnswerable) return true;
-  return job.command !== undefined && (job.request.group ?? GROUP_ZERO) === GROUP_ZERO;
+  return job.command !== undefined && (job.request.group ?? HOME_GROUP) === HOME_GROUP;
 }
 
 /** A small integer, because a map finds those far sooner than a text. A client's id is random. */

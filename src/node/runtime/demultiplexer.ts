@@ -1,4 +1,4 @@
-import { GROUP_ZERO, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { isStreamLink } from "../../core/transport/stream-transport.ts";
@@ -14,12 +14,12 @@ import type { Arrival, Router } from "./requests/router.ts";
 
 /**
  * The messages of home that are handled without waiting for more datagrams, because those would share none of their work.
- * Only a heartbeat and its acknowledgement let a resting node go on resting.
+ * Only a heartbeat and its acknowledgement let a quiescent node stay quiescent.
  */
 export type QuickMessage = "heartbeat" | "heartbeat-ack" | "accepted";
 
 /** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
-export class Inbox {
+export class Demultiplexer {
   readonly #groups: Groups;
   readonly #router: Router;
 
@@ -74,7 +74,7 @@ export class Inbox {
     const { peers, founding, disks } = this.#members;
     const { message } = decoded;
     if (!peers.hears(from, message)) return this.#drop("peer_message_from_newcomer");
-    const isHome = decoded.group === GROUP_ZERO;
+    const isHome = decoded.group === HOME_GROUP;
     const hosted = this.#groups.touch(decoded.group);
     const group = isHome ? this.#groups.home : hosted?.group;
     // Members learn at different times that a group was added or dropped.
@@ -82,12 +82,12 @@ export class Inbox {
     if (group.isSetAside) return this.#drop("peer_message_while_set_aside");
     hosted?.onMessage(from, message);
     if (message.kind === "accept") {
-      // An acceptor may always be silent. Promises and heartbeats need next to no room.
+      // An acceptor may always be silent. Promises and heartbeats need next to no space.
       if (!this.#hasSpaceFor(group, message.slot)) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }
     disks.witness(from, decoded);
-    if (isHome) this.#context.homeRest.onReceived(from, decoded);
+    if (isHome) this.#context.quiescence.onReceived(from, decoded);
     group.receive(from, decoded);
     const { kind } = message;
     return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")

@@ -1,8 +1,8 @@
-import { unreachable } from "../../base/assert.ts";
-import { compareBytes } from "../../base/bytes.ts";
-import type { RecordTest, Relation } from "../arguments/operation-parts.ts";
-import type { KeyHead, KeyRecord } from "../key-record.ts";
-import { etcdLeaseId } from "../lease-id.ts";
+import { unreachable } from "../../../base/assert.ts";
+import { compareBytes } from "../../../base/bytes.ts";
+import type { RecordTest, Relation } from "../../arguments/operation-parts.ts";
+import type { KeyHead, KeyRecord } from "../../key-record.ts";
+import { etcdLeaseId } from "../../lease-id.ts";
 
 /** Whether a transaction's comparison is true of a key. Only that of a value or a lease reads the whole record. */
 export function holds(

@@ -6,14 +6,14 @@ import { decodeReply } from "../../../../src/core/wire/client-codec.ts";
 import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
 import { type Origin, Replies } from "../../../../src/node/runtime/replies.ts";
-import { Entrance } from "../../../../src/node/runtime/requests/entrance.ts";
+import { AdmissionControl } from "../../../../src/node/runtime/requests/admission-control.ts";
 import { PastReads } from "../../../../src/node/runtime/requests/reads/past-reads.ts";
 import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
 import { text } from "../../../core/kv/test-state.ts";
 import { fakeContext } from "../fake-context.ts";
 import { virtualCluster } from "../virtual-cluster.ts";
 
-/** An entrance whose window takes one put at a time. */
+/** A queue whose window takes one put at a time. */
 function setUp() {
   const sent: Reply[] = [];
   const started: number[] = [];
@@ -25,7 +25,7 @@ function setUp() {
     alarms: new Alarms(() => undefined),
   });
   const replies = new Replies(context, { applied: slot(1), revision: 1, leader: undefined });
-  const entrance = new Entrance(
+  const admission = new AdmissionControl(
     context,
     { replies, refuse: (origin, _request, reason) => replies.refuse(origin, reason) },
     { start: ({ origin }) => started.push(origin.id), onWait: (...wait) => waits.push(wait) },
@@ -48,7 +48,7 @@ function setUp() {
       bytes: 0,
       deadlineMs: 9000,
     };
-    if (entrance.enter({ ...job, origin, request, command, author }, 0)) started.push(id);
+    if (admission.enter({ ...job, origin, request, command, author }, 0)) started.push(id);
     return origin;
   };
   const answer = (origin: Origin): void => {
@@ -56,15 +56,15 @@ function setUp() {
       kind: "result",
       result: { kind: "put", revision: 1, version: 1, createRevision: 1, previous: undefined },
     });
-    entrance.run();
+    admission.run();
   };
-  return { context, entrance, put, answer, sent, started, waits };
+  return { context, admission, put, answer, sent, started, waits };
 }
 
 t.test("a repeat shares the answer of its first attempt, also over a new link", async (t) => {
-  const { entrance, put, answer, sent, started } = setUp();
+  const { admission, put, answer, sent, started } = setUp();
   const first = put(1);
-  entrance.onLinkDown(first.link);
+  admission.onLinkDown(first.link);
   put(2, { sequence: 1, link: 2 });
   answer(first);
   t.same(started, [1]);
@@ -82,14 +82,14 @@ t.test("the same id from another principal, or with other content, is no repeat"
 });
 
 t.test("a waiting request never starts after its caller or its link has gone", async (t) => {
-  const { entrance, put, answer, started } = setUp();
+  const { admission, put, answer, started } = setUp();
   const first = put(1);
-  entrance.cancel(put(2));
-  entrance.onLinkDown(put(3, { link: 2 }).link);
+  admission.cancel(put(2));
+  admission.onLinkDown(put(3, { link: 2 }).link);
   put(4);
-  t.equal(entrance.heldFrom(first.link), 1);
+  t.equal(admission.heldFrom(first.link), 1);
   answer(first);
-  t.same([started, entrance.heldFrom(first.link)], [[1, 4], 4]);
+  t.same([started, admission.heldFrom(first.link)], [[1, 4], 4]);
 });
 
 t.test("the wait of a request is guessed from the last answers and the work ahead of it", async (t) => {
@@ -105,12 +105,12 @@ t.test("the wait of a request is guessed from the last answers and the work ahea
 });
 
 t.test("an overload raises an alarm while it lasts, and its seconds are counted by sender", async (t) => {
-  const { context, entrance, put } = setUp();
+  const { context, admission, put } = setUp();
   const origins = [put(1), put(2)];
-  for (const nowMs of [1000, 2000]) entrance.tick(nowMs);
+  for (const nowMs of [1000, 2000]) admission.tick(nowMs);
   t.same(context.alarms.texts, ["overloaded by web"]);
-  for (const origin of origins) entrance.cancel(origin);
-  entrance.tick(5000);
+  for (const origin of origins) admission.cancel(origin);
+  admission.tick(5000);
   t.same(context.alarms.texts, []);
   t.equal(context.counters.withDrops(new Map()).get("overloaded_seconds_web"), 2);
 });

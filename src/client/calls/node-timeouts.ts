@@ -1,3 +1,8 @@
+// The time-outs of a client's failure detector (`links.ts`). A node that owes an answer gets a probe soon, and is given up if
+// that brings no answer either, so a failover is quick. But an overloaded node is slow too, and if all its clients
+// reconnected they would overload it further. So a node that has said that it is busy gets longer. A wrong suspicion costs
+// only a repeat, because each write is executed once.
+
 /** A quiet node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
 export interface Limits {
   readonly probeMs: number;
@@ -16,7 +21,7 @@ const BUSY_MS = 2_000;
 const WAIT_MS = { min: 400, max: 1_000 };
 
 /** How long one node may be quiet, by what it has said about its load. Times are on the client's monotonic clock. */
-export class Patience {
+export class NodeTimeouts {
   #busy = WAITING;
   #untilMs = 0;
 
