@@ -61,7 +61,7 @@ async function follow(t: Test, host: Host, { place, text }: Placed): Promise<boo
       return true;
     case "starts":
       host.start(treatment.node, text);
-
+      await treatment.meanwhile?.(host);
       return true;
     case "acted":
       await treatment.by(host);

@@ -15,8 +15,8 @@ export type Treatment =
     }
   /** It runs here until it exits with 0, because a busy machine can make it fail for a moment. */
   | { readonly kind: "settles" }
-  /** It starts a node, which keeps running. */
-  | { readonly kind: "starts"; readonly node: string }
+  /** It starts a node, which keeps running. `meanwhile` is what the reader does next. */
+  | { readonly kind: "starts"; readonly node: string; readonly meanwhile?: (host: Host) => Promise<void> }
   /** The test performs the action itself, in place of a service manager. */
   | { readonly kind: "acted"; readonly by: (host: Host) => Promise<void> }
   /** It needs root, systemd or minutes. The file `by` runs it instead, spelled as `as`. */
@@ -177,6 +177,11 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
   "for i in 1 2 3; do\n  printf ...": { kind: "acted", by: configurePlain },
   "systemctl enable --now kvd@n1 kvd@n2 kvd@n3": { kind: "acted", by: startPlain },
+  "kvd start --data-dir /var/lib/kvd/n4 ...": {
+    kind: "starts",
+    node: "n4",
+    meanwhile: (host) => ready(host, "n4"),
+  },
 
   // Three machines.
   "install -m 0600 n1.node /etc/kvd/": { kind: "acted", by: installFounders },
@@ -212,7 +217,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "KVD_PURGE_DATA=yes apt purge kvd": inside("KVD_PURGE_DATA=yes dpkg -P kvd"),
 
   // Under systemd.
-
   "systemctl enable --now kvd": inside("systemctl enable --now kvd"),
   "systemd-analyze security": inside("systemd-analyze security"),
   "for i in 1 2 3; do ...": inBlock("Several nodes on one host"),

@@ -404,7 +404,7 @@ t.test(
     const environment = { commit: () => Promise.reject(full) };
     t.equal(await codeOf(t, commitNew(environment, "/data", [])), "unreadable");
     await t.rejects(commitNew(environment, "/data", []), {
-      message: /^\/data cannot be written \(No space left on device\): make space/,
+      message: /^\/data cannot be written \(No space left on device\): make room/,
     });
     await t.rejects(commitNew({ commit: () => Promise.reject(new Error("broken")) }, "/data", []), {
       message: /cannot be written \(broken\)/,
