@@ -5,6 +5,7 @@ import type { TlsPair } from "../../system/certificates/trust.ts";
 import { type Authenticate, acceptAnonymous } from "../gateway/access/access.ts";
 import { Authenticator, CONFIRM_MS, tokenOverPlain } from "../gateway/access/authenticator.ts";
 import { Gateway, urlOf } from "../gateway/gateway.ts";
+import { HttpError } from "../gateway/http/http-error.ts";
 import { ConsoleService } from "./console/console-service.ts";
 import { bindFailure, type Front, type Port } from "./port.ts";
 import { kernelFigures, processMetrics } from "./process-metrics.ts";
@@ -53,13 +54,29 @@ const withoutToken: Authenticate = async (credentials) =>
   tokenOverPlain(credentials) ?? acceptAnonymous(credentials);
 
 function byToken({ client, node, setup, timers }: Front): Authenticate {
+  /** A frozen node would keep the caller waiting for ever. */
+  const inTime = (view: Promise<unknown>): Promise<unknown> =>
+    new Promise((resolve, reject) => {
+      const timer = timers.after(CONFIRM_MS, () => reject(silentNode()));
+      void view.then(resolve).then(() => timer.cancel());
+    });
   const { authenticate } = new Authenticator({
     table: () => node.principals(),
     confirm: () =>
-      client.principals({ endpoint: setup.address, timeoutMs: CONFIRM_MS }).then(() => node.lookAgain()),
+      client
+        .principals({ endpoint: setup.address, timeoutMs: CONFIRM_MS })
+        .then(() => inTime(node.lookAgain())),
     timers,
   });
-  return (credentials) => node.caughtUp.then(() => authenticate(credentials));
+  return async (credentials) => {
+    if (node.catchingUp !== undefined) await inTime(node.catchingUp);
+    return authenticate(credentials);
+  };
+}
+
+function silentNode(): HttpError {
+  const message = "this node cannot check tokens now: it does not answer its front; try another node";
+  return new HttpError(503, "unavailable", message, { retryable: true, headers: { "Retry-After": "1" } });
 }
 
 /** Anybody may fetch these files, and some have megabytes, so all answers share one copy. */

@@ -2,6 +2,7 @@ import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
+import { UNSENT_BYTES_MAX } from "../../../src/core/transport/stream-transport.ts";
 import { SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
@@ -77,6 +78,47 @@ t.test("the node begins little work while its front has not read the earlier ans
   stream.other.unsentBytes = 0;
   await ended(Promise.all(counting));
   t.equal(answers, 300);
+});
+
+t.test("polls get their changes only once the front has read the earlier answers", async (t) => {
+  const { cluster, client, stream, ended } = await openFront();
+  const { revision } = await ended(client.put("k", "old"));
+  const polls = Array.from({ length: 20 }, () =>
+    client.changes({ prefix: "k", from: revision + 1, waitMs: 5000 }),
+  );
+  await cluster.runFor(100);
+  stream.other.unsentBytes = 2 ** 23;
+  stream.other.sent.length = 0;
+  await ended(cluster.admin.put("k", "new"));
+  await cluster.runFor(500);
+  t.same(stream.other.sent, []);
+  stream.other.unsentBytes = 0;
+  for (const { changes } of await ended(Promise.all(polls))) t.match(changes, [{ revision: revision + 1 }]);
+});
+
+t.test("a repeated poll waits only for what is left of its time", async (t) => {
+  const { client, stream, cluster, ended } = await openFront();
+  const { revision } = await ended(client.put("k", "v"));
+  const polling = client.changes({ prefix: "k", from: revision + 1, waitMs: 2000, timeoutMs: 1500 });
+  stream.other.unsentBytes = UNSENT_BYTES_MAX;
+  await cluster.runFor(2100);
+  stream.other.unsentBytes = 0;
+  t.same((await ended(polling)).changes, []);
+});
+
+t.test("a write to another group outlasts that group's leader", async (t) => {
+  const { cluster, client, ended, follower } = await openFront();
+  await ended(cluster.admin.shards.spread("s/", 3));
+  await ended(cluster.admin.shards.settled());
+  const keys = Array.from({ length: 20 }, (_, index) => `s/${10 + index}`);
+  await ended(Promise.all(keys.map((key) => client.put(key, "0"))));
+  cluster.kill((follower + 1) % 3);
+  await ended(Promise.all(keys.map((key) => client.modify(key, { op: "incr" }))));
+  const { items } = await ended(client.range({ prefix: "s/" }));
+  t.same(
+    items.map(({ record }) => Buffer.from(record.value).toString()),
+    keys.map(() => "1"),
+  );
 });
 
 t.test("a write that still waits is dropped when its caller has gone", async (t) => {

@@ -41,7 +41,7 @@ export class LocalNode {
   /** When the view was asked for, so it is never older than this says. */
   #askedMs = 0;
   #asking: Promise<NodeView> | undefined;
-  #caughtUp: Promise<unknown> = Promise.resolve();
+  #catchingUp: Promise<void> | undefined;
   #table = new Principals([]);
   /** Both are counted in ticks, so that a front that has itself stood still does not blame the node. */
   #leaderlessMs = 0;
@@ -84,12 +84,15 @@ export class LocalNode {
 
   /** Call at the start, and when the node says that its principals have changed. */
   catchUp(): void {
-    this.#caughtUp = this.lookAgain();
+    const catchingUp = this.lookAgain().then(() => {
+      if (this.#catchingUp === catchingUp) this.#catchingUp = undefined;
+    });
+    this.#catchingUp = catchingUp;
   }
 
-  /** Resolves when the table has every change that the node has reported. */
-  get caughtUp(): Promise<unknown> {
-    return this.#caughtUp;
+  /** Resolves when the table has every change that the node has reported. Undefined if it has. */
+  get catchingUp(): Promise<void> | undefined {
+    return this.#catchingUp;
   }
 
   /** Whether the node has not answered for a while: it is frozen, or still opens its storage. */

@@ -39,6 +39,15 @@ export class FrontCall {
     this.deadlineMs = calls.clock.nowMs() + head.timeoutMs;
   }
 
+  /** The request of a later attempt, which has less time. */
+  repeatAt(nowMs: number): Request {
+    const { request } = this;
+    if (!("timeoutMs" in request)) return request;
+    const timeoutMs = Math.max(1, Math.ceil(this.deadlineMs - nowMs));
+    if (request.kind !== "watch") return { ...request, timeoutMs };
+    return { ...request, timeoutMs, waitMs: Math.max(0, request.waitMs - (request.timeoutMs - timeoutMs)) };
+  }
+
   /** What to tell the front of this refusal. Undefined if the call is held for another attempt. */
   onRefusal(refusal: Failure): Failure | undefined {
     const { code, retryable, outcome } = refusal;

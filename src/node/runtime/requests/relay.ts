@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, NodeId } from "../../../core/base/ids.ts";
 import { HOME_GROUP, NOBODY, slot } from "../../../core/base/ids.ts";
-import { WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
+import { ELECTION_TIMEOUT_MS, WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
 import { groupOf } from "../../../core/kv/shards/map.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { encodeRequest } from "../../../core/wire/client-codec.ts";
@@ -17,6 +17,8 @@ import { Replies } from "../replies.ts";
 const RELAYED_MAX = 65_536;
 /** A member that owes an answer and has given none for this long is not the first choice any more. */
 const SILENCE_MS = 400;
+/** A ping that only shows whether a member is alive. No relayed request has its id. */
+const PROBE = encodeRequest({ kind: "ping", id: 0 });
 
 interface Relayed {
   readonly origin: Origin;
@@ -37,18 +39,19 @@ export class Relay {
   /** Answers for groups that are not here. */
   readonly replies: Replies;
   readonly #context: NodeContext;
-  readonly #groups: Pick<Groups, "home" | "map" | "isCurrent">;
+  readonly #groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">;
   readonly #byId = new Map<number, Relayed>();
   /** The ids of the relayed watches, by their origins. */
   readonly #watches = new Map<string, number>();
   /** The leader of each group, by its last answer. */
   readonly #leaders = new Map<GroupId, NodeId>();
   readonly #heardMs = new Map<NodeId, number>();
+  readonly #probedMs = new Map<NodeId, number>();
   /** When each node was last found silent or unable to answer. */
   readonly #failedMs = new Map<NodeId, number>();
   #nextId = 1;
 
-  constructor(context: NodeContext, groups: Pick<Groups, "home" | "map" | "isCurrent">) {
+  constructor(context: NodeContext, groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">) {
     this.#groups = groups;
     this.#context = context;
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
@@ -98,9 +101,11 @@ export class Relay {
 
   /** Passes an answer on; one that comes from elsewhere, or too late, is ignored. */
   onReply(link: LinkId, reply: Reply): void {
+    const { clock, roster, rights, peers } = this.#context;
+    const probed = reply.id === 0 ? roster.idNamed(reply.servedBy) : undefined;
+    if (probed !== undefined && peers.linkTo(probed) === link) this.#heardMs.set(probed, clock.nowMs());
     const relayed = this.#byId.get(reply.id);
     if (relayed?.link !== link) return;
-    const { clock, roster, rights } = this.#context;
     const { origin, request, group, to } = relayed;
     const nowMs = clock.nowMs();
     const leader = reply.leader && roster.idNamed(reply.leader.name);
@@ -122,19 +127,34 @@ export class Relay {
   tick(nowMs: number): void {
     for (const [id, relayed] of this.#byId) {
       const { origin, request, group, to, link, dueMs, deadlineMs } = relayed;
-      const isSilent = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0) >= SILENCE_MS;
-      // This node knows home's leader first hand. Of another group it knows only what the last answer said.
-      // After a silence a client tries another node, but the front relies on this one to try again.
+      const silentMs = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0);
+      const isSilent = silentMs >= SILENCE_MS;
       const isReplaced =
         group === HOME_GROUP
           ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
-          : isSilent && (origin.call !== undefined || (this.#leaders.get(group) ?? to) !== to);
+          : isSilent && (this.#leaderOf(relayed) !== to || this.#isGivenUp(relayed, silentMs, nowMs));
       if (isSilent) this.#doubt(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
       this.#forget(id, relayed);
       const message = `the request was forwarded to the ${leaderText(group)}, which has not answered`;
       this.refuse(origin, request, failure("timeout", "unknown", message));
     }
+  }
+
+  /** A member of the group knows its leader first hand. Another node knows only what the last answer said. */
+  #leaderOf({ group, request, to }: Relayed): NodeId {
+    const hosted = request.kind === "copy-page" ? undefined : this.#groups.all.find(({ id }) => id === group);
+    return hosted?.consensus.view.leader ?? this.#leaders.get(group) ?? to;
+  }
+
+  /** A client gives a silent node up by itself. For the front this node does, unless the member answers a probe. */
+  #isGivenUp({ origin, to, link }: Relayed, silentMs: number, nowMs: number): boolean {
+    if (origin.call === undefined) return false;
+    if (nowMs - (this.#probedMs.get(to) ?? 0) >= SILENCE_MS) {
+      this.#probedMs.set(to, nowMs);
+      this.#context.transport.sendMessage(link, PROBE);
+    }
+    return silentMs >= SILENCE_MS + ELECTION_TIMEOUT_MS;
   }
 
   #forget(id: number, { origin, request }: Relayed): void {

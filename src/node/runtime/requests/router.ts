@@ -167,15 +167,9 @@ export class Router {
 
   #repeatCalls(nowMs: number): void {
     for (const call of this.#frontCalls.takeDue(nowMs, this.#groups.home.consensus.view.leader)) {
-      const { link, request, bytes, deadlineMs } = call;
-      if (!this.#context.sources.isUp(link)) continue;
-      const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs));
-      this.#attempt(
-        this.arrivalAt(link),
-        "timeoutMs" in request ? { ...request, timeoutMs } : request,
-        bytes,
-        call,
-      );
+      const { link, bytes } = call;
+      if (this.#context.sources.isUp(link))
+        this.#attempt(this.arrivalAt(link), call.repeatAt(nowMs), bytes, call);
     }
   }
 

@@ -31,6 +31,7 @@ class Bench {
   });
   readonly relay = new Relay(this.#context, {
     home: { consensus: { view: this }, replies: new Replies(this.#context, { ...HEAD }) } as unknown as Group,
+    all: [],
     map: EMPTY_MAP,
     isCurrent: true,
   });

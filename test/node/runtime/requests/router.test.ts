@@ -147,6 +147,7 @@ class Bench {
     });
     const groups = {
       home: group,
+      all: [],
       map: EMPTY_MAP,
       answering: [],
       isCurrent: false,

@@ -32,6 +32,8 @@ const EVENTS_PER_WATCH_MAX = 500;
 const PREVIOUS_COST = 4;
 /** Bookmarks that are kept for the next requests of watches. */
 const BOOKMARKS_MAX = 256;
+/** While the front has this much to read, its polls wait. One large change can be due at thousands of them. */
+const UNREAD_BYTES_MAX = 4 * 2 ** 20;
 
 /** A row inside a revision, and how many events of a watch's interval that revision has before it. */
 interface Bookmark {
@@ -126,8 +128,8 @@ export class Watches {
   run(nowMs: number): boolean {
     this.#tellLive();
     this.#answerOvertaken();
-    if (this.#behind.size > 0) this.#catchUp(nowMs);
-    return this.#behind.size > 0 || this.#toldPart > 0;
+    const waiting = this.#behind.size > 0 ? this.#catchUp(nowMs) : 0;
+    return this.#behind.size > waiting || this.#toldPart > 0;
   }
 
   /** Answers watches whose time is up with the revision from which to go on. */
@@ -257,18 +259,28 @@ export class Watches {
     for (const watch of this.#live) if (watch.request.from <= forgotten) this.#answerLive(watch, this.#told);
   }
 
-  #catchUp(nowMs: number): void {
+  /** Returns how many watches wait for the front. */
+  #catchUp(nowMs: number): number {
+    let waiting = 0;
     let budget = EVENTS_PER_ITERATION_MAX;
     if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#context.state.events);
     const unfinished: Watch[] = [];
     for (const watch of this.#behind) {
       if (budget <= 0) break;
-      budget -= this.#leadOn(watch, { nowMs, unfinished });
+      if (this.#awaitsFront(watch)) waiting++;
+      else budget -= this.#leadOn(watch, { nowMs, unfinished });
     }
     for (const watch of unfinished) {
       this.#behind.delete(watch);
       this.#behind.add(watch);
     }
+    return waiting;
+  }
+
+  /** A watch that does not wait has passed the queue, and the door has only a few that take parts. */
+  #awaitsFront({ origin, request }: Watch): boolean {
+    if (!isStreamLink(origin.link) || request.waitMs === 0 || request.inParts) return false;
+    return (this.#context.doorStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
   /** Advances one watch through the old events. Returns the cost, in events. */
@@ -395,7 +407,12 @@ export class Watches {
     const { origin, page, request } = watch;
     const { state, replies, consensus } = this.#context;
     const { compacted: forgotten } = state.events;
-    if (!page.isEmpty) return replies.answer(origin, page.answer());
+    if (!page.isEmpty) {
+      // It begins anew instead of keeping its page, so that many of them need little memory.
+      const isPutOff =
+        this.#awaitsFront(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
+      return isPutOff ? undefined : replies.answer(origin, page.answer());
+    }
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
     // A poll that only reads the past learns something true from any node.
     if (request.waitMs === 0 && page.revision > request.from) return replies.answer(origin, page.answer());
