@@ -15,6 +15,9 @@ vm.Script = class extends vm.Script {
   }
 };`;
 
+/** The programs load this file from outside their bundles. */
+const PROTOBUF = "node_modules/protobufjs/dist/minimal/protobuf.js";
+
 /** An installation whose kvcli prints one word, at first "one". */
 function install(t: Test) {
   const root = fs.mkdtempSync(join(tmpdir(), "kvd-code-cache-"));
@@ -22,6 +25,7 @@ function install(t: Test) {
   fs.cpSync(join(REPOSITORY, "bin"), join(root, "bin"), { recursive: true });
   fs.mkdirSync(join(root, "build/programs/cli"), { recursive: true });
   fs.writeFileSync(join(root, "spy.cjs"), SPY);
+  fs.cpSync(join(REPOSITORY, PROTOBUF), join(root, PROTOBUF));
   const build = (word: string) =>
     fs.writeFileSync(
       join(root, "build/programs/cli/kvcli.js"),
@@ -48,7 +52,7 @@ t.test("an installer can fill the cache, and a damaged entry is replaced", async
   const { run, cache } = install(t);
   run("fill-code-cache.js");
   t.equal(run(), "cached one");
-  const entry = join(cache, ...fs.readdirSync(cache));
+  const entry = join(cache, ...fs.readdirSync(cache).filter((name) => name.startsWith("kvcli")));
   for (const damaged of ["", fs.readFileSync(entry, "latin1").replace("one", "bad")]) {
     fs.writeFileSync(entry, damaged, "latin1");
     t.same([run(), run()], ["compiled one", "cached one"]);

@@ -5,7 +5,7 @@ import { Transcript } from "./transcript.ts";
 
 /** `UPDATE=1` writes the golden files anew; the tests run from the package's root. */
 const { UPDATE } = process.env;
-const FOLDER = join(process.cwd(), "test", "paxos", "transcripts");
+const FOLDER = join(process.cwd(), "test", "core", "paxos", "transcripts");
 
 function leads(transcript: Transcript): number {
   const { cluster } = transcript;
