@@ -2,6 +2,7 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { RangeOptions } from "../../src/client/options.ts";
 import type { Watch } from "../../src/client/watches/watch.ts";
+import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster } from "./with-cluster.ts";
 
@@ -90,10 +91,12 @@ await withCluster(async (cluster, client) => {
       keys: 302,
       children: { length: 1, 0: { name: "u/", keys: 300 } },
     });
-    t.match(await (await fetch(`${cluster.urls()[0]}/console/cluster`)).json(), {
-      keys: 302,
-      groups: { length: 4 },
+    // The console's poll waits for only a moment, so on a busy machine it may lack the groups at first.
+    const report = await until("the console has counted the keys", async () => {
+      const seen = (await (await fetch(`${cluster.urls()[0]}/console/cluster`)).json()) as { keys?: number };
+      return seen.keys !== undefined && seen;
     });
+    t.match(report, { keys: 302, groups: { length: 4 } });
   });
 
   await t.test("what needs one group is refused across tags, and works within one", async (t) => {

@@ -189,7 +189,7 @@ t.test("a process can exit in the middle of a large commit", async (t) => {
     const thread = await openStateThread((await createEnvironment(process.argv[1], ["meta", "keys"])).options);
     const { mark } = emptyState(IDENTITY.genesis);
     const rows = [streamOf(Array.from({ length: 50_000 }, (_, at) => ({ table: "keys", key: Buffer.from(String(at)), value: Buffer.alloc(10) })))];
-    await thread.run("flush", { before: mark, slice: { mark, rows, changes: NO_CHANGES } });
+    await thread.run("flush", { before: mark, batch: { mark, rows, changes: NO_CHANGES } });
     thread.run("piece", { pagesMax: Infinity });
     setTimeout(() => process.exit(3), 20);`;
   const options = { cwd: import.meta.dirname, timeout: 60_000 };
