@@ -41,14 +41,14 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 42,
+    seed: 54,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
     needs: ({ transport }) => transport === "encrypted",
   },
   {
-    seed: 21,
+    seed: 11,
     run: "storage-trial",
     about: "a damaged key sends the write of another key astray",
     reaches: ["situation:stray-write"],

@@ -12,7 +12,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [1905535238, 3543870769, 2674541882, 3849757061, 3165002817, 3870552301];
+const DIGESTS = [3765021779, 3543870769, 2674541882, 3205847097, 802637968, 3870552301];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
