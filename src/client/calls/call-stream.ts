@@ -1,9 +1,10 @@
 // The calls of the front process to its own node. The stream between the two loses nothing, and the node repeats what
 // fails for a passing reason (`node/runtime/requests/front-calls.ts`). So this side sends a request once and waits for its
-// answer. It has no queue, because the node's queue tells the front's callers apart. It keeps only the deadline, since a
-// frozen node would not.
+// answer. The node's queue decides what begins, and tells the front's callers apart. This side keeps the deadline, since a
+// frozen node would not. It also keeps long writes back while the stream is full, so that a renewal need not wait behind them.
 
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
+import { Share } from "../../core/admission/share.ts";
 import { assert } from "../../core/base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
@@ -31,6 +32,10 @@ const SWEEP_MS = 50;
 const FIRST_MS = 5_000;
 /** The largest time-out that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
+/** A busy node reads about this much in one pass of its event loop. */
+const STREAM_BYTES_MAX = 256 * 1024;
+/** A shorter command is never kept back. */
+const LONG_BYTES_MIN = 1024;
 const FULL = failure("overloaded", "not_applied", "the node does not keep up with reading; try again later");
 
 interface StreamCall extends Call {
@@ -44,6 +49,13 @@ interface StreamCall extends Call {
   readonly maps: MapFetcher | undefined;
 }
 
+/** A long write that waits for the stream. */
+interface Unsent {
+  readonly cost: number;
+  readonly call: StreamCall;
+  readonly line: Share<Unsent>;
+}
+
 /** The front's end of the stream, which its clients share. */
 export class CallStream {
   readonly #stream: MessageStream;
@@ -52,6 +64,7 @@ export class CallStream {
   readonly #time = new ClusterTime();
   readonly #open = new SerialMap<StreamCall>();
   readonly #numbers = new WeakMap<object, number>();
+  readonly #unsent = new Share<Unsent>();
   #lastId = 0;
   #lastNumber = BEGUN;
   #token = 0 as Slot;
@@ -66,6 +79,7 @@ export class CallStream {
     this.#clock = clock;
     this.#timers = timers;
     stream.onMessage((message) => this.#onMessage(message));
+    stream.onDrain?.(() => this.#sendUnsent());
     this.#write(Uint8Array.of(HELLO), encodeHello({ kind: "client", clusterId: EMPTY_BYTES }));
   }
 
@@ -116,21 +130,46 @@ export class CallStream {
     this.#open.set(call.id, call);
   }
 
-  #send(call: StreamCall): void {
+  #send(call: StreamCall, isDue = false): void {
     const { options } = call;
     const { target, reader, requester } = options;
     const nowMs = this.#clock.nowMs();
     const timeoutMs = Math.max(1, Math.ceil(options.giveUpMs - nowMs));
     const group = groupOfTarget(target, call.directory.shards.map);
-    const request = encodeRequest(options.request(call.id, timeoutMs));
-    const payload = routedPayload(request, { group, scope: target.scope, reader });
-    // Small requests still fit when large ones have filled the stream.
-    const bytesMax = (payload.length > LIGHT.costMax ? 1 : 2) * UNSENT_BYTES_MAX;
-    if (this.#stream.unsentBytes > bytesMax) return this.#fail(call, verdict(call, FULL));
+    const request = options.request(call.id, timeoutMs);
+    const bytes = request.kind === "mutate" ? request.command.length : 0;
+    const isFull = this.#unsent.open > 0 || this.#stream.unsentBytes >= STREAM_BYTES_MAX;
+    if (bytes >= LONG_BYTES_MIN && isFull && !isDue) return this.#keepBack(call, bytes);
+    if (this.#stream.unsentBytes > UNSENT_BYTES_MAX) return this.#fail(call, verdict(call, FULL));
+    const payload = routedPayload(encodeRequest(request), { group, scope: target.scope, reader });
     call.group = group;
     call.isSent = true;
     const connection = requester === undefined ? BEGUN : this.#connectionOf(requester, nowMs);
     this.#writeCall(payload, Math.min(timeoutMs, TIMEOUT_MS_MAX), requester?.sender, connection);
+  }
+
+  #keepBack(call: StreamCall, cost: number): void {
+    const { requester } = call.options;
+    const line = this.#unsent.child(requester?.sender).child(requester?.connection);
+    line.count(1, cost);
+    line.push({ cost, call, line });
+    call.lastFailure = FULL;
+    this.#sweepBy(this.#clock.nowMs() + SWEEP_MS);
+  }
+
+  /** Sends long writes in round-robin while the stream has capacity. */
+  #sendUnsent(): void {
+    while (this.#unsent.open > 0 && this.#stream.unsentBytes < STREAM_BYTES_MAX) {
+      const next = this.#unsent.shift();
+      if (next === undefined) continue;
+      const { call, cost, line } = next;
+      const { giveUpMs, timeoutMs, requester } = call.options;
+      line.count(-1, -cost);
+      // One that has lost half its time would end too late. It is refused at its deadline, which slows its sender down.
+      if (call.id === 0 || requester?.isOver || giveUpMs - this.#clock.nowMs() < timeoutMs / 2) continue;
+      call.lastFailure = undefined;
+      this.#send(call, true);
+    }
   }
 
   /**
@@ -290,6 +329,14 @@ export class CallStream {
         dueMs = Math.min(dueMs, giveUpMs);
       }
     }
-    this.#sweepBy(Math.max(dueMs, nowMs + SWEEP_MS));
+    this.#sendUnsent();
+    // While a node is frozen, nothing leaves the lines.
+    for (const line of this.#unsent.lines())
+      line.filter(({ call, cost, line: share }) => {
+        if (call.id === 0) share.count(-1, -cost);
+        return call.id > 0;
+      });
+    this.#unsent.prune();
+    this.#sweepBy(this.#unsent.open > 0 ? nowMs + SWEEP_MS : Math.max(dueMs, nowMs + SWEEP_MS));
   }
 }

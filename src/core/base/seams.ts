@@ -134,6 +134,8 @@ export interface MessageStream {
   /** Nothing leaves before this, so the messages of an iteration share one system call. */
   flush(): void;
   readonly unsentBytes: number;
+  /** Calls the handler when many unsent bytes have left. A stream without it has to be polled. */
+  onDrain?(handler: () => void): void;
   /** Messages wait until there is a handler, which owns their memory. An empty one says that the other process has ended. */
   onMessage(handler: (message: Uint8Array) => void): void;
 }

@@ -46,6 +46,10 @@ export class SocketStream implements MessageStream {
     this.#socket?.resume();
   }
 
+  onDrain(handler: () => void): void {
+    this.#socket?.on("drain", handler);
+  }
+
   send(head: Uint8Array, body: Uint8Array): void {
     const socket = this.#socket;
     if (!socket?.writable) return;

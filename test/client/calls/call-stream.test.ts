@@ -121,6 +121,32 @@ t.test("a write to another group outlasts that group's leader", async (t) => {
   );
 });
 
+t.test("on a full stream a renewal overtakes long writes, and so does another sender's write", async (t) => {
+  const { cluster, client, stream, ended } = await openFront();
+  const { leaseId } = await ended(client.grantLease({ ttlMs: 60_000 }));
+  const put = (sender: string, bytes: number) =>
+    client.put("k", new Uint8Array(bytes), { requester: { ...newRequester(), sender } });
+  const sentKb = () => stream.sent.map((bytes) => Math.floor(bytes / 1000));
+  stream.sent.length = 0;
+  stream.unsentBytes = 2 ** 20;
+  const putting = [...Array.from({ length: 4 }, () => put("hog", 2000)), put("other", 3000)];
+  await ended(client.keepLeaseAlive(leaseId));
+  await cluster.runFor(200);
+  t.same(sentKb(), [0]);
+  stream.unsentBytes = 0;
+  await ended(Promise.all(putting));
+  t.same(sentKb(), [0, 2, 3, 2, 2, 2]);
+});
+
+t.test("a long write that never fits into the stream is refused, and is not applied", async (t) => {
+  const { client, stream, failureOf } = await openFront();
+  stream.unsentBytes = 2 ** 20;
+  t.match(await failureOf(client.put("k", new Uint8Array(2000))), {
+    code: "overloaded",
+    outcome: "not_applied",
+  });
+});
+
 t.test("a write that still waits is dropped when its caller has gone", async (t) => {
   const { cluster, client, stream, ended, failureOf } = await openFront();
   stream.other.unsentBytes = 2 ** 21;
