@@ -68,7 +68,7 @@ await runCommand(async () => {
       describe: "the unrecorded seconds before a load's first window",
     })
     .option("rounds", { type: "number", default: 3, describe: "how often each window and each burst comes" })
-    .example("$0 --mtu 1500", "the tables of the manual, in about 25 minutes")
+    .example("$0 --mtu 1500", "every load, in about half an hour")
     .example("$0 --systems kvd --only update-burst", "one burst, in about three minutes")
     .parseSync();
   const names = choices("only", options.only ?? NAMES.join(), NAMES);

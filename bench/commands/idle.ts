@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-quiescence.ts";
 import { median } from "../cluster/cell.ts";
 import { ECHO_PROGRAM } from "../cluster/floor.ts";
-import { activityOf, memoryOf } from "../cluster/process-usage.ts";
+import { activityOf, childrenOf, memoryOf } from "../cluster/process-usage.ts";
 import { commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
@@ -47,7 +47,10 @@ await runCommand(async () => {
     rows: await Promise.all([
       ...cluster
         .pids()
-        .map((pid) => idleRow(pid === cluster.pid(leader) ? "leader" : "follower", pid, seconds)),
+        .flatMap((pid) => [
+          idleRow(pid === cluster.pid(leader) ? "leader" : "follower", pid, seconds),
+          ...childrenOf(pid).map((front) => idleRow("its front", front, seconds)),
+        ]),
       idleRow("floor: a bare echo of each heartbeat", echo.pid, seconds),
     ]),
   });
