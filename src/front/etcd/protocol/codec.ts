@@ -218,8 +218,11 @@ export function encodeParts<Name extends MessageName>(name: Name, message: Spars
   return parts;
 }
 
+/** The same in one piece. Only a message with `encoded` fields is copied for that. */
 export function encodeFrame<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
-  return Buffer.concat(encodeParts(name, message));
+  const parts = encodeParts(name, message);
+  const [first = NO_BYTES] = parts;
+  return parts.length > 1 ? Buffer.concat(parts) : Buffer.from(first.buffer, first.byteOffset, first.length);
 }
 
 export function lengthOf(parts: Parts): number {
