@@ -58,7 +58,7 @@ const INITIALIZER = `SwaggerUIBundle({
 export function docsRoutes(options: HealthOptions, readAsset: ReadAsset): readonly Route[] {
   const headers = { "Content-Security-Policy": DOCS_POLICY };
   const json = () => `${JSON.stringify(openApiDocument(options))}\n`;
-  // Anybody may ask for it, and it takes a while to make.
+  // The YAML is made only once, because that is slow and its route needs no token.
   let yaml: Promise<string> | undefined;
   const makeYaml = async () => (await import("yaml")).stringify(JSON.parse(json()));
   return [

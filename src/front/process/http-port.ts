@@ -79,7 +79,7 @@ function silentNode(): HttpError {
   return new HttpError(503, "unavailable", message, { retryable: true, headers: { "Retry-After": "1" } });
 }
 
-/** Anybody may fetch these files, and some have megabytes, so all answers share one copy. */
+/** All answers share one copy of each file, because some files have megabytes and their routes need no token. */
 const assets = new Map<string, Uint8Array>();
 
 async function readAsset(path: string): Promise<Uint8Array> {

@@ -48,7 +48,7 @@ export interface ProcessReport {
   readonly collections: ReadonlyMap<string, Pick<Durations, "counts" | "sumMs">>;
 }
 
-/** What the front can ask its node. These questions are no requests, so they leave a quiescent cluster alone. */
+/** What the front can ask its node. The questions bypass the node's router, so they do not wake a quiescent cluster. */
 export interface Answers {
   readonly view: NodeView;
   /** With its measures. */

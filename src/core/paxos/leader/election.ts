@@ -1,5 +1,5 @@
 /**
- * The election. Paxos is safe whoever prepares a ballot, and whenever. But each new ballot stops the leader, so the task is
+ * Any member may safely prepare a ballot at any time. But each new ballot stops the leader, so the election has
  * to prepare one soon after the leader has failed, and seldom otherwise.
  *
  * A node waits until its failure detector suspects the leader. It then asks the voters whether they do too. This *pre-vote*
