@@ -10,7 +10,9 @@ import { servingLeader } from "../torture/failover.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster } from "./with-cluster.ts";
 
+/** For reads that cannot succeed. */
 const TIMEOUT_MS = 800;
+const STALE: ReadOptions = { consistency: "stale", timeoutMs: 20_000 };
 
 async function read(client: Client, options: ReadOptions): Promise<string | GetReply> {
   const asked = client.get("colour", { timeoutMs: TIMEOUT_MS, ...options });
@@ -34,22 +36,22 @@ t.test(
         const id = await loneNode(cluster, which);
         const index = cluster.list().findIndex((node) => node.id === id);
         const address = present(cluster.addresses()[index], "it has an address");
-        const alone = await openClient({ endpoints: [address] });
+        const alone = await openClient({ endpoints: [address], onlyEndpoints: true });
         // It knows the value, and how fresh it is.
         const seen = await alone.get("colour", { timeoutMs: 20_000 });
-        await alone.get("colour", { consistency: "stale", minRevision: seen.revision, timeoutMs: 20_000 });
+        await alone.get("colour", { ...STALE, minRevision: seen.revision });
         const others = cluster.list().filter((node) => node.id !== id);
         for (const other of others) cluster.pause(other.id);
         try {
           // Longer than a read before the pause can vouch for.
           const bounded: ReadOptions = { consistency: "stale", maxStalenessMs: 1 };
-          t.match(await read(alone, { consistency: "stale" }), { level: "stale", record: {} }, which);
+          t.match(await read(alone, STALE), { level: "stale", record: {} }, which);
           const refusals = ["no_leader", "timeout", "unavailable", "behind"];
           for (const options of [bounded, { consistency: "linearizable" } as const]) {
             const answer = await read(alone, options);
             t.ok(typeof answer === "string" && refusals.includes(answer), `${which}: ${String(answer)}`);
           }
-          const old = await read(alone, { consistency: "stale" });
+          const old = await read(alone, STALE);
           t.ok(
             typeof old !== "string" && (old.stalenessMs ?? Number.POSITIVE_INFINITY) > 1,
             "it says its age",
@@ -59,6 +61,7 @@ t.test(
           const endpoint = `${address.host}:${address.port}`;
           const told = await runProgram("kvcli", [
             ...["get", "colour", "-E", endpoint, "--consistency", "stale", "-o", "json"],
+            ...["--timeout", "20s"],
           ]);
           t.match(JSON.parse(told.stdout), { value: "green", consistency: "stale" });
           const refused = await runProgram("kvcli", [
