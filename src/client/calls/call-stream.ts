@@ -1,10 +1,9 @@
 // The calls of the front process to its own node. The stream between the two loses nothing, and the node repeats what
 // fails for a passing reason (`node/runtime/requests/front-calls.ts`). So this side sends a request once and waits for its
 // answer. The node's queue decides what begins, and tells the front's callers apart. This side keeps the deadline, since a
-// frozen node would not. It also keeps long writes back while the stream is full, so that a renewal need not wait behind them.
+// frozen node would not.
 
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
-import { Share } from "../../core/admission/share.ts";
 import { assert } from "../../core/base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
@@ -22,6 +21,7 @@ import { type Call, type CallOptions, CLOSED, givenUp, newCall, SHARDED, timeUp,
 import type { Calls } from "./calls.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import { Directory } from "./directory.ts";
+import { LongWrites } from "./long-writes.ts";
 import { MapFetcher } from "./map-fetcher.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
 import { groupOfTarget } from "./target.ts";
@@ -32,10 +32,6 @@ const SWEEP_MS = 50;
 const FIRST_MS = 5_000;
 /** The largest time-out that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
-/** A busy node reads about this much in one pass of its event loop. */
-const STREAM_BYTES_MAX = 256 * 1024;
-/** A shorter command is never kept back. */
-const LONG_BYTES_MIN = 1024;
 const FULL = failure("overloaded", "not_applied", "the node does not keep up with reading; try again later");
 
 interface StreamCall extends Call {
@@ -49,13 +45,6 @@ interface StreamCall extends Call {
   readonly maps: MapFetcher | undefined;
 }
 
-/** A long write that waits for the stream. */
-interface Unsent {
-  readonly cost: number;
-  readonly call: StreamCall;
-  readonly line: Share<Unsent>;
-}
-
 /** The front's end of the stream, which its clients share. */
 export class CallStream {
   readonly #stream: MessageStream;
@@ -64,7 +53,7 @@ export class CallStream {
   readonly #time = new ClusterTime();
   readonly #open = new SerialMap<StreamCall>();
   readonly #numbers = new WeakMap<object, number>();
-  readonly #unsent = new Share<Unsent>();
+  readonly #longWrites: LongWrites<StreamCall>;
   #lastId = 0;
   #lastNumber = BEGUN;
   #token = 0 as Slot;
@@ -78,8 +67,9 @@ export class CallStream {
     this.#stream = stream;
     this.#clock = clock;
     this.#timers = timers;
+    this.#longWrites = new LongWrites(stream);
     stream.onMessage((message) => this.#onMessage(message));
-    stream.onDrain?.(() => this.#sendUnsent());
+    stream.onDrain?.(() => this.#sendLongWrites());
     this.#write(Uint8Array.of(HELLO), encodeHello({ kind: "client", clusterId: EMPTY_BYTES }));
   }
 
@@ -138,8 +128,10 @@ export class CallStream {
     const group = groupOfTarget(target, call.directory.shards.map);
     const request = options.request(call.id, timeoutMs);
     const bytes = request.kind === "mutate" ? request.command.length : 0;
-    const isFull = this.#unsent.open > 0 || this.#stream.unsentBytes >= STREAM_BYTES_MAX;
-    if (bytes >= LONG_BYTES_MIN && isFull && !isDue) return this.#keepBack(call, bytes);
+    if (!isDue && this.#longWrites.keepsBack(call, bytes)) {
+      call.lastFailure = FULL;
+      return this.#sweepBy(nowMs + SWEEP_MS);
+    }
     if (this.#stream.unsentBytes > UNSENT_BYTES_MAX) return this.#fail(call, verdict(call, FULL));
     const payload = routedPayload(encodeRequest(request), { group, scope: target.scope, reader });
     call.group = group;
@@ -148,23 +140,9 @@ export class CallStream {
     this.#writeCall(payload, Math.min(timeoutMs, TIMEOUT_MS_MAX), requester?.sender, connection);
   }
 
-  #keepBack(call: StreamCall, cost: number): void {
-    const { requester } = call.options;
-    const line = this.#unsent.child(requester?.sender).child(requester?.connection);
-    line.count(1, cost);
-    line.push({ cost, call, line });
-    call.lastFailure = FULL;
-    this.#sweepBy(this.#clock.nowMs() + SWEEP_MS);
-  }
-
-  /** Sends long writes in round-robin while the stream has capacity. */
-  #sendUnsent(): void {
-    while (this.#unsent.open > 0 && this.#stream.unsentBytes < STREAM_BYTES_MAX) {
-      const next = this.#unsent.shift();
-      if (next === undefined) continue;
-      const { call, cost, line } = next;
+  #sendLongWrites(): void {
+    for (const call of this.#longWrites.due()) {
       const { giveUpMs, timeoutMs, requester } = call.options;
-      line.count(-1, -cost);
       // One that has lost half its time would end too late. It is refused at its deadline, which slows its sender down.
       if (call.id === 0 || requester?.isOver || giveUpMs - this.#clock.nowMs() < timeoutMs / 2) continue;
       call.lastFailure = undefined;
@@ -329,14 +307,8 @@ export class CallStream {
         dueMs = Math.min(dueMs, giveUpMs);
       }
     }
-    this.#sendUnsent();
-    // While a node is frozen, nothing leaves the lines.
-    for (const line of this.#unsent.lines())
-      line.filter(({ call, cost, line: share }) => {
-        if (call.id === 0) share.count(-1, -cost);
-        return call.id > 0;
-      });
-    this.#unsent.prune();
-    this.#sweepBy(this.#unsent.open > 0 ? nowMs + SWEEP_MS : Math.max(dueMs, nowMs + SWEEP_MS));
+    this.#sendLongWrites();
+    this.#longWrites.prune((call) => call.id === 0);
+    this.#sweepBy(this.#longWrites.isEmpty ? Math.max(dueMs, nowMs + SWEEP_MS) : nowMs + SWEEP_MS);
   }
 }
