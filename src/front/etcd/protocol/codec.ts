@@ -225,6 +225,11 @@ export function encodeFrame<Name extends MessageName>(name: Name, message: Spars
   return parts.length > 1 ? Buffer.concat(parts) : Buffer.from(first.buffer, first.byteOffset, first.length);
 }
 
+/** The message without gRPC's prefix. */
+export function encode<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
+  return encodeFrame(name, message).subarray(PREFIX_BYTES);
+}
+
 export function lengthOf(parts: Parts): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
 }

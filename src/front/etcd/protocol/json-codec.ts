@@ -4,12 +4,11 @@ import {
   DEPTH_MAX,
   decode,
   emptyMessage,
-  encodeFrame,
+  encode,
   type Fields,
   isOmitted,
   type MessageField,
   type MessageName,
-  PREFIX_BYTES,
   setField,
 } from "./codec.ts";
 import { type EtcdError, etcdError, invalid } from "./errors.ts";
@@ -26,7 +25,7 @@ const NEEDED = {
 /** A message as etcd's JSON gateway writes it: integers as strings, bytes in base64, and no defaults. */
 export function toJson(name: MessageName, message: Fields): Fields {
   if (message["encoded"] !== undefined)
-    return toJson(name, decode(name, encodeFrame(name, message).subarray(PREFIX_BYTES)) as unknown as Fields);
+    return toJson(name, decode(name, encode(name, message)) as unknown as Fields);
   const json: Fields = {};
   for (const field of FIELDS[name]) {
     const value = message[field.name];

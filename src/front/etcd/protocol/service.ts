@@ -28,10 +28,10 @@ export interface DoorCall {
    * the first use, which is costly, so a method that only waits for the store passes `options` instead.
    */
   readonly signal: AbortSignal;
-  /** The caller's deadline on the door's clock, if it has one. */
-  readonly deadlineMs: number | undefined;
   /** For the next request to the store: the time until the deadline, or the door's own limit if that is less. */
   readonly options: RequestOptions & { readonly timeoutMs: number };
+  /** The same for a request that deletes a range. It may take far longer, but not beyond the deadline. */
+  readonly rangeDeleteOptions: DoorCall["options"];
   /** The level of a read that etcd answers from the member's own state. It needs no leader. */
   readonly serializable: ReadLevel;
   header(revision: number): ResponseHeader;

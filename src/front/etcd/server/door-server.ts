@@ -64,7 +64,7 @@ export class DoorServer {
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers, {
-      KV: kvService(options.txnOperationsMax, clock),
+      KV: kvService(options.txnOperationsMax),
       Maintenance: {
         ...maintenanceService(node, options.version, () => this.#measuredStatus()),
         Snapshot: options.snapshot,

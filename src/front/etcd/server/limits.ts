@@ -37,6 +37,8 @@ export const SHORT_STALL_MS = 2_000;
 export const NEARLY_FULL_SHARE = 0.75;
 /** How long a request to the store may take. etcd gives up after the same time. */
 export const REQUEST_MS = 7_000;
+/** The same for a request that deletes a range. It is enough for many millions of keys. */
+export const RANGE_DELETE_MS = 600_000;
 /** How long the node may lack a leader before calls that ask for one end. An election takes far less. */
 export const LEADERLESS_MS = 3_000;
 /** How long the node may leave the door's question unanswered before the door sends its callers to the other members. */

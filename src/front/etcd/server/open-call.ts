@@ -16,6 +16,7 @@ import {
   BYTES_PER_CALL,
   HELD_BYTES_MAX,
   limitFor,
+  RANGE_DELETE_MS,
   REQUEST_MS,
   SHORT_STALL_MS,
   SMALL_MESSAGE_BYTES_MAX,
@@ -126,9 +127,17 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   get options(): DoorCall["options"] {
-    if (this.deadlineMs === undefined) return { timeoutMs: REQUEST_MS, requester: this };
+    return this.#optionsWithin(REQUEST_MS);
+  }
+
+  get rangeDeleteOptions(): DoorCall["options"] {
+    return this.#optionsWithin(RANGE_DELETE_MS);
+  }
+
+  #optionsWithin(limitMs: number): DoorCall["options"] {
+    if (this.deadlineMs === undefined) return { timeoutMs: limitMs, requester: this };
     const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
-    return { timeoutMs: Math.max(1, Math.min(REQUEST_MS, leftMs)), requester: this };
+    return { timeoutMs: Math.max(1, Math.min(limitMs, leftMs)), requester: this };
   }
 
   /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { encodeFrame, PREFIX_BYTES } from "../protocol/codec.ts";
+import { encode } from "../protocol/codec.ts";
 import type { HashKVResponse } from "../protocol/messages.generated.ts";
 import type { DoorCall } from "../protocol/service.ts";
 import { readable, revisionError } from "./floor.ts";
@@ -23,7 +23,7 @@ export async function hashKeys(wanted: number, call: DoorCall): Promise<HashKVRe
     call.signal.throwIfAborted();
     const kvs = items.map(({ key, record }) => keyValueOf(key, record));
     // Without the frame's prefix, the bytes do not depend on where a page ends.
-    hash.update(encodeFrame("RangeResponse", { kvs }).subarray(PREFIX_BYTES));
+    hash.update(encode("RangeResponse", { kvs }));
   }
   return {
     header: call.header(revisions.revision),

@@ -1,4 +1,3 @@
-import type { Clock } from "../../../core/base/seams.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { etcdError, isEtcdError } from "../protocol/errors.ts";
 import type {
@@ -21,11 +20,8 @@ import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
 import { txn } from "./txn.ts";
 
-/** The longest wait for a range delete. It is enough for many millions of keys. */
-const DELETE_MS = 600_000;
-
 /** etcd's service KV. It refuses a transaction with more operations than this. */
-export function kvService(txnOperationsMax: number, clock: Clock): Service<"KV"> {
+export function kvService(txnOperationsMax: number): Service<"KV"> {
   const lists = new ListCounts();
   return {
     async Range(request, call) {
@@ -39,7 +35,7 @@ export function kvService(txnOperationsMax: number, clock: Clock): Service<"KV">
       for await (const rangeResponse of rangeParts(request, call, lists)) yield { rangeResponse };
     },
     Put: put,
-    DeleteRange: (request, call) => deleteRange(request, call, clock),
+    DeleteRange: deleteRange,
     async Txn(request, call) {
       checkTxn(request, txnOperationsMax);
       checkPermitted(request, call.rights);
@@ -76,7 +72,6 @@ async function putInTxn(
 async function deleteRange(
   request: DeleteRangeRequest,
   call: DoorCall,
-  clock: Clock,
 ): Promise<Sparse<DeleteRangeResponse>> {
   checkKey(request);
   const interval = intervalOf(request);
@@ -89,12 +84,7 @@ async function deleteRange(
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
   const { revision, count } = await call.auditedClient.deleteRange({
-    ...call.options,
-    // A large delete takes longer than other requests. It must not begin after its caller was told of a time-out.
-    timeoutMs: Math.max(
-      1,
-      Math.min(DELETE_MS, Math.ceil((call.deadlineMs ?? Number.POSITIVE_INFINITY) - clock.nowMs())),
-    ),
+    ...call.rangeDeleteOptions,
     ...boundsOf(interval),
   });
   return { header: call.header(revision), deleted: count };

@@ -10,9 +10,12 @@ import { operationsOf, storeTxn } from "./txn-request.ts";
 
 /** Runs a checked transaction as one write of the store, and then reads the records that its reply needs. */
 export async function txn(request: TxnRequest, call: DoorCall): Promise<Sparse<TxnResponse>> {
-  const revisions = operationsOf(request).flatMap(({ requestRange }) => requestRange?.revision ?? []);
+  const operations = operationsOf(request);
+  const revisions = operations.flatMap(({ requestRange }) => requestRange?.revision ?? []);
   if (revisions.some((revision) => revision > 0)) await checkRevisions(request, revisions, call);
-  const reply = new TxnReply(call, request, await run(storeTxn(request), call));
+  const deletesRange = operations.some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
+  const options = deletesRange ? call.rangeDeleteOptions : call.options;
+  const reply = new TxnReply(call, request, await run(storeTxn(request), call, options));
   return reply.build().catch((error: unknown) => {
     // Every other error would promise that nothing was written.
     throw reply.hasChanged ? etcdError("timeout") : error;
@@ -23,17 +26,21 @@ export async function txn(request: TxnRequest, call: DoorCall): Promise<Sparse<T
 async function checkRevisions(request: TxnRequest, wanted: readonly number[], call: DoorCall): Promise<void> {
   const revisions = await readable(call);
   if (wanted.every((revision) => revisionError(revision, revisions) === undefined)) return;
-  const outcome = await run(storeTxn(request, { isDryRun: true }), call);
+  const outcome = await run(storeTxn(request, { isDryRun: true }), call, call.options);
   for (const { operation } of stepsOf(request, outcome)) {
     const refusal = revisionError(operation.requestRange?.revision ?? 0, revisions);
     if (refusal !== undefined) throw refusal;
   }
 }
 
-async function run(request: StoreTxn, call: DoorCall): Promise<TxnResult & { readonly revision: number }> {
+async function run(
+  request: StoreTxn,
+  call: DoorCall,
+  options: DoorCall["options"],
+): Promise<TxnResult & { readonly revision: number }> {
   // The store refuses such a transaction, and etcd answers it.
   if (namesNoKey(request)) return { ...emptyOutcome(request), revision: (await readable(call)).revision };
-  return call.auditedClient.txn(request, call.options).catch((error: unknown) => {
+  return call.auditedClient.txn(request, options).catch((error: unknown) => {
     throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
   });
 }

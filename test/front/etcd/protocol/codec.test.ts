@@ -5,11 +5,10 @@ import t from "tap";
 import {
   decode,
   emptyMessage,
-  encodeFrame,
+  encode,
   type Fields,
   type MessageField,
   type MessageName,
-  PREFIX_BYTES,
   setField,
 } from "../../../../src/front/etcd/protocol/codec.ts";
 import { EtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
@@ -21,8 +20,6 @@ const NAMES = Object.keys(FIELDS) as MessageName[];
 const { root } = protobuf.parse(readFileSync("src/front/etcd/protocol/etcd.proto", "utf8"), {
   keepCase: true,
 });
-const encode = (name: MessageName, message: object): Buffer =>
-  encodeFrame(name, message).subarray(PREFIX_BYTES);
 
 function drawOf(field: MessageField, depth: number): fc.Arbitrary<unknown> {
   switch (field.kind) {

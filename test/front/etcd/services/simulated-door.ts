@@ -1,11 +1,6 @@
 import type { Test } from "tap";
 import type { Client } from "../../../../src/client/client.ts";
-import {
-  decode,
-  encodeFrame,
-  type MessageName,
-  PREFIX_BYTES,
-} from "../../../../src/front/etcd/protocol/codec.ts";
+import { decode, encode, type MessageName } from "../../../../src/front/etcd/protocol/codec.ts";
 import { toEtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
 import type { RequestOf, ResponseOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
 import {
@@ -17,7 +12,6 @@ import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
 import type { DoorCall } from "../../../../src/front/etcd/protocol/service.ts";
 import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
 import { leaseService } from "../../../../src/front/etcd/services/lease-service.ts";
-import { SystemClock } from "../../../../src/system/io/system-clock.ts";
 import { threeNodes } from "../../../client/world.ts";
 
 type Unary =
@@ -34,7 +28,7 @@ export function pairs(kvs: readonly (KeyValue | undefined)[] = []): string[] {
 
 /** The message as its receiver sees it, with all defaults. */
 export function sent<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Messages[Name] {
-  return decode(name, encodeFrame(name, message).subarray(PREFIX_BYTES));
+  return decode(name, encode(name, message));
 }
 
 /** A call without a deadline or a limit on its memory. */
@@ -45,8 +39,8 @@ export function callOf(client: Client): DoorCall {
     rights: undefined,
     source: "",
     signal: new AbortController().signal,
-    deadlineMs: undefined,
     options: { timeoutMs: 7000 },
+    rangeDeleteOptions: { timeoutMs: 600_000 },
     serializable: "sequential",
     header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
     hold: () => {},
@@ -63,7 +57,7 @@ export class SimulatedDoor {
   heldBytes = 0;
   readonly leases = leaseService(this);
   readonly #methods: Record<string, unknown> = {
-    ...kvService(128, new SystemClock()),
+    ...kvService(128),
     ...this.leases,
   };
 

@@ -118,3 +118,17 @@ t.test("a principal's transaction that reads beyond its prefix writes nothing", 
   const { responses } = await door.ask("KV.Txn", { success: [put("app/a"), own] });
   t.same(pairs(responses[1]?.responseRange?.kvs), ["app/a=new"]);
 });
+
+t.test("a transaction that deletes a range may take longer than other requests", async (t) => {
+  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3");
+  const { world } = door.store;
+  const { leader } = world;
+  world.leader = undefined;
+  world.after(20_000, () => {
+    world.leader = leader;
+  });
+  await t.rejects(door.ask("KV.Txn", { success: [remove("c")] }), { code: "Unavailable" });
+  t.match(await door.ask("KV.Txn", { success: [remove("a", "c")] }), {
+    responses: [{ responseDeleteRange: { deleted: 2 } }],
+  });
+});
