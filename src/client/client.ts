@@ -231,7 +231,7 @@ export class Client {
   }
 
   /**
-   * Like `limitedTo`, for kvd's own gateway and door. The node counts the view's requests for the principal of `rights`, and
+   * Like `limitedTo`, for kvd's own front process. The node counts the view's requests for the principal of `rights`, and
    * writes `source` into the audit trail. A view of a restricted view keeps that one's rights.
    */
   onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {

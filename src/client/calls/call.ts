@@ -55,7 +55,7 @@ export interface CallOptions {
   readonly giveUpMs: number;
   /** How long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
-  /** The principal for which a gateway or a door asks. */
+  /** The principal for which a front asks. */
   readonly reader?: string | undefined;
   readonly requester?: Requester | undefined;
   /** The operation of a write. */

@@ -25,7 +25,7 @@ const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
-/** What a gateway or a door tells its node about a client, besides its principal. */
+/** What a front tells its node about a client, besides its principal. */
 export interface Proxied {
   /** The client's IP address, for the audit trail. */
   readonly source?: string | undefined;
@@ -38,7 +38,7 @@ export interface ClientSession {
   readonly options: ClientOptions;
   /** The rights that requests are restricted to; undefined: no restriction. */
   readonly rights: Rights | undefined;
-  /** Set for a view that acts for a client of a gateway or a door. */
+  /** Set for a view that acts for a client of a front. */
   readonly proxy?: Proxied | undefined;
   /** The group of all requests; by default each goes where its keys are. */
   readonly group?: GroupId;

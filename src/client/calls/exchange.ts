@@ -24,7 +24,7 @@ export interface ExchangeContext {
   readonly writer: Writer;
   /** The principal for which a restricted view writes. A node accepts this only from its own HTTP gateway. */
   readonly principal: string | undefined;
-  /** For a client of a gateway or a door: its principal, which the node counts reads for, and its address. */
+  /** For a client of a front: its principal, which the node counts reads for, and its address. */
   readonly reader: string | undefined;
   readonly source: string | undefined;
   /** The default time-out of a request. */

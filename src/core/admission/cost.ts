@@ -58,7 +58,7 @@ export function costOf(request: Request, operation: Operation | undefined): numb
 }
 
 /**
- * The cost of a request that a gateway or a door makes for one of its callers. There a page of past changes is queued too:
+ * The cost of a request that a front makes for one of its callers. There a page of past changes is queued too:
  * each watcher that has fallen behind reads its own, and hundreds of those would fill the one link to the node.
  */
 export function proxiedCostOf(request: Request, operation: Operation | undefined): number | undefined {

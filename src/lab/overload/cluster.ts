@@ -142,7 +142,7 @@ export class SlowCluster {
     this.#fronts.set(host, stream.other);
     const charge = (payload: Uint8Array): void =>
       host.processor.charge(costMsOf(payload) * (payload[0] === MESSAGE_TYPE.rangeReply ? 1 : STREAM_SHARE));
-    const doorStream: MessageStream = {
+    const frontStream: MessageStream = {
       unsentBytes: 0,
       flush: () => stream.flush(),
       send: (head, body) => {
@@ -155,7 +155,7 @@ export class SlowCluster {
           handler(message);
         }),
     };
-    return { doorStream, localPrincipal: { id: "(front)", verifier: EMPTY_BYTES } };
+    return { frontStream, localPrincipal: { id: "(front)", verifier: EMPTY_BYTES } };
   }
 
   /** Runs one step after the other, beside the story. */

@@ -52,7 +52,7 @@ export interface MemberOptions extends WorldContext {
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots">;
   readonly sizes?: Sizes;
   /** Makes the node's end of the stream to its front, if it has one. */
-  readonly openFront?: (host: Host) => Pick<NodeDeps, "doorStream" | "localPrincipal">;
+  readonly openFront?: (host: Host) => Pick<NodeDeps, "frontStream" | "localPrincipal">;
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */

@@ -125,7 +125,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       storage,
       marks: openMarks(config.data_dir),
       network,
-      doorStream: front?.stream,
+      frontStream: front?.stream,
       onPrincipalsChanged: () => front?.onPrincipalsChanged(),
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),

@@ -35,8 +35,8 @@ export const DRAIN_MS = 4 * TICK_MS;
 /** The sender that the alarm of overload names for handshakes. */
 const NEW_CLIENTS = "(new clients)";
 
-/** The door has no socket. This stands for its address. */
-export const DOOR_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
+/** The front has no socket. This stands for its address. */
+export const FRONT_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
 
 /** The parts to which the loop gives inputs and ticks. */
 interface LoopParts {
@@ -101,10 +101,10 @@ export class Loop {
   }
 
   start(): void {
-    const { network, doorStream } = this.#context;
+    const { network, frontStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
     // The queue drops what does not fit, and the stream would not send that again.
-    doorStream?.onMessage((message) => this.#onDatagram(message, DOOR_ADDRESS));
+    frontStream?.onMessage((message) => this.#onDatagram(message, FRONT_ADDRESS));
     this.#ticker.start();
     this.#iterations.schedule();
   }

@@ -41,8 +41,8 @@ export interface NodeDeps {
   /** Absent where the storage has no directory. */
   readonly marks?: DirectoryMarks;
   readonly network: Network;
-  /** Leads to the etcd door, which acts as `localPrincipal`. Absent without a door. */
-  readonly doorStream?: MessageStream | undefined;
+  /** Leads to the front process, which acts as `localPrincipal`. Absent if the node has no TCP port. */
+  readonly frontStream?: MessageStream | undefined;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;
   readonly openTransport: TransportFactory;

@@ -30,7 +30,7 @@ import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
 import { Space } from "./health/space.ts";
 import { Status } from "./health/status.ts";
-import { DOOR_ADDRESS, Loop } from "./loop.ts";
+import { FRONT_ADDRESS, Loop } from "./loop.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -257,18 +257,19 @@ export class KvdNode {
   }
 }
 
-/** A node with a door has one more link, over the stream between the two. */
+/** A node with a front has one more link, over the stream between the two. */
 function transportFactoryOf({
   openTransport,
-  doorStream: stream,
+  frontStream: stream,
   localPrincipal,
 }: NodeDeps): TransportFactory {
   if (stream === undefined) return openTransport;
   const remote: Remote = localPrincipal
     ? { kind: "principal", id: localPrincipal.id, secret: localPrincipal.verifier }
     : UNPROVEN;
-  const door = { stream, address: DOOR_ADDRESS, remote };
-  return (options, services) => new StreamTransport(openTransport(options, services), door, services.handler);
+  const front = { stream, address: FRONT_ADDRESS, remote };
+  return (options, services) =>
+    new StreamTransport(openTransport(options, services), front, services.handler);
 }
 
 function openHealth(

@@ -67,7 +67,7 @@ export class LinkRights {
     return senderName(trustedRights(id)) === name ? trustedRights(id) : rightsOf(id);
   }
 
-  /** The rights of the caller for whom the etcd door asks. Undefined on other links, and for the door's own requests. */
+  /** The rights of the caller for whom the front asks. Undefined on other links, and for the front's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
     if (this.#keyring === undefined || !isStreamLink(link)) return undefined;
     const name = request.kind === "mutate" ? request.principal : request.reader;

@@ -165,7 +165,7 @@ export class AdmissionControl {
   }
 
   #isFrontBehind(): boolean {
-    return (this.#context.doorStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
+    return (this.#context.frontStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
   /** A repeat would only wait here again, so the front passes this refusal on. */

@@ -23,7 +23,7 @@ async function openDoor(t: Test) {
   const follower = cluster.nodes.findIndex((node) => node.status().role !== "leader");
   const [node, stream] = [
     present(cluster.nodes[follower], "one follows"),
-    present(cluster.doorStreams[follower], "one follows"),
+    present(cluster.frontStreams[follower], "one follows"),
   ];
   const client = cluster.door(follower);
   const over = new AbortController();

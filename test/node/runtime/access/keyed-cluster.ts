@@ -51,7 +51,7 @@ export class KeyedCluster {
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
   readonly clusterKey = this.#random.bytes(32);
   /** For each node, the end of the stream that its door would hold. */
-  readonly doorStreams: MemoryStream[] = [];
+  readonly frontStreams: MemoryStream[] = [];
   /** The length of each reliable message over the network. */
   readonly sent: number[] = [];
   readonly nodes: KvdNode[] = [];
@@ -97,15 +97,15 @@ export class KeyedCluster {
         snapshotPeriod: LONG,
         ...this.#options,
       };
-      const doorStream = new MemoryStream(host);
-      this.doorStreams[index] = doorStream.other;
+      const frontStream = new MemoryStream(host);
+      this.frontStreams[index] = frontStream.other;
       const start = (): void =>
         host.start(() =>
           disk.open((storage) => {
             this.nodes[index] = new KvdNode(options, {
               ...this.#seams(host, address),
               storage,
-              doorStream,
+              frontStream,
               localPrincipal: { id: "(door)", verifier: this.clusterKey },
               keys: { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
               log: (_level, event) => this.events.push(event),
@@ -147,7 +147,7 @@ export class KeyedCluster {
 
   /** The clients of a node's front. They replace any earlier ones. */
   front(index: number) {
-    const [stream, system] = [present(this.doorStreams[index], "the node exists"), this.seams()];
+    const [stream, system] = [present(this.frontStreams[index], "the node exists"), this.seams()];
     stream.timers = system.timers;
     return streamClients(stream, present(this.endpoints[index], "the node exists"), system);
   }

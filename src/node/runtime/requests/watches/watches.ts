@@ -33,7 +33,7 @@ const PREVIOUS_COST = 4;
 /** Bookmarks that are kept for the next requests of watches. */
 const BOOKMARKS_MAX = 256;
 /** While the front has this much to read, its polls wait. One large change can be due at thousands of them. */
-const UNREAD_BYTES_MAX = 4 * 2 ** 20;
+const UNREAD_BEFORE_POLL_BYTES_MAX = 4 * 2 ** 20;
 
 /** A row inside a revision, and how many events of a watch's interval that revision has before it. */
 interface Bookmark {
@@ -277,10 +277,10 @@ export class Watches {
     return waiting;
   }
 
-  /** A watch that does not wait has passed the queue, and the door has only a few that take parts. */
+  /** A watch that does not wait has passed the queue, and the front has only a few that take parts. */
   #awaitsFront({ origin, request }: Watch): boolean {
     if (!isStreamLink(origin.link) || request.waitMs === 0 || request.inParts) return false;
-    return (this.#context.doorStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
+    return (this.#context.frontStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
   }
 
   /** Advances one watch through the old events. Returns the cost, in events. */
