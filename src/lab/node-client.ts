@@ -21,7 +21,7 @@ export interface NodeRead {
   readonly revision: number;
 }
 
-/** A client that sends every request to one node. The library's client would turn to another node after a failure. */
+/** A client that sends every request to one node. The library's client would switch to another node after a failure. */
 export class NodeClient {
   readonly #address: Address;
   readonly #clock: ClientSystem["clock"];

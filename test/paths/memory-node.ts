@@ -84,7 +84,7 @@ export class MemoryNode {
         random: new SystemRandom(),
         crypto,
         retire: (_why, reason) => end(reason),
-        fence: end,
+        quarantine: end,
         log: () => undefined,
         isSameHost: () => false,
         unfragmentedBytes,

@@ -8,7 +8,7 @@ import { withLeaseLeft } from "../report/lease-left.ts";
 
 /** All clients share a lane, because each run of a program is a new one. */
 const CLIENTS = "clients";
-/** A group that misses this many of its node's ticks rests. The debugger must not take that for a pause. */
+/** A group that misses this many of its node's ticks is quiescent. The debugger must not take that for a pause. */
 const QUIESCENT_TICKS = 3;
 
 /** The steps and events of a part as lines of a trace, on the capture's time axis. */

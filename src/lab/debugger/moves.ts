@@ -25,7 +25,7 @@ const ROWS_BY_KEY = new Map([
   ["Home", Number.NEGATIVE_INFINITY],
 ]);
 
-/** The change of place that a key causes; undefined when it causes none. Each button stands for a key. */
+/** How a key changes the bookmark; undefined if it does not. Each button stands for a key. */
 export function moveOf(key: string, position: Position): Partial<Bookmark> | undefined {
   const { cursor, why, filter } = position;
   if (key === "w") return { why: cursor };

@@ -9,10 +9,10 @@ export function digestLanes(text: string): readonly number[] {
   let four = 0x03707344;
   for (let index = 0; index < text.length; index++) {
     const unit = text.charCodeAt(index);
-    one = (turned(Math.imul(one ^ unit, 0x9e3779b1), 15) + two) | 0;
-    two = (turned(Math.imul(two ^ unit, 0x85ebca77), 13) + three) | 0;
-    three = (turned(Math.imul(three ^ unit, 0xc2b2ae3d), 17) + four) | 0;
-    four = (turned(Math.imul(four ^ unit, 0x27d4eb2f), 16) + one) | 0;
+    one = (rotated(Math.imul(one ^ unit, 0x9e3779b1), 15) + two) | 0;
+    two = (rotated(Math.imul(two ^ unit, 0x85ebca77), 13) + three) | 0;
+    three = (rotated(Math.imul(three ^ unit, 0xc2b2ae3d), 17) + four) | 0;
+    four = (rotated(Math.imul(four ^ unit, 0x27d4eb2f), 16) + one) | 0;
   }
   return [one ^ three, two ^ four, three, four].map((lane) => finished(lane ^ text.length));
 }
@@ -32,7 +32,7 @@ export function hashIntegers(integers: Int32Array): number {
   return finished(hash);
 }
 
-function turned(value: number, bits: number): number {
+function rotated(value: number, bits: number): number {
   return (value << bits) | (value >>> (32 - bits));
 }
 

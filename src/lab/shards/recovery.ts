@@ -62,7 +62,7 @@ export function awaitMoves(cluster: ShardedCluster): Promise<void> {
 export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
   await awaitRule(cluster, "retired groups are deleted", () => leftovers(cluster));
   await awaitRule(cluster, "leaders are spread evenly", () => unevenLeaders(cluster));
-  await awaitRule(cluster, "idle groups rest", () =>
+  await awaitRule(cluster, "idle groups quiesce", () =>
     cluster.present.flatMap((member) =>
       (member.status()?.groups ?? [])
         .filter(({ id, resting }) => id !== HOME_GROUP && !resting)
@@ -139,7 +139,7 @@ function replicaLines({ present }: ShardedCluster): readonly string[] {
   return present.map((member) => {
     const groups = (member.status()?.groups ?? []).map(
       ({ id, leader, applied, chosen, resting }) =>
-        `${id}: ${applied}/${chosen} under ${leader || "no leader"}${resting ? ", rests" : ""}`,
+        `${id}: ${applied}/${chosen} under ${leader || "no leader"}${resting ? ", quiescent" : ""}`,
     );
     return `${member.name}  ${groups.join("; ")}`;
   });

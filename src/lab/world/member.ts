@@ -297,7 +297,7 @@ export class Member {
         onStep: (step) => this.#onStep(step),
         recorder: this.#options.openRecorder?.(storage.identity),
         retire: (_why, reason) => this.#retire(reason),
-        fence: (reason: string) => {
+        quarantine: (reason: string) => {
           throw new Violation("I18 all members compute the same state", `${this.name}: ${reason}`);
         },
       },

@@ -142,7 +142,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
       principalsFile: keys && principalsFile(config.data_dir, log),
       retire: retirement(lastWords, config.data_dir, exit),
-      fence: fencing(lastWords, config.data_dir),
+      quarantine: quarantining(lastWords, config.data_dir),
     },
   );
   // Install the handlers before announcing the start.
@@ -371,7 +371,7 @@ function retirement(lastWords: LastWords, directory: string, exit: Exit): Retire
 }
 
 /** Marks the state as wrong and kills the process. After a restart the node votes but serves no clients. */
-function fencing(lastWords: LastWords, directory: string): NodeDeps["fence"] {
+function quarantining(lastWords: LastWords, directory: string): NodeDeps["quarantine"] {
   const end = failStop(lastWords);
   return (reason, group) => {
     markQuarantined(groupPath(directory, group), reason);

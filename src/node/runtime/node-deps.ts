@@ -52,7 +52,7 @@ export interface NodeDeps {
   readonly crypto: Crypto;
   readonly retire: Retire;
   /** Ends the process, because its state of this group is wrong: no later one may use it. */
-  readonly fence: (reason: string, group: GroupId) => never;
+  readonly quarantine: (reason: string, group: GroupId) => never;
   readonly log: Log;
   /** Whether an address is on this machine, where large datagrams are cheap. */
   readonly isSameHost: (address: Address) => boolean;

@@ -22,7 +22,7 @@ export interface SessionProps {
   readonly session: Session;
 }
 
-/** Keeps the place, and mirrors it in the address of the page. */
+/** Keeps the bookmark, and mirrors it in the address of the page. */
 export function useSession(timeline: Timeline): Session {
   const [bookmark, setBookmark] = useState(() => bookmarkOf(location.hash, timeline));
   const { cursor, why, filter } = bookmark;

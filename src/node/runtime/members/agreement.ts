@@ -119,7 +119,7 @@ export class Agreement {
     const own = this.#context.state.hashes.at(at);
     if (own === undefined || own.hash === hash) return;
     const hashes = `${formatStateHash(own.hash)} instead of ${formatStateHash(hash)}`;
-    this.#context.fence(
+    this.#context.quarantine(
       `the state differs from the majority's after the slots below ${at}: its hash is ${hashes}`,
       this.#context.group,
     );

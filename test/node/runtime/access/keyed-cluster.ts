@@ -112,7 +112,7 @@ export class KeyedCluster {
               isSameHost: () => false,
               disk: () => ROOMY,
               retire: fail,
-              fence: fail,
+              quarantine: fail,
             });
             this.nodes[index].start();
           }, fail),

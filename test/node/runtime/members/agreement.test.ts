@@ -13,7 +13,7 @@ const point = (at: number, hash = hashAt(at)): StatePoint => ({ at: slot(at), ha
 /** One of `voters` voters that has applied up to `watermark`, and knows the hashes from `from` on. */
 function member(voters: number, watermark: number, from = 1) {
   const alarms = new Map<string, string>();
-  const fenced: string[] = [];
+  const quarantined: string[] = [];
   const agreement = new Agreement(
     fakeContext({
       self: SELF,
@@ -21,9 +21,9 @@ function member(voters: number, watermark: number, from = 1) {
         raise: (subject, text) => void alarms.set(subject, text),
         clear: (subject) => void alarms.delete(subject),
       },
-      fence: (reason) => {
-        fenced.push(reason);
-        throw new Error("fenced");
+      quarantine: (reason) => {
+        quarantined.push(reason);
+        throw new Error("quarantined");
       },
       groupRoster: { members: membershipOf(voters).members, nameOf: (node) => `n${node}` },
       state: {
@@ -35,7 +35,7 @@ function member(voters: number, watermark: number, from = 1) {
       },
     }),
   );
-  return { agreement, alarms, fenced };
+  return { agreement, alarms, quarantined };
 }
 
 t.test("a leader says up to where a majority has the hash that it has", async (t) => {
@@ -55,14 +55,14 @@ t.test("a leader says up to where a majority has the hash that it has", async (t
   t.equal(even.agreed, undefined, "half of the voters are not a majority");
 });
 
-t.test("a member whose hash is another than a majority's fences itself", async (t) => {
-  const { agreement, fenced } = member(3, 100, 20);
+t.test("a member whose hash is another than a majority's puts itself in quarantine", async (t) => {
+  const { agreement, quarantined } = member(3, 100, 20);
   agreement.onAgreed(point(100));
   agreement.onAgreed(point(10, 7));
   agreement.onAgreed(point(101, 7));
-  t.same(fenced, [], "what is not known any more, or not yet, proves nothing");
-  t.throws(() => agreement.onHeard(nodeId(2), "heartbeat", point(60, 7), 0), /fenced/);
-  t.match(fenced, [/slots below 60: its hash is 00000000000744 instead of 00000000000007/]);
+  t.same(quarantined, [], "what is not known any more, or not yet, proves nothing");
+  t.throws(() => agreement.onHeard(nodeId(2), "heartbeat", point(60, 7), 0), /quarantined/);
+  t.match(quarantined, [/slots below 60: its hash is 00000000000744 instead of 00000000000007/]);
 });
 
 t.test("a leader raises an alarm for a member that differs, and does not count it", async (t) => {
@@ -76,7 +76,7 @@ t.test("a leader raises an alarm for a member that differs, and does not count i
 });
 
 t.test("a leader that most voters differ from hands over, once a minute", async (t) => {
-  const { agreement, fenced } = member(3, 100);
+  const { agreement, quarantined } = member(3, 100);
   const differs = (node: number, at: number, nowMs: number): boolean =>
     agreement.onHeard(nodeId(node), "heartbeat-ack", point(at, 7), nowMs);
   t.equal(differs(2, 50, 1_000), false, "one of two is not most");
@@ -84,7 +84,7 @@ t.test("a leader that most voters differ from hands over, once a minute", async 
   t.equal(differs(3, 60, 60_000), false);
   t.equal(differs(3, 60, 61_000), true);
   t.equal(agreement.agreed, undefined);
-  t.same(fenced, [], "which of them is wrong the next leader will find");
+  t.same(quarantined, [], "which of them is wrong the next leader will find");
 });
 
 t.test("followers send their hash, leaders the agreed one, and neither sends an empty one", async (t) => {
