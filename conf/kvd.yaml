@@ -109,7 +109,7 @@ security: auto
   # A size; by default unlimited.
   # quota: 8GiB
 
-# Your own PEM files for TLS. Replaced files are loaded within 10 seconds. Without these settings the node uses tls.pem
+# Your own PEM files for TLS. Replaced files are loaded within five seconds. Without these settings the node uses tls.pem
 # in its data directory, which comes from its node file or from `kvadm cert renew`.
 # tls:
   # A certificate chain and its private key; set both or neither.
