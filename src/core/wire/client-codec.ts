@@ -4,16 +4,14 @@ import type { ReplyHead } from "./clients/common-fields.ts";
 import { readRouted, routedPayload } from "./clients/shard-codec.ts";
 import { readFastReply, writeFastReply } from "./fast-path/fast-replies.ts";
 import { readFastRequest, writeFastRequest } from "./fast-path/fast-requests.ts";
-import { malformed } from "./fields.ts";
-import { decodeBytes, MESSAGE_TYPE } from "./payload.ts";
+import { decodeBytes, MESSAGE_TYPE, readerByType } from "./payload.ts";
 import { REPLIES, replyDeclarationOf } from "./replies.ts";
 import type { Reply } from "./reply-messages.ts";
 import type { Request } from "./request-messages.ts";
 import { declarationOf, REQUESTS } from "./requests.ts";
 
-/** Both are indexed by the first byte of the payload. */
-const REQUEST_READERS = readersOf(Object.values(REQUESTS));
-const REPLY_READERS = readersOf(Object.values(REPLIES));
+const readQuestion = readerByType<Request>(Object.values(REQUESTS), "a request");
+const readReply = readerByType<Reply>(Object.values(REPLIES), "a reply");
 
 /** The payload of a client's request. */
 export function encodeRequest(request: Request): Uint8Array {
@@ -39,12 +37,6 @@ function readRequest(reader: protobuf.Reader): Request {
   return readQuestion(reader);
 }
 
-function readQuestion(reader: protobuf.Reader): Request {
-  const type = reader.uint32();
-  const read = REQUEST_READERS[type] ?? malformed(`message type ${type} is not a request`);
-  return read(reader);
-}
-
 /** The payload of a reply. */
 export function encodeReply(reply: Reply): Uint8Array {
   return writeFastReply(reply) ?? encodeAnyReply(reply);
@@ -64,18 +56,4 @@ export function decodeReply(payload: Uint8Array): Reply | string {
 
 export function decodeAnyReply(payload: Uint8Array): Reply | string {
   return decodeBytes(payload, readReply);
-}
-
-function readReply(reader: protobuf.Reader): Reply {
-  const type = reader.uint32();
-  const read = REPLY_READERS[type] ?? malformed(`message type ${type} is not a reply`);
-  return read(reader);
-}
-
-type Read<Message> = (reader: protobuf.Reader) => Message;
-
-function readersOf<Message>(declarations: readonly { type: number; read: Read<Message> }[]): Read<Message>[] {
-  const readers: Read<Message>[] = [];
-  for (const { type, read } of declarations) readers[type] = read;
-  return readers;
 }

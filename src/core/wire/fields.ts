@@ -9,6 +9,7 @@ import {
   type NodeId,
   type Slot,
 } from "../base/ids.ts";
+import { decodeShape, type Shape } from "../base/shape.ts";
 
 /** An invalid field. The entry point of the decoder catches this error and returns its message as the reason. */
 export class MalformedError extends Error {
@@ -82,6 +83,11 @@ export function bytesField(value: Uint8Array | null | undefined): Uint8Array {
 export function sizedField(value: Uint8Array, length: number, name: string): Uint8Array {
   if (value.length !== length) malformed(`${name} has ${value.length} bytes, not ${length}`);
   return value;
+}
+
+export function shapeField<Value extends object>(shape: Shape<Value>, bytes: Uint8Array): Value {
+  const value = decodeShape(shape, bytesField(bytes));
+  return typeof value === "string" ? malformed(value) : value;
 }
 
 export function textField(value: string, lengthMax: number, name: string): string {

@@ -1,6 +1,6 @@
 import protobuf from "protobufjs/minimal.js";
 import { MESSAGE_BYTES_MAX } from "../base/limits.ts";
-import { MalformedError } from "./fields.ts";
+import { MalformedError, malformed } from "./fields.ts";
 import { GatheringWriter } from "./gathering-writer.ts";
 
 /** The first byte of a payload, as the table at the head of kvd.proto lists them. */
@@ -101,6 +101,32 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
 /** The part of a generated message type that kvd uses. */
 export interface Body<Properties> {
   encode(message: Properties, writer: protobuf.Writer): protobuf.Writer;
+}
+
+/** Reads the payloads of one type. */
+export interface PayloadReader<Made> {
+  /** The first byte of the payload. */
+  readonly type: number;
+  /** Reads what follows that byte; throws MalformedError. */
+  read(reader: protobuf.Reader): Made;
+}
+
+export interface PayloadCodec<Made> extends PayloadReader<Made> {
+  encode(made: Made): Uint8Array;
+}
+
+/** Reads a payload with the codec for its first byte. `expected` names these payloads in the refusal of any other. */
+export function readerByType<Made>(
+  codecs: readonly PayloadReader<Made>[],
+  expected: string,
+): PayloadReader<Made>["read"] {
+  const readers: PayloadReader<Made>["read"][] = [];
+  for (const { type, read } of codecs) readers[type] = read;
+  return (reader) => {
+    const type = reader.uint32();
+    const read = readers[type] ?? malformed(`message type ${type} is not ${expected}`);
+    return read(reader);
+  };
 }
 
 // All messages share this writer, so its buffer has to grow only once.

@@ -8,27 +8,31 @@ import {
   type ReplyHead,
   withHead,
 } from "./clients/common-fields.ts";
-import { eventsBody, eventsField, historyField, historyReplyBody } from "./clients/history-fields.ts";
+import { EVENT, eventsBody, eventsField } from "./clients/history-fields.ts";
 import { rangeField, rangeReplyBody, recordAnswerField, recordBody } from "./clients/key-fields.ts";
-import { leasesField, leasesReplyBody } from "./clients/lease-fields.ts";
-import { membersBody, membersField } from "./clients/member-fields.ts";
-import { principalsField, principalsReplyBody } from "./clients/principal-fields.ts";
-import { type FreshnessBody, freshnessBody, withFreshness } from "./clients/read-fields.ts";
+import { LEASE } from "./clients/lease-fields.ts";
+import { MEMBERS_VIEW } from "./clients/member-fields.ts";
+import { PRINCIPAL } from "./clients/principal-fields.ts";
+import { type FreshnessBody, freshnessBody, hasFreshness, withFreshness } from "./clients/read-fields.ts";
 import { pongBody, pongField, STATUS } from "./clients/status-fields.ts";
-import {
-  chunkBody,
-  chunkField,
-  hashBody,
-  hashField,
-  logBody,
-  logField,
-  snapshotBody,
-  snapshotField,
-} from "./clients/storage-fields.ts";
+import { KNOWN_STATE, OFFERED_SNAPSHOT, SLOT } from "./clients/storage-fields.ts";
 import { RESULT_REPLY, readResultReply } from "./commands/result-fields.ts";
-import { bytesField, countField, limitFields, sizedField, slotField, textField } from "./fields.ts";
-import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
-import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
+import {
+  type Checks,
+  converted,
+  count,
+  declaredMessage,
+  each,
+  FLAG,
+  optional,
+  sized,
+  slot,
+  text,
+  unchecked,
+} from "./declared-message.ts";
+import { bytesField, limitFields } from "./fields.ts";
+import { CHUNK_CONTENT } from "./members/snapshot-codec.ts";
+import { type Body, encodePayload, MESSAGE_TYPE, type PayloadReader } from "./payload.ts";
 import type { AnswerOf, Freshness, Reply, ReplyBody } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
@@ -36,13 +40,9 @@ import { kvd } from "./schema.generated.js";
 const OTHER_FIELDS_MAX = { events: 10, log: 9, read: 11 } as const;
 
 /** How one kind of reply is written and read. */
-interface Declaration<Answer> {
-  /** The first byte of the payload. */
-  readonly type: number;
+interface Declaration<Answer> extends PayloadReader<Reply> {
   /** The payload, in memory of its own. */
   encode(head: ReplyHead, answer: Answer, freshness: Freshness | undefined): Uint8Array;
-  /** Reads what follows the first byte; throws MalformedError. */
-  read(reader: protobuf.Reader): Reply;
 }
 
 /** A generated message type. */
@@ -51,24 +51,7 @@ interface Message<Properties, Decoded> extends Body<Properties> {
 }
 
 /** Declares a reply that `toBody` converts to its message, and `fromBody` back. */
-function reply<Answer extends ReplyBody, Properties, Decoded extends HeadRead>(
-  type: number,
-  message: Message<Properties, Decoded>,
-  toBody: (head: ReplyHead, answer: Answer) => NoInfer<Properties>,
-  fromBody: (body: NoInfer<Decoded>) => NoInfer<Answer>,
-): Declaration<Answer> {
-  return {
-    type,
-    encode: (head, answer) => encodePayload(type, message, toBody(head, answer)),
-    read(reader) {
-      const body = message.decode(reader);
-      return withHead(body, fromBody(body));
-    },
-  };
-}
-
-/** Like `reply`, for a reply that also says how fresh it is. */
-function freshReply<Answer extends ReplyBody, Properties, Decoded extends HeadRead & FreshnessBody>(
+function handWritten<Answer extends ReplyBody, Properties, Decoded extends HeadRead>(
   type: number,
   message: Message<Properties, Decoded>,
   toBody: (head: ReplyHead, answer: Answer, freshness: FreshnessBody) => NoInfer<Properties>,
@@ -80,9 +63,24 @@ function freshReply<Answer extends ReplyBody, Properties, Decoded extends HeadRe
       encodePayload(type, message, toBody(head, answer, freshnessBody(freshness))),
     read(reader) {
       const body = message.decode(reader);
-      return withFreshness(body, fromBody(body));
+      return hasFreshness(body) ? withFreshness(body, fromBody(body)) : withHead(body, fromBody(body));
     },
   };
+}
+
+/** Declares a reply by a check for each of its fields. */
+function declared<Answer extends ReplyBody, Properties extends object>(
+  type: number,
+  message: Message<Properties, NoInfer<Properties> & HeadRead>,
+  checks: NoInfer<Checks<Properties, Answer>>,
+): Declaration<Answer> {
+  const { read, write } = declaredMessage<Properties, Answer>(checks);
+  return handWritten(
+    type,
+    message,
+    (head, answer: Answer, freshness) => Object.assign(write(answer), head, freshness),
+    read,
+  );
 }
 
 /** Refuses a reply with more than `fieldsMax` fields before it is decoded, which bounds memory. */
@@ -106,95 +104,95 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
     encode: (head, answer) => encodePayload(TYPE.resultReply, RESULT_REPLY, { head, answer }),
     read: (reader) => withHead(...readResultReply(reader)),
   },
-  failure: reply(
+  failure: handWritten(
     TYPE.failureReply,
     kvd.FailureReply,
     (head, { failure }) => failureBody(head, failure),
     (body) => ({ kind: "failure", failure: failureField(body) }),
   ),
-  record: freshReply(TYPE.recordReply, kvd.RecordReply, recordBody, recordAnswerField),
-  range: freshReply(TYPE.rangeReply, kvd.RangeReply, rangeReplyBody, rangeField),
-  floor: freshReply(
-    TYPE.floorReply,
-    kvd.FloorReply,
-    (head, { floor, compacted }, freshness) => ({ ...head, ...freshness, floor, compacted }),
-    ({ floor, compacted }) => ({
-      kind: "floor",
-      floor: countField(floor, "floor"),
-      compacted: countField(compacted, "revision"),
-    }),
-  ),
+  record: handWritten(TYPE.recordReply, kvd.RecordReply, recordBody, recordAnswerField),
+  range: handWritten(TYPE.rangeReply, kvd.RangeReply, rangeReplyBody, rangeField),
+  floor: declared(TYPE.floorReply, kvd.FloorReply, {
+    kind: () => "floor",
+    floor: count("floor"),
+    compacted: count("revision"),
+  }),
   leases: bounded(
     LEASES_PAGE_MAX + OTHER_FIELDS_MAX.read,
-    freshReply(TYPE.leasesReply, kvd.LeasesReply, leasesReplyBody, leasesField),
+    declared(TYPE.leasesReply, kvd.LeasesReply, {
+      kind: () => "leases",
+      leases: each(LEASE),
+      more: unchecked,
+    }),
   ),
   principals: bounded(
     2 * PRINCIPALS_MAX + OTHER_FIELDS_MAX.read,
-    freshReply(TYPE.principalsReply, kvd.PrincipalsReply, principalsReplyBody, principalsField),
+    declared(TYPE.principalsReply, kvd.PrincipalsReply, {
+      kind: () => "principals",
+      principals: each(PRINCIPAL),
+    }),
   ),
   events: bounded(
     EVENTS_PAGE_MAX + OTHER_FIELDS_MAX.events,
-    reply(TYPE.eventsReply, kvd.EventsReply, eventsBody, eventsField),
+    handWritten(TYPE.eventsReply, kvd.EventsReply, eventsBody, eventsField),
   ),
   history: bounded(
     EVENTS_PAGE_MAX + OTHER_FIELDS_MAX.events,
-    reply(TYPE.historyReply, kvd.HistoryReply, historyReplyBody, historyField),
+    declared(TYPE.historyReply, kvd.HistoryReply, {
+      kind: () => "history",
+      events: each(EVENT),
+      more: unchecked,
+      nextKey: optional(bytesField),
+    }),
   ),
   log: bounded(
     LOG_PAGE_SLOTS_MAX + OTHER_FIELDS_MAX.log,
-    reply(TYPE.logReply, kvd.LogReply, logBody, logField),
-  ),
-  pong: reply(TYPE.pongReply, kvd.PongReply, pongBody, pongField),
-  members: reply(TYPE.membersReply, kvd.MembersReply, membersBody, membersField),
-  "state-hash": reply(TYPE.stateHashReply, kvd.StateHashReply, hashBody, hashField),
-  snapshot: reply(TYPE.snapshotReply, kvd.SnapshotReply, snapshotBody, snapshotField),
-  chunk: reply(TYPE.chunkReply, kvd.ChunkReply, chunkBody, chunkField),
-  status: reply(
-    TYPE.statusReply,
-    kvd.StatusReply,
-    (head, { status }) => ({ ...STATUS.write(status), ...head }),
-    (body) => ({ kind: "status", status: Object.assign({ leader: undefined }, STATUS.read(body)) }),
-  ),
-  shards: reply(
-    TYPE.shardsReply,
-    kvd.ShardsReply,
-    (head, { content }) => ({ ...head, content }),
-    ({ content }) => ({ kind: "shards", content: bytesField(content) }),
-  ),
-  report: reply(
-    TYPE.reportReply,
-    kvd.ReportReply,
-    (head, { content }) => ({ ...head, content }),
-    ({ content }) => ({ kind: "report", content: bytesField(content) }),
-  ),
-  "handed-over": reply(
-    TYPE.handedOverReply,
-    kvd.HandedOverReply,
-    (head, { to }) => ({ ...head, to }),
-    ({ to }) => ({ kind: "handed-over", to: textField(to, NAME_CHARACTERS_MAX, "name") }),
-  ),
-  shortening: reply(
-    TYPE.shorteningReply,
-    kvd.ShorteningReply,
-    (head, { below }) => ({ ...head, below }),
-    ({ below }) => ({ kind: "shortening", below: slotField(below, "below") }),
-  ),
-  age: reply(
-    TYPE.ageReply,
-    kvd.AgeReply,
-    (head, { last }) => ({ ...head, last }),
-    ({ last }) => ({ kind: "age", last: countField(last, "last") }),
-  ),
-  "keys-changed": reply(
-    TYPE.keysChangedReply,
-    kvd.KeysChangedReply,
-    (head, { publicKey, certificates = "" }) => ({ ...head, publicKey, certificates }),
-    ({ publicKey, certificates }) => ({
-      kind: "keys-changed",
-      publicKey: sizedField(publicKey, KEY_BYTES, "public key"),
-      ...(certificates !== "" && { certificates }),
+    declared(TYPE.logReply, kvd.LogReply, {
+      kind: () => "log",
+      firstKept: slot("first slot kept"),
+      chosen: slot("chosen watermark"),
+      end: slot("end"),
+      next: slot("next slot"),
+      slots: each(SLOT),
     }),
   ),
+  pong: handWritten(TYPE.pongReply, kvd.PongReply, pongBody, pongField),
+  members: declared(TYPE.membersReply, kvd.MembersReply, {
+    kind: () => "members",
+    view: converted(MEMBERS_VIEW.read, MEMBERS_VIEW.write),
+  }),
+  "state-hash": declared(TYPE.stateHashReply, kvd.StateHashReply, {
+    kind: () => "state-hash",
+    watermark: slot("watermark"),
+    at: slot("requested watermark"),
+    state: KNOWN_STATE,
+    isScrubbing: FLAG,
+  }),
+  snapshot: declared(TYPE.snapshotReply, kvd.SnapshotReply, {
+    kind: () => "snapshot",
+    offered: OFFERED_SNAPSHOT,
+  }),
+  chunk: declared(TYPE.chunkReply, kvd.ChunkReply, { kind: () => "chunk", content: CHUNK_CONTENT }),
+  status: declared(TYPE.statusReply, kvd.StatusReply, {
+    kind: () => "status",
+    status: converted(STATUS.read, STATUS.write),
+  }),
+  shards: declared(TYPE.shardsReply, kvd.ShardsReply, { kind: () => "shards", content: bytesField }),
+  report: declared(TYPE.reportReply, kvd.ReportReply, { kind: () => "report", content: bytesField }),
+  "handed-over": declared(TYPE.handedOverReply, kvd.HandedOverReply, {
+    kind: () => "handed-over",
+    to: text("name"),
+  }),
+  shortening: declared(TYPE.shorteningReply, kvd.ShorteningReply, {
+    kind: () => "shortening",
+    below: slot("below"),
+  }),
+  age: declared(TYPE.ageReply, kvd.AgeReply, { kind: () => "age", last: count("last") }),
+  "keys-changed": declared(TYPE.keysChangedReply, kvd.KeysChangedReply, {
+    kind: () => "keys-changed",
+    publicKey: sized("public key", KEY_BYTES),
+    certificates: optional(unchecked<string>),
+  }),
 };
 
 /** The declaration of a reply's kind. */

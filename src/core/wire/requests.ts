@@ -1,5 +1,3 @@
-import type protobuf from "protobufjs/minimal.js";
-import { SNAPSHOT_HASH_BYTES } from "../base/limits.ts";
 import { keyAccess } from "../kv/access/key-access.ts";
 import {
   adminRefusal,
@@ -11,39 +9,37 @@ import {
 import { AUDIT_QUESTION } from "../kv/audit/page.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { COPY_CURSOR } from "../kv/shards/page.ts";
+import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
+import { stepBody, stepField } from "./clients/member-fields.ts";
+import { keyChangeBody, keyChangeField } from "./clients/principal-fields.ts";
+import { consistencyBody, consistencyField } from "./clients/read-fields.ts";
+import { LOAD_QUESTION, SIDE_QUESTION } from "./clients/report-codec.ts";
+import { pingBody, readPing } from "./clients/status-fields.ts";
 import {
   amount,
   type Checks,
   converted,
   count,
-  declaredMessage,
+  declaredPayload,
+  FLAG,
+  type Generated,
   positive,
   shaped,
   slot,
   text,
   unchecked,
-} from "./clients/declared-message.ts";
-import { readWatch, watchBody } from "./clients/history-fields.ts";
-import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
-import { changeMembersBody, readChangeMembers } from "./clients/member-fields.ts";
-import { keyChangeBody, keyChangeField } from "./clients/principal-fields.ts";
-import { consistencyBody, consistencyField } from "./clients/read-fields.ts";
-import { LOAD_QUESTION, SIDE_QUESTION } from "./clients/report-codec.ts";
-import { pingBody, readPing } from "./clients/status-fields.ts";
-import { bytesField, sizedField } from "./fields.ts";
-import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
+} from "./declared-message.ts";
+import { bytesField } from "./fields.ts";
+import { SNAPSHOT_HASH } from "./members/snapshot-codec.ts";
+import { type Body, encodePayload, MESSAGE_TYPE, type PayloadReader } from "./payload.ts";
 import { LINEARIZABLE, type Request, type RequestOf, type Routing } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 /** How one kind of request is written and read, and which rights it needs. */
-interface Declaration<Asked> {
+interface Declaration<Asked> extends PayloadReader<Request> {
   /** Why a principal may not ask this, naming the right that is missing; undefined when it may. */
   refusal(rights: Rights, request: Asked): string | undefined;
   encode(request: Asked): Uint8Array;
-  /** The first byte of the payload. */
-  readonly type: number;
-  /** Reads what follows that byte; throws MalformedError. */
-  read(reader: protobuf.Reader): Request;
 }
 
 type Refusal<Asked> = Declaration<Asked>["refusal"];
@@ -62,12 +58,14 @@ function handWritten<Asked, Properties>(
 /** Declares a request by a check for each of its fields. */
 function declared<Asked extends Request, Properties extends object>(
   type: number,
-  message: Body<Properties> & { decode(reader: protobuf.Reader): NoInfer<Properties> },
+  message: Generated<Properties>,
   refusal: Refusal<NoInfer<Asked>>,
   checks: NoInfer<Checks<Properties, Omit<Asked, keyof Routing>>>,
 ): Declaration<Asked> {
-  const { read, write } = declaredMessage(checks);
-  return handWritten(type, [message, write], (reader) => read(message.decode(reader)) as Asked, refusal);
+  return {
+    ...declaredPayload<Asked, Properties>(type, message, checks as Checks<Properties, Asked>),
+    refusal,
+  };
 }
 
 // The fields that requests have in common.
@@ -105,7 +103,22 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     (rights, range) =>
       readsInterval(rights, range) ?? (range.alsoCounts && readsInterval(rights, range.alsoCounts)),
   ),
-  watch: handWritten(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
+  watch: declared(TYPE.watchRequest, kvd.WatchRequest, readsInterval, {
+    ...timed("watch"),
+    start: bytesField,
+    end: converted(
+      ({ bounded, end }) => (bounded ? bytesField(end) : undefined),
+      (end) => ({ bounded: end !== undefined, end }),
+    ),
+    from: count("first revision"),
+    skip: count("skip"),
+    previous: unchecked,
+    limit: positive("limit"),
+    bytesMax: positive("limit in bytes"),
+    waitMs: amount("wait"),
+    consistency: CONSISTENCY,
+    inParts: FLAG,
+  }),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: declared(TYPE.leasesRequest, kvd.LeasesRequest, strangerRefusal, {
     ...timed("leases"),
@@ -152,12 +165,12 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   }),
   measure: declared(TYPE.measureRequest, kvd.MeasureRequest, adminRefusal, untimed("measure")),
   members: declared(TYPE.membersRequest, kvd.MembersRequest, adminRefusal, timed("members")),
-  "change-members": handWritten(
-    TYPE.changeMembersRequest,
-    [kvd.ChangeMembersRequest, changeMembersBody],
-    readChangeMembers,
-    adminRefusal,
-  ),
+  "change-members": declared(TYPE.changeMembersRequest, kvd.ChangeMembersRequest, adminRefusal, {
+    ...timed("change-members"),
+    epoch: count("epoch"),
+    step: converted(stepField, stepBody),
+    dryRun: unchecked,
+  }),
   "hand-over": declared(TYPE.handOverRequest, kvd.HandOverRequest, adminRefusal, {
     ...timed("hand-over"),
     to: text("name"),
@@ -176,7 +189,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   "state-hash": declared(TYPE.stateHashRequest, kvd.StateHashRequest, adminRefusal, {
     ...timed("state-hash"),
     at: slot("watermark"),
-    scrub: (scrub) => scrub || undefined,
+    scrub: FLAG,
   }),
   backup: declared(TYPE.backupRequest, kvd.BackupRequest, backupRefusal, {
     ...untimed("backup"),
@@ -198,7 +211,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   }),
   chunk: declared(TYPE.chunkRequest, kvd.ChunkRequest, backupRefusal, {
     ...timed("chunk"),
-    hash: (hash) => sizedField(hash, SNAPSHOT_HASH_BYTES, "hash"),
+    hash: SNAPSHOT_HASH,
     index: unchecked,
   }),
 };

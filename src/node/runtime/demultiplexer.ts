@@ -3,7 +3,7 @@ import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { isStreamLink } from "../../core/transport/stream-transport.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
-import { decodeRest } from "../../core/wire/members/rest-codec.ts";
+import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
 import { decodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts";
 import { payloadKind } from "../../core/wire/payload.ts";
 import type { Group } from "./group.ts";
@@ -51,13 +51,13 @@ export class Demultiplexer {
     if (from === undefined) return this.#drop("peer_message_from_stranger");
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
     if (kind === "peer") return this.#onPeerMessage(from, payload);
-    const decoded = kind === "rest" ? decodeRest(payload) : decodeSnapshotMessage(payload);
+    const decoded = kind === "rest" ? decodeQuiescence(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     if ("message" in decoded)
       this.#groups
         .wake(decoded.group)
         ?.snapshots.onMessage(from, decoded.message, this.#context.clock.nowMs());
-    else this.#groups.touch(decoded.group)?.onRest(decoded);
+    else this.#groups.touch(decoded.group)?.onQuiescence(decoded);
     return undefined;
   }
 

@@ -23,7 +23,7 @@ import {
   receiverOf,
 } from "../../core/transport/packets/packet.ts";
 import { decodeRequest } from "../../core/wire/client-codec.ts";
-import { decodeRest } from "../../core/wire/members/rest-codec.ts";
+import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
 import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
 
 const TYPE_NAMES = new Map(Object.entries(PACKET_TYPE).map(([name, type]) => [type as number, name]));
@@ -125,7 +125,7 @@ function groupDetail(message: Uint8Array): string {
     const request = decodeRequest(message);
     return typeof request === "string" ? "" : ` (${request.kind} for group ${request.group})`;
   }
-  const rest = message[0] === MESSAGE_TYPE.rest ? decodeRest(message) : "";
+  const rest = message[0] === MESSAGE_TYPE.rest ? decodeQuiescence(message) : "";
   return typeof rest === "string"
     ? ""
     : ` (group ${rest.group} ${rest.ballot === BALLOT_ZERO ? "wakes" : "rests"})`;

@@ -1,51 +1,15 @@
-import type protobuf from "protobufjs/minimal.js";
 import type { Author } from "../../kv/history/authors.ts";
 import { WALL_MS_MAX } from "../../kv/history/event-layout.ts";
-import {
-  amountField,
-  bytesField,
-  countField,
-  malformed,
-  positiveField,
-  wordField,
-  wordNumber,
-} from "../fields.ts";
+import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import type { AnswerOf, EventItem } from "../reply-messages.ts";
-import type { Request, WatchRequest } from "../request-messages.ts";
-import { kvd } from "../schema.generated.js";
+import type { kvd } from "../schema.generated.js";
 import type { ReplyHead } from "./common-fields.ts";
 import { recordField } from "./key-fields.ts";
 import { principalIdField } from "./principal-fields.ts";
-import { consistencyBody, consistencyField, intervalBody } from "./read-fields.ts";
 
 // Watches, and the history of a key.
 
 const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
-
-export function watchBody(request: WatchRequest): kvd.WatchRequest.$Properties {
-  const { id, timeoutMs, from, skip, previous, limit, bytesMax, waitMs, consistency } = request;
-  const page = { from, skip, previous, limit, bytesMax, waitMs, inParts: request.inParts ?? null };
-  return { id, timeoutMs, ...consistencyBody(consistency), ...intervalBody(request), ...page };
-}
-
-export function readWatch(reader: protobuf.Reader): Request {
-  const body = kvd.WatchRequest.decode(reader);
-  return {
-    kind: "watch",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    start: bytesField(body.start),
-    end: body.bounded ? bytesField(body.end) : undefined,
-    from: countField(body.from, "first revision"),
-    skip: countField(body.skip, "skip"),
-    previous: body.previous,
-    limit: positiveField(body.limit, "limit"),
-    bytesMax: positiveField(body.bytesMax, "limit in bytes"),
-    waitMs: amountField(body.waitMs, "wait"),
-    consistency: consistencyField(body),
-    ...(body.inParts && { inParts: true }),
-  };
-}
 
 export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
   const { next, skip, wallMs = null, continuesAt = null, isPart = null } = body;
@@ -66,13 +30,7 @@ export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
   };
 }
 
-export function historyReplyBody(head: ReplyHead, body: AnswerOf<"history">): kvd.HistoryReply.$Properties {
-  return { ...head, more: body.more, events: body.events.map(eventBody), nextKey: body.nextKey ?? null };
-}
-
-export function historyField({ events, more, nextKey }: kvd.HistoryReply): AnswerOf<"history"> {
-  return { kind: "history", events: events.map(eventField), more, ...(nextKey.length > 0 && { nextKey }) };
-}
+export const EVENT = { read: eventField, write: eventBody };
 
 function eventBody(event: EventItem): kvd.Event.$Properties {
   const { key, revision, record = null, previousRevision, previous = null, wallMs = null } = event;

@@ -4,7 +4,15 @@ import { SOURCE_CHARACTERS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { USAGE_QUESTION, USAGE_STEP } from "../../kv/history/usage.ts";
 import type { KeyInterval, KeyRecord } from "../../kv/key-record.ts";
-import { amountField, bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
+import {
+  amountField,
+  bytesField,
+  countField,
+  malformed,
+  positiveField,
+  shapeField,
+  textField,
+} from "../fields.ts";
 import type { AnswerOf, RangeItem } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
@@ -12,7 +20,6 @@ import type { ReplyHead } from "./common-fields.ts";
 import { wideIdField } from "./lease-fields.ts";
 import { principalIdField } from "./principal-fields.ts";
 import { consistencyBody, consistencyField, type FreshnessBody, intervalBody } from "./read-fields.ts";
-import { shapeField } from "./shard-codec.ts";
 
 // Writes, gets and ranges.
 

@@ -1,10 +1,9 @@
 import type { Lifetime } from "../../kv/arguments/operation-parts.ts";
-import { isWideLeaseId, wideIdOf } from "../../kv/lease-id.ts";
-import { bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
-import type { AnswerOf, LeaseItem } from "../reply-messages.ts";
+import { isWideLeaseId } from "../../kv/lease-id.ts";
+import { count, declaredMessage, optional, positive, text } from "../declared-message.ts";
+import { bytesField, countField, malformed, textField } from "../fields.ts";
+import type { LeaseItem } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
-import type { ReplyHead } from "./common-fields.ts";
-import type { FreshnessBody } from "./read-fields.ts";
 
 // Lists of leases, and the lifetimes of keys.
 
@@ -20,34 +19,15 @@ const NO_OWNER = {};
 /** More than any principal's id may have. */
 const OWNER_CHARACTERS_MAX = 256;
 
-export function leasesReplyBody(
-  head: ReplyHead,
-  { leases, more }: AnswerOf<"leases">,
-  freshness: FreshnessBody,
-): kvd.LeasesReply.$Properties {
-  return { ...head, ...freshness, more, leases: leases.map(leaseBody) };
-}
-
-export function leasesField({ leases, more }: kvd.LeasesReply): AnswerOf<"leases"> {
-  return { kind: "leases", leases: leases.map(leaseField), more };
-}
-
-function leaseBody(item: LeaseItem): kvd.LeaseItem.$Properties {
-  const { id, ttlMs, timeLeftMs, keyCount, keys, owner = "" } = item;
-  return { id, ttlMs, timeLeftMs, keyCount, keys: [...keys], owner, ...wideIdOf(item) };
-}
-
-function leaseField(body: kvd.LeaseItem.$Properties): LeaseItem {
-  return {
-    id: positiveField(body.id ?? 0, "lease id"),
-    ttlMs: positiveField(body.ttlMs ?? 0, "time to live"),
-    timeLeftMs: countField(body.timeLeftMs ?? 0, "time left"),
-    keyCount: countField(body.keyCount ?? 0, "count of keys"),
-    keys: (body.keys ?? []).map(bytesField),
-    ...ownerField(body.owner),
-    ...wideIdField(body.wideLeaseId),
-  };
-}
+export const LEASE = declaredMessage<kvd.LeaseItem.$Properties, LeaseItem>({
+  id: positive("lease id"),
+  ttlMs: positive("time to live"),
+  timeLeftMs: count("time left"),
+  keyCount: count("count of keys"),
+  keys: (keys) => keys.map(bytesField),
+  owner: optional(text("owner", OWNER_CHARACTERS_MAX)),
+  wideLeaseId: optional((id: string) => wideIdField(id)?.wideLeaseId),
+});
 
 /**
  * Both numbers are 0 for a key that never expires. Both are above 0 to keep the current lifetime: older versions refuse

@@ -1,22 +1,11 @@
-import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../base/assert.ts";
 import type { Address } from "../../base/seams.ts";
-import {
-  amountField,
-  countField,
-  malformed,
-  portField,
-  sizedField,
-  textField,
-  wordField,
-  wordNumber,
-} from "../fields.ts";
+import { type Decoded, declaredMessage, mapped, optional, sized, unchecked } from "../declared-message.ts";
+import { malformed, portField, textField, wordField, wordNumber } from "../fields.ts";
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
-import type { ChangeMembersRequest, MemberStep } from "../member-messages.ts";
+import type { MemberStep, MembersView } from "../member-messages.ts";
 import { keyField, membershipBody, membershipField } from "../members/membership-codec.ts";
-import type { AnswerOf } from "../reply-messages.ts";
-import { kvd } from "../schema.generated.js";
-import type { ReplyHead } from "./common-fields.ts";
+import type { kvd } from "../schema.generated.js";
 
 // Lists and changes of the members.
 
@@ -29,9 +18,10 @@ interface MemberContact {
   readonly key?: Uint8Array;
 }
 
-export function changeMembersBody(request: ChangeMembersRequest): kvd.ChangeMembersRequest.$Properties {
-  const { id, timeoutMs, epoch, step, dryRun } = request;
-  const head = { id, timeoutMs, epoch, dryRun, step: wordNumber(STEPS, step.kind), name: step.name };
+type ChangeBody = Decoded<kvd.ChangeMembersRequest.$Properties>;
+
+export function stepBody(step: MemberStep): kvd.ChangeMembersRequest.$Properties {
+  const head = { step: wordNumber(STEPS, step.kind), name: step.name };
   switch (step.kind) {
     case "promote":
     case "remove":
@@ -49,19 +39,7 @@ function contactBody({ address, key }: MemberContact): kvd.ChangeMembersRequest.
   return { ...(address && { host: address.host, port: address.port }), ...(key && { key }) };
 }
 
-export function readChangeMembers(reader: protobuf.Reader): ChangeMembersRequest {
-  const body = kvd.ChangeMembersRequest.decode(reader);
-  return {
-    kind: "change-members",
-    id: countField(body.id, "id"),
-    timeoutMs: amountField(body.timeoutMs, "time-out"),
-    epoch: countField(body.epoch, "epoch"),
-    step: stepField(body),
-    dryRun: body.dryRun,
-  };
-}
-
-function stepField(body: kvd.ChangeMembersRequest): MemberStep {
+export function stepField(body: ChangeBody): MemberStep {
   const kind = wordField(STEPS, body.step, "step");
   const name = textField(body.name, NAME_CHARACTERS_MAX, "name");
   switch (kind) {
@@ -79,7 +57,7 @@ function stepField(body: kvd.ChangeMembersRequest): MemberStep {
   }
 }
 
-function contactField({ host, port, key }: kvd.ChangeMembersRequest): MemberContact {
+function contactField({ host, port, key }: ChangeBody): MemberContact {
   const name = textField(host, NAME_CHARACTERS_MAX, "host");
   return {
     ...(name !== "" && { address: { host: name, port: portField(port, "port") } }),
@@ -87,31 +65,15 @@ function contactField({ host, port, key }: kvd.ChangeMembersRequest): MemberCont
   };
 }
 
-export function membersBody(head: ReplyHead, { view }: AnswerOf<"members">): kvd.MembersReply.$Properties {
-  const { clusterId, genesis, membership, settled, clusterKeys = [] } = view;
-  return {
-    ...head,
-    clusterKeys: [...clusterKeys],
-    clusterId,
-    genesis: membershipBody(genesis),
-    membership: membershipBody(membership),
-    settled,
-  };
-}
+const MEMBERSHIP = mapped(
+  (body: kvd.MembersReply["membership"]) => membershipField(body ?? malformed("a membership is missing")),
+  membershipBody,
+);
 
-export function membersField(body: kvd.MembersReply): AnswerOf<"members"> {
-  const { clusterId, genesis, membership, settled, clusterKeys } = body;
-  if (genesis === null || genesis === undefined || membership === null || membership === undefined) {
-    return malformed("a membership is missing");
-  }
-  return {
-    kind: "members",
-    view: {
-      clusterId: sizedField(clusterId, CLUSTER_ID_BYTES, "cluster id"),
-      genesis: membershipField(genesis),
-      membership: membershipField(membership),
-      settled,
-      ...(clusterKeys.length > 0 && { clusterKeys: clusterKeys.map(keyField) }),
-    },
-  };
-}
+export const MEMBERS_VIEW = declaredMessage<kvd.MembersReply.$Properties, MembersView>({
+  clusterId: sized("cluster id", CLUSTER_ID_BYTES),
+  genesis: MEMBERSHIP,
+  membership: MEMBERSHIP,
+  settled: unchecked,
+  clusterKeys: optional((keys: Uint8Array[]) => keys.map(keyField)),
+});

@@ -12,11 +12,9 @@ import {
   wordField,
   wordNumber,
 } from "../fields.ts";
-import type { AnswerOf, PrincipalItem } from "../reply-messages.ts";
+import type { PrincipalItem } from "../reply-messages.ts";
 import type { ChangeKeysRequest } from "../request-messages.ts";
 import type { kvd } from "../schema.generated.js";
-import type { ReplyHead } from "./common-fields.ts";
-import type { FreshnessBody } from "./read-fields.ts";
 
 // Lists of principals, and changes of a node's own keys.
 
@@ -40,17 +38,7 @@ const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
   "certificate",
 ];
 
-export function principalsReplyBody(
-  head: ReplyHead,
-  { principals }: AnswerOf<"principals">,
-  freshness: FreshnessBody,
-): kvd.PrincipalsReply.$Properties {
-  return { ...head, ...freshness, principals: principals.map(principalBody) };
-}
-
-export function principalsField({ principals }: kvd.PrincipalsReply): AnswerOf<"principals"> {
-  return { kind: "principals", principals: principals.map(principalField) };
-}
+export const PRINCIPAL = { read: principalField, write: principalBody };
 
 function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
   const { id, role, prefix, graceLeftMs, grants = [], roles = [], passwordTag = "" } = item;

@@ -77,6 +77,11 @@ function freshnessField(body: FreshnessBody): Freshness | undefined {
   return body.aged ? { level, ageMs: amountField(body.ageMs, "age") } : { level };
 }
 
+/** Whether a decoded reply is of a type that answers a read. */
+export function hasFreshness(body: object): body is FreshnessBody {
+  return "level" in body;
+}
+
 /** Like `withHead`, for the answer to a read. */
 export function withFreshness(head: HeadRead & FreshnessBody, body: ReplyBody): Reply {
   const reply = withHead(head, body);

@@ -1,10 +1,10 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type GroupId, HOME_GROUP, type NodeId } from "../../base/ids.ts";
-import { decodeShape, encodeShape, listOf, type Shape, struct, TEXT, WHOLE } from "../../base/shape.ts";
+import { encodeShape, listOf, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import { NODE_ID, SHARD_MAP, type ShardMap } from "../../kv/shards/map.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
-import { bytesField, malformed } from "../fields.ts";
+import { bytesField, malformed, shapeField } from "../fields.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import type { Request, Routing } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
@@ -50,9 +50,4 @@ export function readRouted(reader: protobuf.Reader, read: (reader: protobuf.Read
   if (request.kind !== "range" && request.kind !== "watch")
     return malformed("only ranges and watches take shards");
   return Object.assign(request, { group, scope: shapeField(SCOPE, body.scope) });
-}
-
-export function shapeField<Value extends object>(shape: Shape<Value>, bytes: Uint8Array): Value {
-  const value = decodeShape(shape, bytesField(bytes));
-  return typeof value === "string" ? malformed(value) : value;
 }

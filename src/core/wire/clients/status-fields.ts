@@ -1,6 +1,20 @@
 import type protobuf from "protobufjs/minimal.js";
-import { CLUSTER_0_2, sharedVersion } from "../../base/cluster-version.ts";
+import { sharedVersion } from "../../base/cluster-version.ts";
 import { TIME_BUCKETS } from "../../base/time-buckets.ts";
+import {
+  amount,
+  converted,
+  count,
+  declaredMessage,
+  each,
+  mapped,
+  optional,
+  positive,
+  slot,
+  text,
+  unchecked,
+  word,
+} from "../declared-message.ts";
 import {
   amountField,
   bytesField,
@@ -11,8 +25,6 @@ import {
   slotField,
   textField,
   usedBallotField,
-  wordField,
-  wordNumber,
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { AnswerOf } from "../reply-messages.ts";
@@ -20,16 +32,6 @@ import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { GroupStatus, NodeMeasures, NodeStatus, PathStatus, PeerStatus } from "../status-messages.ts";
 import type { ReplyHead } from "./common-fields.ts";
-import {
-  amount,
-  converted,
-  count,
-  declaredMessage,
-  positive,
-  slot,
-  text,
-  unchecked,
-} from "./declared-message.ts";
 
 // Pings, and a node's status with its measures.
 
@@ -88,7 +90,7 @@ const PATH = declaredMessage<kvd.PathStatus.$Properties, PathStatus>({
   largeLost: count("lost packets"),
   windowBytes: amount("window"),
   queuedBytes: count("queued bytes"),
-  keysAgeMs: (ms) => (ms ? amountField(ms, "age of keys") : undefined),
+  keysAgeMs: optional((ms: number) => (ms ? amountField(ms, "age of keys") : undefined)),
 });
 
 const PEER = declaredMessage<kvd.PeerStatus.$Properties, PeerStatus>({
@@ -96,7 +98,7 @@ const PEER = declaredMessage<kvd.PeerStatus.$Properties, PeerStatus>({
   up: unchecked,
   rttMs: amount("rtt"),
   loss: amount("loss"),
-  path: (path) => (path ? PATH.read(path) : undefined),
+  path: optional(PATH.read),
 });
 
 const GROUP = declaredMessage<kvd.GroupStatus.$Properties, GroupStatus>({
@@ -120,10 +122,7 @@ export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   ),
   name: text("name"),
   endpoint: text("endpoint", NAME_CHARACTERS_MAX + 6),
-  role: converted(
-    ({ role }) => wordField(ROLES, role, "role"),
-    (role) => ({ role: wordNumber(ROLES, role) }),
-  ),
+  role: word("role", ROLES),
   serving: unchecked,
   ballot: text("ballot"),
   leader: converted(
@@ -160,13 +159,10 @@ export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   alarms: (alarms) => listed(alarms, LIST_MAX).map(text("alarm", TEXT_CHARACTERS_MAX)),
   voters: (voters) => listed(voters, LIST_MAX).map(text("voter")),
   peers: (peers) => listed(peers, LIST_MAX).map(PEER.read),
-  clusterVersion: (version) => (version > CLUSTER_0_2 ? sharedVersion(version) : undefined),
-  doorUrl: (url) => textField(url, TEXT_CHARACTERS_MAX, "URL") || undefined,
-  groups: (groups) => (groups.length > 0 ? groups.map(GROUP.read) : undefined),
-  measures: converted(
-    ({ measures }) => (measures ? measuresField(measures) : undefined),
-    (measures) => ({ measures: measuresBody(measures) }),
-  ),
+  clusterVersion: optional(sharedVersion),
+  doorUrl: optional(text("URL", TEXT_CHARACTERS_MAX)),
+  groups: optional(each(GROUP)),
+  measures: optional(mapped(measuresField, measuresBody)),
 });
 
 function counterField({ name, value }: kvd.Counter.$Properties): [string, number] {

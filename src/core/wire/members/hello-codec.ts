@@ -1,24 +1,24 @@
-import type protobuf from "protobufjs/minimal.js";
-import { unreachable } from "../../base/assert.ts";
-import { CLUSTER_0_2, sharedVersion } from "../../base/cluster-version.ts";
+import { sharedVersion } from "../../base/cluster-version.ts";
 import { NODE_ID_MAX } from "../../base/ids.ts";
 import {
-  amountField,
-  ballotField,
-  bytesField,
-  groupField,
-  isWord,
-  malformed,
-  nodeField,
-  positiveField,
-  sizedField,
-  slotField,
-  textField,
-} from "../fields.ts";
-import { leaderHintField, NAME_CHARACTERS_MAX, presentHint } from "../leader-hint.ts";
-import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
+  amount,
+  ballot,
+  declaredMessage,
+  declaredPayload,
+  each,
+  nodeId,
+  optional,
+  positive,
+  sized,
+  slot,
+  text,
+  unchecked,
+} from "../declared-message.ts";
+import { bytesField, groupField, isWord, malformed } from "../fields.ts";
+import { leaderHintField, presentHint } from "../leader-hint.ts";
+import { decodeBytes, MESSAGE_TYPE, type PayloadCodec, readerByType } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
-import type { Hello, HelloReply, PeerHello, RefusalCode } from "./hello-messages.ts";
+import type { Hello, HelloReply, MemberDoor, RefusalCode, Witness } from "./hello-messages.ts";
 
 const CLUSTER_ID_BYTES = 32;
 const INCARNATION_BYTES = 16;
@@ -35,20 +35,65 @@ const REFUSAL_CODES = Object.keys({
   busy: true,
 } satisfies Record<RefusalCode, true>) as readonly RefusalCode[];
 
+const CLUSTER_ID = sized("cluster id", CLUSTER_ID_BYTES);
+const DOOR_URL = text("URL", MESSAGE_CHARACTERS_MAX);
+
+const WITNESS = declaredMessage<kvd.Witness.$Properties, Witness>({
+  group: groupField,
+  promised: ballot("witnessed promise"),
+  accepted: ballot("witnessed ballot"),
+  end: slot("witnessed end"),
+});
+
+const DOOR = declaredMessage<kvd.MemberDoor.$Properties, MemberDoor>({ node: nodeId("node"), url: DOOR_URL });
+
+type Greeting = Hello | HelloReply;
+
+const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeting, { kind: Kind }>> } = {
+  peer: declaredPayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
+    kind: () => "peer",
+    clusterId: CLUSTER_ID,
+    node: nodeId("node"),
+    incarnation: sized("incarnation", INCARNATION_BYTES),
+    startCount: positive("start count"),
+    nonce: sized("nonce", NONCE_BYTES),
+    witnessPromised: ballot("witnessed promise"),
+    witnessAccepted: ballot("witnessed ballot"),
+    witnessEnd: slot("witnessed end"),
+    groupWitnesses: each(WITNESS),
+    isCopy: unchecked,
+    version: optional(sharedVersion),
+    doorUrl: optional(DOOR_URL),
+    otherDoors: optional(each(DOOR)),
+  }),
+  client: declaredPayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, {
+    kind: () => "client",
+    clusterId: (id) => (id.length === 0 ? bytesField(id) : CLUSTER_ID(id)),
+  }),
+  welcome: declaredPayload(MESSAGE_TYPE.welcome, kvd.Welcome, {
+    kind: () => "welcome",
+    clusterId: CLUSTER_ID,
+    node: text("name"),
+    timeMs: amount("cluster time"),
+    leader: leaderHintField,
+    members: (hints) =>
+      hints.length > NODE_ID_MAX ? malformed(`${hints.length} members`) : hints.map(presentHint),
+  }),
+  refused: declaredPayload(MESSAGE_TYPE.refused, kvd.Refused, {
+    kind: () => "refused",
+    code: (code) => (isWord(REFUSAL_CODES, code) ? code : malformed("the refusal's code is not known")),
+    message: text("message", MESSAGE_CHARACTERS_MAX),
+  }),
+};
+const readHello = readerByType<Hello>([CODECS.peer, CODECS.client], "a hello");
+const readReply = readerByType<HelloReply>(
+  [CODECS.peer, CODECS.welcome, CODECS.refused],
+  "an answer to a hello",
+);
+
 /** The body that opens a link, in memory of its own. */
 export function encodeHello(hello: Hello): Uint8Array {
-  switch (hello.kind) {
-    case "peer":
-      return encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
-        ...hello,
-        groupWitnesses: [...hello.groupWitnesses],
-        otherDoors: [...(hello.otherDoors ?? [])],
-      });
-    case "client":
-      return encodePayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, hello);
-    default:
-      return unreachable(hello);
-  }
+  return (CODECS[hello.kind] as PayloadCodec<Hello>).encode(hello);
 }
 
 /** Decodes a hello, whose arrays are views of `body`, or says why it is malformed. Never throws. */
@@ -58,91 +103,10 @@ export function decodeHello(body: Uint8Array): Hello | string {
 
 /** The answer to a hello, in memory of its own. */
 export function encodeHelloReply(reply: HelloReply): Uint8Array {
-  switch (reply.kind) {
-    case "peer":
-      return encodeHello(reply);
-    case "welcome": {
-      const { clusterId, node, timeMs, leader, members } = reply;
-      const body = { clusterId, node, timeMs, leader: leader ?? null, members: [...members] };
-      return encodePayload(MESSAGE_TYPE.welcome, kvd.Welcome, body);
-    }
-    case "refused":
-      return encodePayload(MESSAGE_TYPE.refused, kvd.Refused, reply);
-    default:
-      return unreachable(reply);
-  }
+  return (CODECS[reply.kind] as PayloadCodec<HelloReply>).encode(reply);
 }
 
 /** Decodes the answer to a hello, whose arrays are views of `body`, or says why it is malformed. Never throws. */
 export function decodeHelloReply(body: Uint8Array): HelloReply | string {
-  return decodeBytes(body, readHelloReply);
-}
-
-function readHello(reader: protobuf.Reader): Hello {
-  const type = reader.uint32();
-  if (type === MESSAGE_TYPE.peerHello) return readPeerHello(reader);
-  if (type !== MESSAGE_TYPE.clientHello) return malformed(`message type ${type} is not a hello`);
-  const { clusterId } = kvd.ClientHello.decode(reader);
-  if (clusterId.length > 0) sizedField(clusterId, CLUSTER_ID_BYTES, "cluster id");
-  return { kind: "client", clusterId: bytesField(clusterId) };
-}
-
-function readHelloReply(reader: protobuf.Reader): HelloReply {
-  const type = reader.uint32();
-  switch (type) {
-    case MESSAGE_TYPE.peerHello:
-      return readPeerHello(reader);
-    case MESSAGE_TYPE.welcome:
-      return readWelcome(reader);
-    case MESSAGE_TYPE.refused: {
-      const { code, message } = kvd.Refused.decode(reader);
-      if (!isWord(REFUSAL_CODES, code)) return malformed("the refusal's code is not known");
-      return { kind: "refused", code, message: textField(message, MESSAGE_CHARACTERS_MAX, "message") };
-    }
-    default:
-      return malformed(`message type ${type} is not an answer to a hello`);
-  }
-}
-
-function readPeerHello(reader: protobuf.Reader): PeerHello {
-  const body = kvd.PeerHello.decode(reader);
-  return {
-    kind: "peer",
-    clusterId: sizedField(body.clusterId, CLUSTER_ID_BYTES, "cluster id"),
-    node: nodeField(body.node, "node"),
-    incarnation: sizedField(body.incarnation, INCARNATION_BYTES, "incarnation"),
-    startCount: positiveField(body.startCount, "start count"),
-    nonce: sizedField(body.nonce, NONCE_BYTES, "nonce"),
-    witnessPromised: ballotField(body.witnessPromised, "witnessed promise"),
-    witnessAccepted: ballotField(body.witnessAccepted, "witnessed ballot"),
-    witnessEnd: slotField(body.witnessEnd, "witnessed end"),
-    groupWitnesses: body.groupWitnesses.map(({ group, promised, accepted, end }) => ({
-      group: groupField(group ?? 0),
-      promised: ballotField(promised ?? 0, "witnessed promise"),
-      accepted: ballotField(accepted ?? 0, "witnessed ballot"),
-      end: slotField(end ?? 0, "witnessed end"),
-    })),
-    isCopy: body.isCopy,
-    ...(body.version > CLUSTER_0_2 && { version: sharedVersion(body.version) }),
-    ...(body.doorUrl !== "" && { doorUrl: textField(body.doorUrl, MESSAGE_CHARACTERS_MAX, "URL") }),
-    ...(body.otherDoors.length > 0 && {
-      otherDoors: body.otherDoors.map(({ node, url }) => ({
-        node: nodeField(node ?? 0, "node"),
-        url: textField(url ?? "", MESSAGE_CHARACTERS_MAX, "URL"),
-      })),
-    }),
-  };
-}
-
-function readWelcome(reader: protobuf.Reader): HelloReply {
-  const body = kvd.Welcome.decode(reader);
-  if (body.members.length > NODE_ID_MAX) malformed(`${body.members.length} members`);
-  return {
-    kind: "welcome",
-    clusterId: sizedField(body.clusterId, CLUSTER_ID_BYTES, "cluster id"),
-    node: textField(body.node, NAME_CHARACTERS_MAX, "name"),
-    timeMs: amountField(body.timeMs, "cluster time"),
-    leader: leaderHintField(body.leader),
-    members: body.members.map(presentHint),
-  };
+  return decodeBytes(body, readReply);
 }

@@ -1,128 +1,53 @@
-import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../base/assert.ts";
-import type { GroupId, Slot } from "../../base/ids.ts";
 import { PAGE_SLOTS_MAX } from "../../base/limits.ts";
-import type {
-  HandOverMessage,
-  PrepareMessage,
-  PreVoteMessage,
-  PreVoteReplyMessage,
-  PromiseMessage,
-  RejectMessage,
-  SlotReport,
-} from "../../paxos/messages.ts";
-import {
-  ballotField,
-  bytesField,
-  malformed,
-  slotField,
-  usedBallotField,
-  wordField,
-  wordNumber,
-} from "../fields.ts";
-import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
+import type { RejectMessage, SlotReport } from "../../paxos/messages.ts";
+import { ballot, converted, slot, unchecked, usedBallot, word } from "../declared-message.ts";
+import { bytesField, malformed, slotField, usedBallotField, wordField, wordNumber } from "../fields.ts";
 import { kvd } from "../schema.generated.js";
-import { type Received, received } from "./received.ts";
+import { declaredPeer } from "./group-message.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
 const REPORT_KINDS: readonly SlotReport["kind"][] = ["accepted", "chosen", "damaged"];
 const REJECTED: readonly RejectMessage["of"][] = ["prepare", "accept", "heartbeat"];
 
-export function encodePrepare(group: GroupId, { ballot, from, handOver }: PrepareMessage): Uint8Array {
-  return encodePayload(MESSAGE_TYPE.prepare, kvd.Prepare, { group, ballot, from, handOver });
-}
-
-export function decodePrepare(reader: protobuf.Reader): Received {
-  const body = kvd.Prepare.decode(reader);
-  return received(body.group, {
-    kind: "prepare",
-    ballot: usedBallotField(body.ballot, "ballot"),
-    from: slotField(body.from, "from"),
-    handOver: ballotField(body.handOver, "hand-over ballot"),
-  });
-}
-
-export function encodePromise(group: GroupId, message: PromiseMessage): Uint8Array {
-  const { ballot, from, next, end, learned, firstKept } = message;
-  const reports = message.reports.map(reportBody);
-  const body = { group, ballot, from, next, end, learned, firstKept, reports };
-  return encodePayload(MESSAGE_TYPE.promise, kvd.Promise, body);
-}
-
-export function decodePromise(reader: protobuf.Reader): Received {
-  const body = kvd.Promise.decode(reader);
-  const from = slotField(body.from, "from");
-  const next = slotField(body.next, "next");
-  if (next < from) malformed("the page ends before it begins");
-  return received(body.group, {
-    kind: "promise",
-    ballot: usedBallotField(body.ballot, "ballot"),
-    from,
-    next,
-    end: slotField(body.end, "end"),
-    learned: slotField(body.learned, "learned"),
-    firstKept: slotField(body.firstKept, "first kept"),
-    reports: reportsField(body.reports, from, next),
-  });
-}
-
-export function encodeReject(group: GroupId, { ballot, promised, of }: RejectMessage): Uint8Array {
-  const body = { group, ballot, promised, of: wordNumber(REJECTED, of) };
-  return encodePayload(MESSAGE_TYPE.reject, kvd.Reject, body);
-}
-
-export function decodeReject(reader: protobuf.Reader): Received {
-  const body = kvd.Reject.decode(reader);
-  return received(body.group, {
-    kind: "reject",
-    ballot: usedBallotField(body.ballot, "ballot"),
-    promised: ballotField(body.promised, "promised"),
-    of: wordField(REJECTED, body.of, "rejected"),
-  });
-}
-
-export function encodePreVote(group: GroupId, { ballot, learned }: PreVoteMessage): Uint8Array {
-  return encodePayload(MESSAGE_TYPE["pre-vote"], kvd.PreVote, { group, ballot, learned });
-}
-
-export function decodePreVote(reader: protobuf.Reader): Received {
-  const body = kvd.PreVote.decode(reader);
-  return received(body.group, {
-    kind: "pre-vote",
-    ballot: usedBallotField(body.ballot, "ballot"),
-    learned: slotField(body.learned, "learned"),
-  });
-}
-
-export function encodePreVoteReply(group: GroupId, message: PreVoteReplyMessage): Uint8Array {
-  const { ballot, granted, promised, learned } = message;
-  const body = { group, ballot, granted, promised, learned };
-  return encodePayload(MESSAGE_TYPE["pre-vote-reply"], kvd.PreVoteReply, body);
-}
-
-export function decodePreVoteReply(reader: protobuf.Reader): Received {
-  const body = kvd.PreVoteReply.decode(reader);
-  return received(body.group, {
-    kind: "pre-vote-reply",
-    ballot: usedBallotField(body.ballot, "ballot"),
-    granted: body.granted,
-    promised: ballotField(body.promised, "promised"),
-    learned: slotField(body.learned, "learned"),
-  });
-}
-
-export function encodeHandOver(group: GroupId, { ballot, chosen }: HandOverMessage): Uint8Array {
-  return encodePayload(MESSAGE_TYPE["hand-over"], kvd.HandOver, { group, ballot, chosen });
-}
-
-export function decodeHandOver(reader: protobuf.Reader): Received {
-  const body = kvd.HandOver.decode(reader);
-  return received(body.group, {
-    kind: "hand-over",
-    ballot: usedBallotField(body.ballot, "ballot"),
-    chosen: slotField(body.chosen, "chosen"),
-  });
-}
+export const PHASE_ONE = {
+  prepare: declaredPeer("prepare", kvd.Prepare, {
+    ballot: usedBallot("ballot"),
+    from: slot("from"),
+    handOver: ballot("hand-over ballot"),
+  }),
+  promise: declaredPeer("promise", kvd.Promise, {
+    ballot: usedBallot("ballot"),
+    from: slot("from"),
+    next: (sent, { from }) => {
+      const next = slotField(sent, "next");
+      return next < from ? malformed("the page ends before it begins") : next;
+    },
+    end: slot("end"),
+    learned: slot("learned"),
+    firstKept: slot("first kept"),
+    reports: converted(reportsField, (reports) => ({ reports: reports.map(reportBody) })),
+  }),
+  reject: declaredPeer("reject", kvd.Reject, {
+    ballot: usedBallot("ballot"),
+    promised: ballot("promised"),
+    of: word("rejected", REJECTED),
+  }),
+  "pre-vote": declaredPeer("pre-vote", kvd.PreVote, {
+    ballot: usedBallot("ballot"),
+    learned: slot("learned"),
+  }),
+  "pre-vote-reply": declaredPeer("pre-vote-reply", kvd.PreVoteReply, {
+    ballot: usedBallot("ballot"),
+    granted: unchecked,
+    promised: ballot("promised"),
+    learned: slot("learned"),
+  }),
+  "hand-over": declaredPeer("hand-over", kvd.HandOver, {
+    ballot: usedBallot("ballot"),
+    chosen: slot("chosen"),
+  }),
+};
 
 function reportBody(report: SlotReport): kvd.SlotReport.$Properties {
   const kind = wordNumber(REPORT_KINDS, report.kind);
@@ -142,10 +67,14 @@ function reportBody(report: SlotReport): kvd.SlotReport.$Properties {
 }
 
 /** Ascending, within the page. */
-function reportsField(bodies: readonly kvd.SlotReport.$Properties[], from: Slot, next: Slot): SlotReport[] {
+function reportsField({
+  reports: bodies,
+  from,
+  next,
+}: Pick<kvd.Promise, "reports" | "from" | "next">): readonly SlotReport[] {
   if (bodies.length > PAGE_SLOTS_MAX) malformed(`a page has too many reports: ${bodies.length}`);
   const reports: SlotReport[] = [];
-  let lowest: number = from;
+  let lowest = from;
   for (const body of bodies) {
     const report = reportField(body);
     if (report.slot < lowest || report.slot >= next)

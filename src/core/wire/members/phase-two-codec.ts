@@ -15,12 +15,24 @@ import type { Piggyback } from "./received.ts";
 import { type Received, received, stateBody, stateField } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
-export function encodeAccept(group: GroupId, { ballot, slot, chosen, value }: AcceptMessage): Uint8Array {
+/** Every write or linearizable read pays for these messages, so their codecs are written by hand. */
+export const PHASE_TWO = {
+  accept: { type: MESSAGE_TYPE.accept, encode: encodeAccept, read: decodeAccept },
+  accepted: { type: MESSAGE_TYPE.accepted, encode: encodeAccepted, read: decodeAccepted },
+  heartbeat: { type: MESSAGE_TYPE.heartbeat, encode: encodeHeartbeat, read: decodeHeartbeat },
+  "heartbeat-ack": {
+    type: MESSAGE_TYPE["heartbeat-ack"],
+    encode: encodeHeartbeatAck,
+    read: decodeHeartbeatAck,
+  },
+};
+
+function encodeAccept(group: GroupId, { ballot, slot, chosen, value }: AcceptMessage): Uint8Array {
   const body = { group, ballot, slot, chosen, valueKind: valueKindNumber(value), value: value.bytes };
   return encodePayload(MESSAGE_TYPE.accept, kvd.Accept, body);
 }
 
-export function decodeAccept(reader: protobuf.Reader): Received {
+function decodeAccept(reader: protobuf.Reader): Received {
   const body = kvd.Accept.decode(reader);
   return received(body.group, {
     kind: "accept",
@@ -31,13 +43,13 @@ export function decodeAccept(reader: protobuf.Reader): Received {
   });
 }
 
-export function encodeAccepted(group: GroupId, message: AcceptedMessage): Uint8Array {
+function encodeAccepted(group: GroupId, message: AcceptedMessage): Uint8Array {
   const { ballot, progress } = message;
   const body = { group, ballot, slots: message.slots as Slot[], ...progress };
   return encodePayload(MESSAGE_TYPE.accepted, kvd.Accepted, body);
 }
 
-export function decodeAccepted(reader: protobuf.Reader): Received {
+function decodeAccepted(reader: protobuf.Reader): Received {
   const body = kvd.Accepted.decode(reader);
   return received(body.group, {
     kind: "accepted",
@@ -48,14 +60,13 @@ export function decodeAccepted(reader: protobuf.Reader): Received {
 }
 
 /** `timeMs` is the leader's cluster time. `state` is a hash of the state that a majority agrees on. */
-export function encodeHeartbeat(
+function encodeHeartbeat(
   group: GroupId,
   message: HeartbeatMessage,
   { timeMs, state, rests, durableEnd }: Piggyback,
 ): Uint8Array {
   const { ballot, round, chosen, digest, durableEverywhere, serving, leaseMs, settled } = message;
   const { stateAt, stateHash } = stateBody(state);
-  // Field by field, because every linearizable read pays for this.
   const body = {
     group,
     ballot,
@@ -75,7 +86,7 @@ export function encodeHeartbeat(
   return encodePayload(MESSAGE_TYPE.heartbeat, kvd.Heartbeat, body);
 }
 
-export function decodeHeartbeat(reader: protobuf.Reader): Received {
+function decodeHeartbeat(reader: protobuf.Reader): Received {
   const body = kvd.Heartbeat.decode(reader);
   const message: HeartbeatMessage = {
     kind: "heartbeat",
@@ -97,7 +108,7 @@ export function decodeHeartbeat(reader: protobuf.Reader): Received {
 }
 
 /** `state` is the hash of the sender's state. */
-export function encodeHeartbeatAck(
+function encodeHeartbeatAck(
   group: GroupId,
   message: HeartbeatAckMessage,
   { state, rests }: Piggyback,
@@ -122,7 +133,7 @@ export function encodeHeartbeatAck(
   return encodePayload(MESSAGE_TYPE["heartbeat-ack"], kvd.HeartbeatAck, body);
 }
 
-export function decodeHeartbeatAck(reader: protobuf.Reader): Received {
+function decodeHeartbeatAck(reader: protobuf.Reader): Received {
   const body = kvd.HeartbeatAck.decode(reader);
   const message: HeartbeatAckMessage = {
     kind: "heartbeat-ack",

@@ -1,19 +1,10 @@
-import type protobuf from "protobufjs/minimal.js";
-import { unreachable } from "../../base/assert.ts";
 import type { GroupId, Slot } from "../../base/ids.ts";
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../../base/limits.ts";
-import {
-  amountField,
-  bytesField,
-  groupField,
-  malformed,
-  sizedField,
-  slotField,
-  wordField,
-  wordNumber,
-} from "../fields.ts";
-import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
+import { converted, sized, slot, unchecked } from "../declared-message.ts";
+import { amountField, bytesField, groupField, malformed, wordField, wordNumber } from "../fields.ts";
+import { decodeBytes, encodePayload, MESSAGE_TYPE, readerByType } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
+import { declaredInGroup, type GroupCodec, type InGroup } from "./group-message.ts";
 
 /** A snapshot that is still being written. */
 export interface OfferedDraft {
@@ -51,100 +42,69 @@ export type SnapshotMessage =
       readonly content: Uint8Array | undefined;
     };
 
-export interface ReceivedSnapshotMessage {
-  readonly group: GroupId;
-  readonly message: SnapshotMessage;
-}
+type MessageOf<Kind> = Extract<SnapshotMessage, { kind: Kind }>;
+type Offer = MessageOf<"snapshot-offer">;
 
 const ANSWERS = ["offered", "making", "none"] as const;
 
+export const SNAPSHOT_HASH = sized("hash", SNAPSHOT_HASH_BYTES);
+const hashIfAny = (hash: Uint8Array) => (hash.length === 0 ? undefined : SNAPSHOT_HASH(hash));
+
+export const CHUNK_CONTENT = converted(
+  ({ gone, content }: Pick<kvd.Chunk, "gone" | "content">) => {
+    if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes is too large`);
+    return gone ? undefined : bytesField(content);
+  },
+  (content) => ({ gone: content === undefined, content }),
+);
+
+const CODECS: { readonly [Kind in SnapshotMessage["kind"]]: GroupCodec<MessageOf<Kind>> } = {
+  "snapshot-ask": declaredInGroup("snapshot-ask", kvd.SnapshotAsk, { least: slot("least"), hash: hashIfAny }),
+  "snapshot-offer": {
+    type: MESSAGE_TYPE["snapshot-offer"],
+    encode(group, offer) {
+      const body = { group, answer: wordNumber(ANSWERS, offer.answer), ...offerBody(offer) };
+      return encodePayload(MESSAGE_TYPE[offer.kind], kvd.SnapshotOffer, body);
+    },
+    read(reader) {
+      const body = kvd.SnapshotOffer.decode(reader);
+      return { group: groupField(body.group), message: offerField(body) };
+    },
+  },
+  "chunk-ask": declaredInGroup("chunk-ask", kvd.ChunkAsk, { hash: SNAPSHOT_HASH, index: unchecked }),
+  chunk: declaredInGroup("chunk", kvd.Chunk, {
+    hash: SNAPSHOT_HASH,
+    index: unchecked,
+    content: CHUNK_CONTENT,
+  }),
+};
+const readMessage = readerByType<InGroup<SnapshotMessage>>(Object.values(CODECS), "a snapshot message");
+
 /** The payload, in memory of its own. */
 export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage): Uint8Array {
-  const type = MESSAGE_TYPE[message.kind];
-  switch (message.kind) {
-    case "snapshot-ask":
-      return encodePayload(type, kvd.SnapshotAsk, {
-        group,
-        least: message.least,
-        hash: message.hash ?? null,
-      });
-    case "snapshot-offer": {
-      const answer = wordNumber(ANSWERS, message.answer);
-      return encodePayload(type, kvd.SnapshotOffer, { group, answer, ...offerBody(message) });
-    }
-    case "chunk-ask":
-      return encodePayload(type, kvd.ChunkAsk, { group, hash: message.hash, index: message.index });
-    case "chunk": {
-      const { hash, index, content } = message;
-      const body = { group, hash, index, gone: content === undefined, content: content ?? null };
-      return encodePayload(type, kvd.Chunk, body);
-    }
-    default:
-      return unreachable(message);
-  }
+  return (CODECS[message.kind] as GroupCodec<SnapshotMessage>).encode(group, message);
 }
 
-function offerBody(
-  offer: Extract<SnapshotMessage, { kind: "snapshot-offer" }>,
-): kvd.SnapshotOffer.$Properties {
+/** Decodes a message, whose bytes are views of `payload`, or says why it is malformed. Never throws. */
+export function decodeSnapshotMessage(payload: Uint8Array): InGroup<SnapshotMessage> | string {
+  return decodeBytes(payload, readMessage);
+}
+
+function offerBody(offer: Offer): kvd.SnapshotOffer.$Properties {
   if (offer.answer === "offered") return { manifest: offer.manifest, draft: offer.draftId ?? null };
   if (offer.answer === "none" || offer.draft === undefined) return {};
   const { id, chunks, bytesMax } = offer.draft;
   return { draft: id, chunks, bytesMax };
 }
 
-/** Decodes a message, whose bytes are views of `payload`, or says why it is malformed. Never throws. */
-export function decodeSnapshotMessage(payload: Uint8Array): ReceivedSnapshotMessage | string {
-  return decodeBytes(payload, readMessage);
-}
-
-function readMessage(reader: protobuf.Reader): ReceivedSnapshotMessage {
-  const type = reader.uint32();
-  switch (type) {
-    case MESSAGE_TYPE["snapshot-ask"]:
-      return readAsk(kvd.SnapshotAsk.decode(reader));
-    case MESSAGE_TYPE["snapshot-offer"]:
-      return readOffer(kvd.SnapshotOffer.decode(reader));
-    case MESSAGE_TYPE["chunk-ask"]: {
-      const { group, hash, index } = kvd.ChunkAsk.decode(reader);
-      return from(group, { kind: "chunk-ask", hash: hashField(hash), index });
-    }
-    case MESSAGE_TYPE.chunk: {
-      const { group, hash, index, gone, content } = kvd.Chunk.decode(reader);
-      if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes is too large`);
-      const bytes = gone ? undefined : bytesField(content);
-      return from(group, { kind: "chunk", hash: hashField(hash), index, content: bytes });
-    }
-    default:
-      return malformed(`message type ${type} is not a snapshot message`);
-  }
-}
-
-function readAsk({ group, least, hash }: kvd.SnapshotAsk): ReceivedSnapshotMessage {
-  const wanted = hash.length === 0 ? undefined : hashField(hash);
-  return from(group, { kind: "snapshot-ask", least: slotField(least, "least"), hash: wanted });
-}
-
-function readOffer(body: kvd.SnapshotOffer): ReceivedSnapshotMessage {
+function offerField(body: kvd.SnapshotOffer): Offer {
   const answer = wordField(ANSWERS, body.answer, "answer");
   const kind = "snapshot-offer";
-  const { group, manifest, chunks } = body;
-  const id = body.draft.length === 0 ? undefined : hashField(body.draft);
-  if (answer === "none") return from(group, { kind, answer });
+  const { manifest, chunks } = body;
+  const id = hashIfAny(body.draft);
+  if (answer === "none") return { kind, answer };
   if (answer === "making")
-    return from(group, {
-      kind,
-      answer,
-      draft: id && { id, chunks, bytesMax: amountField(body.bytesMax, "size") },
-    });
+    return { kind, answer, draft: id && { id, chunks, bytesMax: amountField(body.bytesMax, "size") } };
   if (manifest.length === 0) malformed("an offer without a manifest");
-  return from(group, { kind, answer, manifest, draftId: id });
-}
-
-function hashField(value: Uint8Array): Uint8Array {
-  return sizedField(value, SNAPSHOT_HASH_BYTES, "hash");
-}
-
-function from(group: number, message: SnapshotMessage): ReceivedSnapshotMessage {
-  return { group: groupField(group), message };
+  return { kind, answer, manifest, draftId: id };
 }

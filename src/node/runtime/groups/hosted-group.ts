@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../../core/base/ids.ts";
 import { BALLOT_ZERO, NOBODY, slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
-import type { RestMessage } from "../../../core/wire/members/rest-codec.ts";
+import type { QuiescenceMessage } from "../../../core/wire/members/quiescence-codec.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import { Consensus } from "../consensus.ts";
 import { Group } from "../group.ts";
@@ -78,7 +78,7 @@ export class HostedGroup {
       this.#balance.onProgress(message.progress, this.group.consensus.view.chosen, this.#clock.nowMs());
   }
 
-  onRest({ ballot, chosen }: RestMessage): void {
+  onQuiescence({ ballot, chosen }: QuiescenceMessage): void {
     if (ballot === BALLOT_ZERO) return this.#wakeHere();
     const { view } = this.group.consensus;
     if (view.ballot === ballot && view.chosen === chosen && this.group.isSettled)
@@ -95,7 +95,7 @@ export class HostedGroup {
     group.peerSender.withdraw(view);
     // No heartbeat follows the rest message, or it would wake the others again.
     if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
-      group.peerSender.sendRest(view.ballot, view.chosen);
+      group.peerSender.sendQuiescence(view.ballot, view.chosen);
       return this.group.consensus.clock.pause();
     }
     group.tick();

@@ -11,7 +11,7 @@ import type { Broadcast, Envelope, ReplicaView } from "../../../core/paxos/effec
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { LinkId, Withdrawable } from "../../../core/transport/service.ts";
 import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
-import { encodeRest } from "../../../core/wire/members/rest-codec.ts";
+import { encodeQuiescence } from "../../../core/wire/members/quiescence-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Agreement } from "./agreement.ts";
@@ -84,13 +84,13 @@ export class PeerSender {
 
   /** Wakes the group at the other members. */
   sendWake(): void {
-    this.sendRest(BALLOT_ZERO, slot(0));
+    this.sendQuiescence(BALLOT_ZERO, slot(0));
   }
 
   /** Tells the other members that the group falls silent. */
-  sendRest(ballot: Ballot, chosen: Slot): void {
+  sendQuiescence(ballot: Ballot, chosen: Slot): void {
     const { transport, groupRoster, peers } = this.#context;
-    const payload = encodeRest({ group: this.#context.group, ballot, chosen });
+    const payload = encodeQuiescence({ group: this.#context.group, ballot, chosen });
     for (const { id } of groupRoster.members) {
       const link = peers.linkTo(id);
       if (link !== undefined) transport.sendMessage(link, payload);

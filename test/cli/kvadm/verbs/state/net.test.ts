@@ -11,7 +11,7 @@ import { Endpoint } from "../../../../../src/core/transport/endpoint.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import { encodeRequest } from "../../../../../src/core/wire/client-codec.ts";
 import { routedPayload } from "../../../../../src/core/wire/clients/shard-codec.ts";
-import { encodeRest } from "../../../../../src/core/wire/members/rest-codec.ts";
+import { encodeQuiescence } from "../../../../../src/core/wire/members/quiescence-codec.ts";
 import { dropsAt } from "../../../../../src/node/daemon/machine-figures.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../../src/system/io/system-random.ts";
@@ -113,7 +113,7 @@ function recorded(logger: "initiator" | "responder" = "responder"): { capture: U
     if (turn === 4) {
       const group = 7 as GroupId;
       client.sendMessage(link, routedPayload(encodeRequest({ kind: "status", id: 2 }), { group }));
-      client.sendMessage(link, encodeRest({ group, ballot: BALLOT_ZERO, chosen: slot(0) }));
+      client.sendMessage(link, encodeQuiescence({ group, ballot: BALLOT_ZERO, chosen: slot(0) }));
     }
     for (const end of [client, node]) end.flush(1);
     for (const next of waiting.splice(0)) next();
