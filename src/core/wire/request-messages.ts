@@ -34,7 +34,7 @@ export interface Routing {
   readonly group?: GroupId;
   /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
   readonly scope?: Scope;
-  /** The principal for which a gateway or a door reads. It is used only to count and share the load. */
+  /** The principal for which a front reads. It is used only to count and share the load. */
   readonly reader?: string;
   /** A get or a range reads the store as of this wall-clock time, and a watch with `from: 0` starts after it. */
   readonly atMs?: number;
@@ -59,7 +59,7 @@ type Question =
       /** An encoded command. */
       readonly command: Uint8Array;
       readonly forwarded: boolean;
-      /** The principal for which a member or a gateway sends the request. Absent: the request has all rights. */
+      /** The principal for which a member or a front sends the request. Absent: the request has all rights. */
       readonly principal?: string;
       /** The address of the client for which they send it. */
       readonly source?: string;
