@@ -5,23 +5,33 @@ import { build } from "rolldown";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
-  view: { source: "src/lab/debugger/page", packages: ["preact"], styles: ["page"] },
-  console: {
-    source: "src/front/console/page",
-    packages: ["preact", "cborg", "diff", "protobufjs", "long", "yaml"],
-    styles: ["page", "cluster", "keys", "lists", "kube"],
-  },
+  view: { source: "src/lab/debugger/page", styles: ["page"] },
+  console: { source: "src/front/console/page", styles: ["page", "cluster", "keys", "lists", "kube"] },
+};
+
+/** The console loads the installed protobufjs as a script of its own, which sets a global. */
+const globalProtobuf = {
+  name: "global-protobuf",
+  resolveId: (name) => (name === "protobufjs/minimal.js" ? "global:protobuf" : null),
+  load: (id) => (id === "global:protobuf" ? "export default globalThis.protobuf;" : null),
 };
 
 const read = (path) => readFileSync(path, "utf8");
 const notice = (name) => `/* This page contains ${name}.\n\n${read(`node_modules/${name}/LICENSE`)}*/`;
 
-for (const [name, { source, packages, styles }] of Object.entries(PAGES)) {
+/** The licence of each package that has code in the page. */
+function notices({ moduleIds }) {
+  const names = moduleIds.flatMap((id) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(id)?.[1] ?? []);
+  return [...new Set(names)].map(notice).join("\n");
+}
+
+for (const [name, { source, styles }] of Object.entries(PAGES)) {
   const target = `build/programs/${name}`;
   await build({
     input: `${source}/main.tsx`,
     tsconfig: "src/lab/debugger/page/tsconfig.json",
-    output: { file: `${target}/page.js`, minify: true, postBanner: packages.map(notice).join("\n") },
+    plugins: [globalProtobuf],
+    output: { file: `${target}/page.js`, minify: true, postBanner: notices },
   });
   const sheets = ["src/front/console/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
   writeFileSync(`${target}/page.css`, sheets.map(read).join("\n"));

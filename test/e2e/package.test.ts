@@ -107,6 +107,7 @@ t.test("both npm packages work in an empty folder, without a registry", { timeou
     try {
       const page = async (path: string) => (await fetch(`${/KVD_URL=(\S+)/.exec(up)?.[1]}${path}`)).text();
       t.match(await page("/console/page.js"), /This page contains preact/, "the console");
+      t.match(await page("/console/protobuf.js"), /protobuf\.js v\d/, "its decoder");
       t.match(await page("/docs/"), /swagger-ui/, "the page of the HTTP routes");
       const [, KVD_ENDPOINTS] = /KVD_ENDPOINTS=(\S+)/.exec(up) ?? [];
       for (const inProject of [whole, alone])

@@ -21,10 +21,16 @@ t.test("the package brings what it depends on, as it was tested", async (t) => {
   t.match(sodium, /^[0-9.]+$/, "the optional cipher is pinned");
 });
 
-t.test("a package ships in the programs or in node_modules, never in both", async (t) => {
+t.test("a package ships in the programs and pages or in node_modules, never in both", async (t) => {
   const licences = readFileSync("build/programs/LICENSES.txt", "utf8");
   const bundled = [...licences.matchAll(/^==== (\S+)/gm)].map(([, name]) => name);
   t.ok(bundled.includes("yargs"), "the programs list their packages");
+  for (const page of ["console", "view"]) {
+    const script = readFileSync(`build/programs/${page}/page.js`, "utf8");
+    const contained = [...script.matchAll(/This page contains (\S+)\.\n/g)].map(([, name]) => name);
+    t.ok(contained.includes("preact"), `the page "${page}" lists its packages`);
+    bundled.push(...contained);
+  }
   const { packages } = JSON.parse(readFileSync("package-lock.json", "utf8"));
   t.strictSame(
     bundled.filter((name) => packages[`node_modules/${name}`]?.inBundle),

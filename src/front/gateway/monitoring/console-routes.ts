@@ -37,11 +37,15 @@ const PAGE = `<!doctype html>
 <title>kvd</title>
 <link rel="icon" href="console/icon.svg">
 <link rel="stylesheet" href="console/page.css">
+<script src="console/protobuf.js"></script>
 <script type="module" src="console/page.js"></script>
 </head>
 <body><noscript>The console of kvd needs JavaScript.</noscript></body>
 </html>
 `;
+
+/** The page decodes Kubernetes' objects with the installed protobufjs, so that the package ships only once. */
+const PROTOBUF = "../../node_modules/protobufjs/dist/minimal/protobuf.min.js";
 
 const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="#4a86e8">
 <path d="M16 7 26 25H6z" fill="none" stroke="#4a86e8" stroke-width="2"/>
@@ -58,6 +62,7 @@ export function consoleRoutes(
   return [
     fileRoute("/", HEADERS, () => PAGE, "html"),
     fileRoute("/console/icon.svg", HEADERS, () => ICON),
+    fileRoute("/console/protobuf.js", HEADERS, () => readAsset(PROTOBUF)),
     fileRoute("/console/page.js", HEADERS, () => readAsset("console/page.js")),
     fileRoute("/console/page.css", HEADERS, () => readAsset("console/page.css")),
     report("/console/session", async ({ rights }) => ({
