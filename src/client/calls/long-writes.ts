@@ -16,6 +16,7 @@ interface Waiting<Write> {
   readonly line: Share<Waiting<Write>>;
 }
 
+/** The writes that wait for the stream, in a line for each connection of each sender. */
 export class LongWrites<Write extends Call> {
   readonly #stream: Pick<MessageStream, "unsentBytes">;
   readonly #waiting = new Share<Waiting<Write>>();
@@ -30,7 +31,7 @@ export class LongWrites<Write extends Call> {
 
   /** False if the write may enter the stream now. `bytes` is the length of its command. */
   keepsBack(write: Write, bytes: number): boolean {
-    if (bytes < LONG_BYTES_MIN || (this.isEmpty && this.#hasCapacity)) return false;
+    if (bytes < LONG_BYTES_MIN || (this.isEmpty && this.#hasCapacity())) return false;
     const { requester } = write.options;
     const line = this.#waiting.child(requester?.sender).child(requester?.connection);
     line.count(1, bytes);
@@ -40,7 +41,7 @@ export class LongWrites<Write extends Call> {
 
   /** Removes and yields the next write, for as long as the stream has capacity. */
   *due(): Iterable<Write> {
-    while (!this.isEmpty && this.#hasCapacity) {
+    while (!this.isEmpty && this.#hasCapacity()) {
       const next = this.#waiting.shift();
       if (next === undefined) continue;
       next.line.count(-1, -next.cost);
@@ -59,7 +60,7 @@ export class LongWrites<Write extends Call> {
     this.#waiting.prune();
   }
 
-  get #hasCapacity(): boolean {
+  #hasCapacity(): boolean {
     return this.#stream.unsentBytes < STREAM_BYTES_MAX;
   }
 }
