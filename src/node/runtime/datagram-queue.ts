@@ -1,5 +1,5 @@
 import { Share } from "../../core/admission/share.ts";
-import { present } from "../../core/base/assert.ts";
+import { assert, present } from "../../core/base/assert.ts";
 import { equalBytes } from "../../core/base/bytes.ts";
 import type { Address, Clock, DatagramHandler, Timers } from "../../core/base/seams.ts";
 import { Fifo } from "../../core/transport/fifo.ts";
@@ -224,6 +224,7 @@ class Queue {
     this.#serving = sender;
     if (sender.waiting.length === 0 || ++this.#servedOfQuantum === QUANTUM_DATAGRAMS)
       this.#endQuantum(sender);
+    assert(this.#count > 0 || this.#bytes + this.#principals.size === 0, "an empty queue keeps nothing");
     return next;
   }
 

@@ -3,6 +3,7 @@
 // just before its deadline. Each attempt of a write carries the same command, which the state machine executes once. A
 // call remembers whether an attempt may have been executed, so its last refusal never claims that nothing has happened.
 
+import { assert } from "../../../core/base/assert.ts";
 import { afterDoubt, type Failure, failure } from "../../../core/base/errors.ts";
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
@@ -79,6 +80,10 @@ export class FrontCalls {
   }
 
   hold(call: FrontCall, untilMs: number): void {
+    assert(
+      !call.isFinal && untilMs < call.deadlineMs,
+      "a held call gets another attempt before its deadline",
+    );
     this.#held.set(`${call.link} ${call.request.id}`, { call, untilMs });
   }
 

@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, NodeId } from "../../../core/base/ids.ts";
@@ -160,6 +161,7 @@ export class Relay {
   #forget(id: number, { origin, request }: Relayed): void {
     this.#byId.delete(id);
     if (request.kind === "watch") this.#watches.delete(originText(origin));
+    assert(this.#watches.size <= this.#byId.size, "a watch is known only while it is relayed");
   }
 
   #doubt({ group, to }: Relayed, nowMs: number): void {

@@ -1,3 +1,4 @@
+import { assert } from "../../../../core/base/assert.ts";
 import { compareBytes } from "../../../../core/base/bytes.ts";
 import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
 import { NOBODY } from "../../../../core/base/ids.ts";
@@ -374,6 +375,7 @@ export class Watches {
   }
 
   #goLive(watch: Watch): void {
+    assert(this.#behind.has(watch) && !this.#live.has(watch), "a watch is either behind or live");
     this.#behind.delete(watch);
     this.#live.add(watch);
     this.#index.add(watch.interval, watch);
