@@ -44,6 +44,25 @@ export class ProgramError extends Error {
   }
 }
 
+/**
+ * Which input would have helped. The text of an error or a note stands without it, as in the console. The command line
+ * adds the flag that gives this input (cli/shared/program/hints.ts).
+ */
+export type Hint = MomentHint | SourceHint | FileHint | ImportHint | MoveHint;
+type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last";
+type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin";
+type FileHint = "identity" | "authority" | "replace";
+type ImportHint = "notJson" | "escapes" | "noFormat" | "base64" | "otherValue" | "otherLifetime";
+type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
+
+export interface HintedError extends Error {
+  readonly hint?: Hint | undefined;
+}
+
+export function hinted(hint: Hint | undefined, error: Error): HintedError {
+  return Object.assign(error, { hint });
+}
+
 /** The advice when the outcome is unknown and a retry with the same request id cannot succeed. */
 export const READ_AGAIN = "read the key to see whether the change was applied";
 

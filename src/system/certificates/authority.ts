@@ -6,7 +6,7 @@ import {
   type X509Certificate,
 } from "node:crypto";
 import { join } from "node:path";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../core/base/program-error.ts";
 import { subjectOf } from "../../core/kv/access/certified.ts";
 import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../io/certificates.ts";
 import { readPrivateFile, readSavedText } from "../io/private-file.ts";
@@ -114,10 +114,10 @@ export class Authority {
     const { refusalOf } = await import("./rehearsal.ts");
     const refusal = await refusalOf(pem, use, this.trusted);
     if (refusal === undefined) return pem;
-    throw problem(
+    const message =
       `TLS refuses a ${use} certificate from this authority (${refusal}), so it was not saved: ` +
-        `check the dates, purposes and name constraints in ${AUTHORITY_CERT_FILE}, or name another authority with --ca`,
-    );
+      `check the dates, purposes and name constraints in ${AUTHORITY_CERT_FILE}`;
+    throw hinted("authority", problem(message));
   }
 }
 

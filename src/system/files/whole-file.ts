@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../core/base/program-error.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
 const MODE = 0o600;
@@ -72,8 +72,8 @@ function partPathOf(path: string): string {
 /** Throws if the path exists. Long operations call this before they start. */
 export function refuseExisting(path: string): void {
   if (!existsSync(path)) return;
-  const message = `'${path}' already exists: name another file, or replace it with --force`;
-  throw new ProgramError(message, { reason: "local", code: "file_exists" });
+  const message = `'${path}' already exists: name another file`;
+  throw hinted("replace", new ProgramError(message, { reason: "local", code: "file_exists" }));
 }
 
 /** Runs `act`, and converts its failure to a program error about writing `path`. */

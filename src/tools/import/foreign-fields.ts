@@ -1,4 +1,4 @@
-import { usageError } from "../../core/base/program-error.ts";
+import { type Hint, hinted, usageError } from "../../core/base/program-error.ts";
 import type { Json } from "../../core/kv/arguments/json-text.ts";
 import { printJson } from "../../core/kv/arguments/json-text.ts";
 
@@ -40,7 +40,7 @@ export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
 export type Origin = "kvd" | "consul" | "etcd";
 
 /** Tells the user that something is dropped or may be misread. The import goes on. */
-export type Warn = (warning: string) => void;
+export type Warn = (warning: string, hint?: Hint) => void;
 
 export interface RecordSource {
   /** The program that wrote the record. If it is undefined, the fields decide. */
@@ -97,9 +97,8 @@ function originOf(names: readonly string[], where: string): Origin {
   const order = names.join(" ");
   if (order.startsWith("key create_revision mod_revision")) return "etcd";
   if (/value(?:_b64)? create_revision mod_revision/.test(order)) return "kvd";
-  throw usageError(
-    `${where} may be text from kvcli or base64 from etcdctl: import the output unchanged, remove mod_revision if it is text, or use --format etcd`,
-  );
+  const message = `${where} may be text from kvcli or base64 from etcdctl: import the output unchanged, remove mod_revision if it is text`;
+  throw hinted("base64", usageError(message));
 }
 
 function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {

@@ -1,4 +1,4 @@
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import { parseJson } from "../../core/kv/arguments/json-text.ts";
 
 /** The formats that `import` reads. `export` writes `jsonl`. */
@@ -34,25 +34,21 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (/^sep=.$/i.test(first)) return "csv";
   const setting = filled.find((line) => !line.startsWith("#")) ?? "";
   if (/^(?:export\s+)?[\w./:-]+\s*=/.test(setting)) return "env";
+  const number = lines.indexOf(first) + 1;
   const json = filled.findIndex((line) => /^[{[]/.test(line));
   // After an odd number of quotes, the line continues a quoted cell of a table.
-  if (json !== -1 && filled.slice(0, json).join("").split('"').length % 2 === 1)
-    throw usageError(
-      `line ${lines.indexOf(first) + 1} is not JSON, but a later line is: remove everything except the export, or use --format`,
-    );
+  if (json !== -1 && filled.slice(0, json).join("").split('"').length % 2 === 1) {
+    const message = `line ${number} is not JSON, but a later line is: remove everything except the export`;
+    throw hinted("notJson", usageError(message));
+  }
   if (REDIS_ROW.test(first) && isRedis(first) && !(filled.length > 1 && NAMED_COLUMNS.test(first)))
     return "redis";
   if (filled.every((line) => REDIS_ROW.test(line)) && REDIS_ESCAPE.test(text) && !NAMED_COLUMNS.test(first))
-    throw usageError(
-      "the backslashes may be escapes of redis-cli or plain text: use --format redis or --format csv",
-    );
+    throw hinted("escapes", usageError("the backslashes may be escapes of redis-cli or plain text"));
   if (filled.length === 0) return "jsonl";
   if (filled.some((line) => /[,;\t|]/.test(line))) return "csv";
-  const number = lines.indexOf(first) + 1;
-  throw usageError(
-    `line ${number} is not JSON or CSV; import reads ${IMPORT_FORMATS.join(", ")}: choose one with --format; ` +
-      "etcdctl needs -w json, and kvcli export exports a kvd cluster",
-  );
+  const message = `line ${number} is not JSON or CSV; import reads ${IMPORT_FORMATS.join(", ")}`;
+  throw hinted("noFormat", usageError(message));
 }
 
 /** Whether the first line belongs to one JSON document, rather than being the first of many JSON lines. */

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../client/options.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import { ProgramError, reasonOf } from "../../core/base/program-error.ts";
+import { hinted, ProgramError, reasonOf } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { jsonBytes, showKey } from "../../system/text/key-text.ts";
 import type { Entry } from "./entry.ts";
@@ -163,15 +163,12 @@ export class Importer {
   async #demandSame([key, value, { ttlMs }]: Entry): Promise<void> {
     const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
     if (held?.digest !== digestOf(value)) {
-      const advice = "--overwrite replaces it, --if-absent leaves it";
-      throw new ProgramError(`already exists with another value; ${advice}`, {
-        reason: "negative",
-        code: "conflict",
-      });
+      const message = "already exists with another value";
+      throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
     }
     if (held.expires === (ttlMs !== undefined)) return;
     const stays = held.expires ? "will still expire" : "stays permanent";
-    this.#options.warn(`${showKey(key)} already has this value, and ${stays}; --overwrite changes that`);
+    this.#options.warn(`${showKey(key)} already has this value, and ${stays}`, "otherLifetime");
   }
 
   async #heldAt(key: Uint8Array): Promise<Held | undefined> {

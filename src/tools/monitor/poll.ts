@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
@@ -207,13 +207,14 @@ export function leaderNameOf(members: readonly PolledMember[]): string | undefin
   )?.name;
 }
 
-/** Why no leader has answered. */
-export function whyNoLeader(members: readonly PolledMember[]): string {
-  const name = leaderNameOf(members);
-  return (
-    outageOf(members) ??
-    `${name} leads, but this host cannot reach it: add a reachable address for it to --endpoints`
-  );
+/** Says why no leader has answered, in the error that `errorOf` makes. */
+export function noLeaderError(
+  members: readonly PolledMember[],
+  errorOf = (why: string): Error => new ProgramError(why, { reason: "negative", code: "no_leader" }),
+): Error {
+  const outage = outageOf(members);
+  if (outage !== undefined) return errorOf(outage);
+  return hinted("endpoints", errorOf(`${leaderNameOf(members)} leads, but this host cannot reach it`));
 }
 
 /** The voters according to the most advanced member, or all members if none answered. */

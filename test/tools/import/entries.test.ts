@@ -1,4 +1,5 @@
 import t from "tap";
+import { hintedMessage } from "../../../src/cli/shared/program/hints.ts";
 import { entriesIn } from "../../../src/tools/import/entries.ts";
 import type { ImportFormat } from "../../../src/tools/import/format.ts";
 
@@ -114,8 +115,11 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ['{"key":"a","value":"1","value":"2"}\n{"key":"b","value":""}\n', /line 1 is not JSON: .*value/],
     [`[${"1,".repeat(4_000_001)}1]`, /more than 4000000 fields/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
-  ] as const)
-    await t.rejects(read(text), { reason: "usage", message: says }, text.slice(0, 80));
+  ] as const) {
+    const error = await read(text).catch((thrown) => thrown);
+    const told = { reason: error.reason, message: hintedMessage(error) };
+    t.match(told, { reason: "usage", message: says }, text.slice(0, 80));
+  }
 });
 
 t.test("a format can be insisted on", async (t) => {

@@ -1,9 +1,8 @@
 import { usageError } from "../../../core/base/program-error.ts";
-import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../system/files/text-file.ts";
-import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
 import { type AskIdentities, DirectoryBackup, findBackup } from "../../../tools/kube/past/backup.ts";
 import { type Past, pastOf } from "../../../tools/kube/past/history.ts";
+import { identitiesOf } from "../../shared/syntax/backup-options.ts";
 import { inRegistry, type KubeRun } from "./registry-job.ts";
 
 /** The history, with the backup of `--from` or else that of this machine. */
@@ -23,15 +22,13 @@ export function pastFor(run: KubeRun): Promise<Past> {
   });
 }
 
-async function identitiesFor({ args, terminal }: KubeRun, directory: string): Promise<readonly string[]> {
+async function identitiesFor(run: KubeRun, directory: string): Promise<readonly string[]> {
+  const { args, terminal } = run;
   const problem = `the backup in ${directory} is encrypted`;
   const typed = args.optionalText("identity");
   const path =
     typed ??
     (terminal.isInteractive ? (await terminal.ask(`${problem}; the file of its identity: `)).trim() : "");
   if (path === "") throw usageError(`${problem}: name the file of its private key with --identity`);
-  return identitiesIn(
-    await readTextOrInput(terminal, path, { name: "a file of keys", bytesMax: HAND_WRITTEN_BYTES_MAX }),
-    path,
-  );
+  return identitiesOf(run, path);
 }

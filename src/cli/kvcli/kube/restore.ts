@@ -1,8 +1,12 @@
+import { misuse } from "../../../client/arguments/misuse.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { manifestsIn } from "../../../tools/kube/files/file-objects.ts";
-import { fullLabelOf } from "../../../tools/kube/objects/names.ts";
-import { visible } from "../../../tools/kube/objects/object-text.ts";
-import { actionOf, type Candidate, reasonText } from "../../../tools/kube/past/candidate.ts";
+import { parseExactly } from "../../../tools/kube/objects/json-text.ts";
+import { isPlainDefaultAccount, manifestOf } from "../../../tools/kube/objects/manifest.ts";
+import { fullLabelOf, type ObjectName, pathOf } from "../../../tools/kube/objects/names.ts";
+import { storedText, visible } from "../../../tools/kube/objects/object-text.ts";
+import { isSecret, readStored } from "../../../tools/kube/objects/stored-object.ts";
+import { actionOf, type Candidate, hasController, reasonText } from "../../../tools/kube/past/candidate.ts";
 import {
   deletionsOf,
   lastDeletion,
@@ -11,11 +15,11 @@ import {
   stateAt,
 } from "../../../tools/kube/past/deletion.ts";
 import { reachText } from "../../../tools/kube/past/history.ts";
-import { documentsOf, type Manifests } from "../../../tools/kube/past/manifests.ts";
 import {
   applyObjects,
   countsOf,
   firstOfEachKind,
+  type Manifests,
   numberOf,
   type ObjectPlan,
   type Outcome,
@@ -86,9 +90,12 @@ function scopeIn(run: KubeRun<KeyReader>): Promise<Scope> {
   const [namespace, labels, release] = ["namespace", "selector", "release"].map((name) =>
     args.optionalText(name),
   );
-  return inRegistry(run, (registry) =>
-    scopeOf(registry, { words: args.texts("object"), namespace, labels, release }),
-  );
+  const words = args.texts("object");
+  if (release !== undefined && (words.length > 0 || labels !== undefined))
+    throw misuse("--release takes no object and no --selector");
+  if (labels !== undefined && (words.length > 1 || words[0]?.includes("/")))
+    throw misuse("--selector takes kinds, such as deployment,service, but no names");
+  return inRegistry(run, (registry) => scopeOf(registry, { words, namespace, labels, release }));
 }
 
 function modeOf({ args }: Run): Omit<RestoreWish, "scope" | "from"> {
@@ -242,6 +249,29 @@ function printManifests<Reader extends KeyReader>(
     }
     return statusOf(manifests);
   });
+}
+
+/** A document of YAML for each object. They get new uids, so the objects that a controller owns are left to it. */
+async function* documentsOf(
+  registry: Registry,
+  manifests: Manifests,
+  showsSecrets: boolean,
+): AsyncGenerator<string> {
+  const { scope, puts, left, warnings, values } = manifests;
+  const targets = new Set(scope.targets.map(pathOf));
+  const leave = (name: ObjectName, why: string): void =>
+    registry.onNote(visible(`${fullLabelOf(name)} is left out: ${why}`));
+  for (const warning of warnings) registry.onNote(warning);
+  for (const { name, reason } of left) if (reason && reason !== "remade") leave(name, reasonText(reason));
+  if (puts.length === 0) registry.onNote("there is nothing to restore, and so no manifest");
+  for await (const [{ name }, value] of values) {
+    const { object, flaw = "in an encoding that kvd does not know" } = readStored(value, parseExactly) ?? {};
+    if (object === undefined) leave(name, `it is ${flaw}, so only a restore of its bytes can bring it back`);
+    else if (hasController(object) && !targets.has(pathOf(name))) leave(name, "a controller owns it");
+    else if (isSecret(object) && !showsSecrets) leave(name, "a Secret needs --show-secrets");
+    else if (!isPlainDefaultAccount(object))
+      yield `---\n${storedText({ object: manifestOf(object) }, { showsSecrets })}\n`;
+  }
 }
 
 function stepResult(one: Candidate): Result {

@@ -6,6 +6,7 @@ import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
 import type { CommandTree } from "./command.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
+import { hintedMessage } from "./hints.ts";
 import { forErrorScreen } from "./output.ts";
 
 interface Reported {
@@ -44,7 +45,8 @@ export function reportError(program: CommandTree, error: unknown, { argv, termin
 
 function explainError(program: CommandTree, error: unknown, argv: readonly string[]): Explained {
   if (error instanceof ProgramError) {
-    const { reason, code, message, details } = error;
+    const { reason, code, details } = error;
+    const message = hintedMessage(error);
     const exitCode = error instanceof Interrupted ? error.status : EXIT_CODES[reason];
     return { exitCode, message, json: { code, message, ...details } };
   }
@@ -54,7 +56,8 @@ function explainError(program: CommandTree, error: unknown, argv: readonly strin
 }
 
 function explainFailure(program: CommandTree, error: KvdError, argv: readonly string[]): Explained {
-  const { code, outcome, retryable, message, conflict, oldest } = error.failure;
+  const { code, outcome, retryable, conflict, oldest } = error.failure;
+  const message = hintedMessage(error);
   const { requestId } = error;
   const json = {
     code,

@@ -3,6 +3,7 @@ import { EndSignals } from "../../../system/processes/signals.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
 import { Interrupted } from "./error-report.ts";
+import { withHint } from "./hints.ts";
 import { print } from "./output.ts";
 
 /** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
@@ -16,9 +17,9 @@ export async function runJob<T>(
   const onProgress: Job["onProgress"] = (fraction, what) => {
     if (!run.args.flag("quiet")) progress.show(fraction, what);
   };
-  const onNote: Job["onNote"] = (message) => {
+  const onNote: Job["onNote"] = (message, hint) => {
     progress.clear();
-    print(run, { note: `warning: ${message}\n` });
+    print(run, { note: `warning: ${withHint(message, hint)}\n` });
   };
   try {
     return await work({ signal: interruption.signal, onProgress, onNote }, () => progress.clear());

@@ -18,12 +18,14 @@ export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
   },
 };
 
-/** The private keys in the file of `--identity`; none without the option. */
-export async function identitiesOf(run: Run): Promise<readonly string[]> {
-  const path = run.args.optionalText("identity");
+/** The private keys in this file, by default in that of `--identity`; none without a file. */
+export async function identitiesOf(
+  run: Run,
+  path = run.args.optionalText("identity"),
+): Promise<readonly string[]> {
   if (path === undefined) return [];
   const kind = { name: "a file of keys", bytesMax: HAND_WRITTEN_BYTES_MAX };
-  return identitiesIn(await readTextOrInput(run.terminal, path, kind), path);
+  return identitiesIn(await readTextOrInput(run.terminal, path, kind), `--identity: '${path}'`);
 }
 
 export interface Restoring {

@@ -1,4 +1,4 @@
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
 
 /** Loaded on demand, because its curves take a while to set up. */
 const age = () => import("age-encryption");
@@ -9,23 +9,23 @@ export interface ByteOutput {
   end(): Promise<void>;
 }
 
-/** The private keys in the text of a file that `age-keygen` wrote. */
-export async function identitiesIn(text: string, path: string): Promise<readonly string[]> {
+/** The private keys in the text of a file that `age-keygen` wrote. An error begins with `source`. */
+export async function identitiesIn(text: string, source: string): Promise<readonly string[]> {
   const identities = text.match(/^AGE-SECRET-KEY-\S+/gm) ?? [];
   const { identityToRecipient } = await age();
   const parsed = await Promise.allSettled(identities.map((identity) => identityToRecipient(identity)));
   if (parsed.length > 0 && parsed.every(({ status }) => status === "fulfilled")) return identities;
-  throw usageError(`--identity: '${path}' has no valid private key; name the file that age-keygen wrote`);
+  throw usageError(`${source} has no valid private key; name the file that age-keygen wrote`);
 }
 
-/** Throws a usage error unless each is a public key of age. It does not quote them, because one may be private. */
-export async function refuseInvalidRecipients(recipients: readonly string[]): Promise<void> {
+/** Throws a usage error about `source` unless each is a public key of age. It quotes none, because one may be private. */
+export async function refuseInvalidRecipients(recipients: readonly string[], source: string): Promise<void> {
   if (recipients.length === 0) return;
   const encrypter = new (await age()).Encrypter();
   try {
     for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {
-    const message = "--encrypt-to takes public keys of age, which begin with age1; age-keygen makes one";
+    const message = `${source} takes public keys of age, which begin with age1; age-keygen makes one`;
     throw new ProgramError(message, { reason: "usage", code: "usage", cause });
   }
 }
@@ -56,7 +56,7 @@ export async function* decrypted(
   identities: readonly string[],
 ): AsyncGenerator<Uint8Array> {
   if (identities.length === 0)
-    throw usageError(`'${path}' is encrypted: name the file of its private key with --identity`);
+    throw hinted("identity", usageError(`'${path}' is encrypted: name the file of its private key`));
   const decrypter = new (await age()).Decrypter();
   for (const identity of identities) decrypter.addIdentity(identity);
   const pieces = stored[Symbol.asyncIterator]();

@@ -1,6 +1,6 @@
 import { present } from "../../../core/base/assert.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
@@ -69,7 +69,8 @@ function planOf(
   // After the loss of all disks, a scheduled run may have saved the empty cluster that took their place.
   if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
     onNote(
-      `the last moment follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones for --at`,
+      `the last moment follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones`,
+      "earlier",
     );
   // A file also has some changes from after its time. In format 1 these may have been acknowledged before the run.
   const lastMs = last !== undefined && last.format > 1 ? last.until_ms : undefined;
@@ -126,10 +127,10 @@ function changesUpTo(
   return atMs === undefined ? changes : undefined;
 }
 
-function uncovered(directory: BackupDirectory, atMs: number): ProgramError {
+function uncovered(directory: BackupDirectory, atMs: number): Error {
   const { spans } = contentsOf(directory);
   const nearest = [spans.findLast(({ fromMs }) => fromMs <= atMs), spans.find(({ fromMs }) => fromMs > atMs)];
   const offer = nearest.flatMap((span) => (span === undefined ? [] : [showSpan(span)])).join(", and ");
-  const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment, or leave out --at for the last one`;
-  return new ProgramError(message, { reason: "refused", code: "not_covered" });
+  const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment`;
+  return hinted("last", new ProgramError(message, { reason: "refused", code: "not_covered" }));
 }

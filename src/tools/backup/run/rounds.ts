@@ -8,9 +8,9 @@ import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
 import {
   leaderOf,
   NODE_TIMEOUT_MS,
+  noLeaderError,
   type PolledMember,
   pollMembers,
-  whyNoLeader,
 } from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
@@ -328,7 +328,7 @@ export class Rounds {
     const leader = leaderOf(members);
     const status = leader?.status;
     if (leader === undefined || status?.measures === undefined)
-      throw new KvdError(failure("no_leader", "not_applied", whyNoLeader(members)));
+      throw noLeaderError(members, (why) => new KvdError(failure("no_leader", "not_applied", why)));
     const clusterId = toHex(status.clusterId);
     this.#clusterId ??= clusterId;
     if (clusterId !== this.#clusterId) {

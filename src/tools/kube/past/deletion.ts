@@ -4,6 +4,7 @@ import { misuse } from "../../../client/arguments/misuse.ts";
 import type { Revisions } from "../../../client/options.ts";
 import { present } from "../../../core/base/assert.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
+import { hinted } from "../../../core/base/program-error.ts";
 import { fullLabelOf, hasContents, isTransient, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { isTerminating, objectIn, readStored } from "../objects/stored-object.ts";
@@ -97,10 +98,9 @@ export async function lastDeletion(
 }
 
 function refuseUnreadable(target: ObjectName, value: Uint8Array | undefined): void {
-  if (value !== undefined && hasContents(target) && !objectIn({ value }))
-    throw misuse(
-      `kvd cannot read ${visible(fullLabelOf(target))}, and so cannot tell when its deletion began; name a time with --at`,
-    );
+  if (value === undefined || !hasContents(target) || objectIn({ value })) return;
+  const message = `kvd cannot read ${visible(fullLabelOf(target))}, and so cannot tell when its deletion began; name a time`;
+  throw hinted("moment", misuse(message));
 }
 
 async function deletionsInBackup(
@@ -146,10 +146,10 @@ async function deletionsInBackup(
       (gone.has(target) || !found.has(target));
     if (isLater && byPath.has(pathOf(target))) found.set(target, {});
     if (found.has(target)) continue;
-    const advice = gone.has(target)
-      ? `check its name and namespace, or name ${canSearch ? "a time with --at" : "a backup with --from"}`
-      : "it exists, and --at TIME puts it back as it was then";
-    throw misuse(`there is no deletion of ${visible(fullLabelOf(target))}: ${reachText(search)}; ${advice}`);
+    const problem = `there is no deletion of ${visible(fullLabelOf(target))}: ${reachText(search)}`;
+    if (!gone.has(target)) throw hinted("rollBack", misuse(`${problem}; it exists`));
+    const advice = `check its name and namespace, or name ${canSearch ? "a time" : "a backup"}`;
+    throw hinted(canSearch ? "moment" : "backup", misuse(`${problem}; ${advice}`));
   }
   return found;
 }
@@ -192,9 +192,7 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
       await visitWrites(cluster, search, { sinceMs: 0, wants }, take);
   }
   if (burst !== undefined || skipsHistory) return burst?.start ?? {};
-  throw misuse(
-    `there is no deletion of ${scope.label}: ${reachText(search)}; --at TIME puts back the state of a time`,
-  );
+  throw hinted("anyState", misuse(`there is no deletion of ${scope.label}: ${reachText(search)}`));
 }
 
 /** The state of a moment: from the history if that has it, and else from the backup. */
@@ -214,6 +212,6 @@ export async function stateAt(
   if (from !== undefined) return { from, close: async () => undefined };
   if (typeof backup !== "string")
     return backup.stateAt(cluster, timeMs !== undefined && revision !== undefined ? timeMs - 1 : timeMs);
-  const message = `that moment is too old: ${reachText(search)}; name a backup with --from`;
-  throw new KvdError({ ...failure("compacted", "not_applied", message), oldest: first });
+  const message = `that moment is too old: ${reachText(search)}; name a backup`;
+  throw hinted("backup", new KvdError({ ...failure("compacted", "not_applied", message), oldest: first }));
 }

@@ -5,6 +5,7 @@ import type { Restore } from "../../../client/past/restore.ts";
 import type { RestoreStep } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { compareBytes } from "../../../core/base/bytes.ts";
+import { hinted } from "../../../core/base/program-error.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { shownKey } from "../../../core/kv/key-text.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
@@ -17,7 +18,7 @@ import { type Choice, choose, type Wish } from "./choice.ts";
 import { markKeyOf } from "./mark.ts";
 import { HELD_BYTES_MAX, packed, roundsOf } from "./ownership.ts";
 import { type Cluster, keyOf, recordOf } from "./registry.ts";
-import { scopeOfTargets } from "./scope.ts";
+import { type Scope, scopeOfTargets } from "./scope.ts";
 import { chooseUndo, writesOfRestore } from "./undo.ts";
 import { warningsOf } from "./warnings.ts";
 
@@ -43,6 +44,12 @@ export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   readonly warnings: readonly string[];
 }
 
+/** The objects to print, with their values in the order of `puts`. */
+export interface Manifests extends Pick<ObjectPlan, "puts" | "left" | "warnings" | "isIncomplete"> {
+  readonly scope: Scope;
+  readonly values: AsyncIterable<readonly [Candidate, Uint8Array | undefined]>;
+}
+
 /** Changes nothing. Throws `bad_request` if a target did not exist at `from`, or was already terminating. */
 export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<ObjectPlan> {
   const { scope } = wish;
@@ -53,7 +60,8 @@ export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<
     const problem = old
       ? "was already being deleted then;"
       : "did not exist then; check its name and namespace, or";
-    throw misuse(`${visible(fullLabelOf(target))} ${problem} name a time before its deletion with --at`);
+    const message = `${visible(fullLabelOf(target))} ${problem} name a time before its deletion`;
+    throw hinted("moment", misuse(message));
   }
   const choice = await choose(cluster, restore.steps(), wish);
   if (scope.readsValues && !choice.hasFound) cluster.onNote(`nothing of ${scope.label} differs from then`);

@@ -1,4 +1,5 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
+import { hinted } from "../../../core/base/program-error.ts";
 import { labelTest } from "../objects/labels.ts";
 import { fullLabelOf, homesOf, isPlainData, namespaceOf, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
@@ -22,7 +23,7 @@ export interface Scope {
 
 /** A command line, as in kubectl and helm. */
 export interface TypedScope {
-  /** `KIND/NAME...` or `KIND NAME...`. With `labels`, at most one `KIND[,KIND...]`. */
+  /** `KIND/NAME...` or `KIND NAME...`. With `labels`, at most one `KIND[,KIND...]`. With `release`, none. */
   readonly words: readonly string[];
   readonly namespace?: string | undefined;
   readonly labels?: string | undefined;
@@ -32,10 +33,7 @@ export interface TypedScope {
 /** The namespace is `default` unless another is named. Throws `bad_request`. */
 export async function scopeOf(registry: Registry, typed: TypedScope): Promise<Scope> {
   const { words, namespace = "default", labels, release } = typed;
-  if (release !== undefined) {
-    if (words.length > 0 || labels !== undefined) throw misuse("--release takes no object and no --selector");
-    return releaseScope(release, namespace);
-  }
+  if (release !== undefined) return releaseScope(release, namespace);
   if (labels !== undefined) return labelScope(registry, words, labels, namespace);
   const [first = "", ...names] = words;
   const objects = first.includes("/") ? words : names.map((name) => `${first}/${name}`);
@@ -45,9 +43,8 @@ export async function scopeOf(registry: Registry, typed: TypedScope): Promise<Sc
     if (folder !== undefined && name !== undefined) targets.push({ folder, name, ...place });
   }
   if (targets.length > 0 && targets.length === objects.length) return scopeOfTargets(targets);
-  throw misuse(
-    "name one object or more as KIND/NAME, such as namespace/shop or deployment/web, or use --selector or --release",
-  );
+  const message = "name one object or more as KIND/NAME, such as namespace/shop or deployment/web";
+  throw hinted("scope", misuse(message));
 }
 
 export function scopeOfTargets(targets: readonly ObjectName[]): Scope {
@@ -78,8 +75,6 @@ async function labelScope(
   namespace: string,
 ): Promise<Scope> {
   const test = labelTestOf(labels);
-  if (words.length > 1 || words[0]?.includes("/"))
-    throw misuse("--selector takes kinds, such as deployment,service, but no names");
   const kinds = await Promise.all(
     (words[0]?.split(",") ?? [undefined]).map((object) => selectorOf(registry, { object, namespace })),
   );

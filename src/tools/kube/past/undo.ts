@@ -1,5 +1,6 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
+import { hinted } from "../../../core/base/program-error.ts";
 import { fieldChanges, isNoise, isSystemManager, managerOf } from "../objects/field-changes.ts";
 import { isPlainDefaultAccount } from "../objects/manifest.ts";
 import { DEFINITIONS, hasContents, homesOf, pathOf } from "../objects/names.ts";
@@ -23,10 +24,10 @@ export async function writesOfRestore(
     if (kind === "put") revisions.add(revision);
     last ||= revision;
   }
-  if (revisions.size === 0)
-    throw misuse(
-      `the history has no restore ${restore}; kvcli kube changes shows the numbers, and --at TIME restores an older state`,
-    );
+  if (revisions.size === 0) {
+    const message = `the history has no restore ${restore}; kvcli kube changes shows the numbers`;
+    throw hinted("olderState", misuse(message));
+  }
   const written = new Map<string, number>();
   for (let from = restore + 1, skip = 0; from <= last; ) {
     const page = await client.changes({ prefix: root, from, skip, signal });

@@ -3,7 +3,7 @@ import { connect } from "node:tls";
 import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { present } from "../../../core/base/assert.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { type Hint, hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { EtcdError, isEtcdError } from "../../../front/etcd/protocol/errors.ts";
 import {
   GrpcClient,
@@ -180,19 +180,20 @@ function explain(error: unknown): never {
   const [code, reason] = isUnanswered(error)
     ? (["etcd_unavailable", "notApplied"] as const)
     : (["etcd_refused", "refused"] as const);
-  const message = `cannot read etcd: ${error.message.trim()}; ${adviceFor(error)}`;
-  throw new ProgramError(message, { reason, code, cause: error });
+  const [advice, hint] = adviceFor(error);
+  const message = `cannot read etcd: ${error.message.trim()}${advice && `; ${advice}`}`;
+  throw hinted(hint, new ProgramError(message, { reason, code, cause: error }));
 }
 
-function adviceFor(error: EtcdError): string {
-  if (isUnanswered(error)) return "check its address, and whether it needs --cacert, --cert and --key";
-  if (isEtcdError(error, "compacted")) return "stop the client that compacts it, and repeat the command";
-  if (isEtcdError(error, "authFailed")) return "check --user and --password";
+function adviceFor(error: EtcdError): readonly [advice: string, hint?: Hint] {
+  if (isUnanswered(error)) return ["check its address", "etcdTls"];
+  if (isEtcdError(error, "compacted")) return ["stop the client that compacts it, and repeat the command"];
+  if (isEtcdError(error, "authFailed")) return ["", "wrongLogin"];
   if (
     isEtcdError(error, "userEmpty") ||
     isEtcdError(error, "permissionDenied") ||
     /user name/.test(error.message)
   )
-    return "name a user who may read all keys, such as root, with --user and --password";
-  return "check it with etcdctl endpoint health";
+    return ["name a user who may read all keys, such as root", "etcdLogin"];
+  return ["check it with etcdctl endpoint health"];
 }

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
+import { hinted } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
@@ -39,9 +40,9 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   } else if (await machine.hasAccepted())
     lost = "this node was started by hand, so it may have writes that etcd's files lack";
   if (lost !== undefined && !force)
-    throw unsafe(
-      "would_lose_writes",
-      `${lost}: kvadm move back takes all writes to etcd; --force gives them up`,
+    throw hinted(
+      "loseWrites",
+      unsafe("would_lose_writes", `${lost}: kvadm move back takes all writes to etcd`),
     );
   const kept = await machine.retire(journal);
   await machine.record(undefined);

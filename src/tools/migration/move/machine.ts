@@ -8,7 +8,7 @@ import type { Client } from "../../../client/client.ts";
 import { isLoopback } from "../../../client/endpoint-text.ts";
 import { openClient } from "../../../client/open.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
 import { loadConfig } from "../../../node/settings/config.ts";
 import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
@@ -209,7 +209,7 @@ export async function ownMember(
     named === undefined
       ? `${member === undefined ? "no member has" : "several members have"} an address of ${hostname()}`
       : `no member is called '${named}'`;
-  throw usageError(`${why}: name one of ${members.map(({ name }) => name).join(", ")} with --node`);
+  throw hinted("node", usageError(`${why}: name one of ${members.map(({ name }) => name).join(", ")}`));
 }
 
 /** Runs `use` with a client that has the plan's admin key. Given one member, it asks only that one. */

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync } from "node
 import { join } from "node:path";
 import protobuf from "protobufjs/minimal.js";
 import { z } from "zod";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { tryLock } from "../../../system/io/kernel/file-lock.ts";
 import { BoltReader } from "../bolt/bolt-reader.ts";
 import { openEtcdFile } from "../snapshot/etcd-file.ts";
@@ -41,13 +41,13 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
     descriptor = openSync(path, "r");
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
-    const advice =
-      code === "ENOENT" ? "name this machine's configuration of etcd with --etcd-config" : "run this as root";
-    throw new ProgramError(`cannot read etcd's file '${path}': ${code}; ${advice}`, {
+    const advice = code === "ENOENT" ? "name this machine's configuration of etcd" : "run this as root";
+    const error = new ProgramError(`cannot read etcd's file '${path}': ${code}; ${advice}`, {
       reason: "local",
       code: "file",
       cause,
     });
+    throw code === "ENOENT" ? hinted("etcdConfig", error) : error;
   }
   if (tryLock(descriptor)) return () => closeSync(descriptor);
   closeSync(descriptor);
@@ -93,8 +93,8 @@ function logFacts(directory: string): Omit<Offer, "raftIndex"> {
   const names = existsSync(directory) ? readdirSync(directory).sort() : [];
   const last = names.findLast((name) => SEGMENT.test(name));
   if (last === undefined) {
-    const message = `'${directory}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration with --etcd-config`;
-    throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
+    const message = `'${directory}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration`;
+    throw hinted("etcdConfig", new ProgramError(message, { reason: "unsafe", code: "incomplete" }));
   }
   const firstIndex = Number.parseInt(last.replace(SEGMENT, "$1"), 16);
   return {

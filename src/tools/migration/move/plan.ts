@@ -51,7 +51,7 @@ export interface SiteReport {
   readonly etcd: LiveEtcd | undefined;
   readonly members: readonly PlannedMember[];
   /** What blocks the move, besides flags. */
-  readonly problems: readonly string[];
+  readonly problems: readonly (string | ProgramError)[];
   /** The plan's directory, by name. Undefined if anything blocks the move. */
   readonly files: ReadonlyMap<string, string> | undefined;
 }
@@ -94,7 +94,7 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
   } catch (error) {
     // The flags are worth knowing even then.
     if (!(error instanceof ProgramError)) throw error;
-    return { configurations, etcd: undefined, members: [], problems: [error.message], files: undefined };
+    return { configurations, etcd: undefined, members: [], problems: [error], files: undefined };
   }
   const problems = [...etcd.problems, ...memberProblems(etcd.members)];
   if (problems.length > 0) return { configurations, etcd, members: [], problems, files: undefined };

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../dev/process-identity.ts";
 import { startDaemon } from "../../dev/programs.ts";
@@ -61,14 +61,13 @@ export function packagedServices(): Services {
     owner: "kvd:kvd",
     logAdvice: "see journalctl -u kvd",
     async demandUsable() {
-      const advice =
-        "install kvd's package and run this as root, or name a directory for the node with --dir";
+      const advice = "install kvd's package and run this as root";
+      const message = `cannot set up the service kvd: ${advice}`;
       if (process.getuid?.() !== 0 || !existsSync("/etc/kvd"))
-        throw new ProgramError(`cannot set up the service kvd: ${advice}`, {
-          reason: "local",
-          code: "no_package",
-        });
-      await execute("systemctl", ["cat", "kvd.service"], advice);
+        throw hinted("directory", new ProgramError(message, { reason: "local", code: "no_package" }));
+      await execute("systemctl", ["cat", "kvd.service"], advice).catch((error: Error) => {
+        throw hinted("directory", error);
+      });
     },
     isEtcdEnabled: () =>
       execute("systemctl", ["is-enabled", "etcd.service"], "").then(

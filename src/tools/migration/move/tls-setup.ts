@@ -1,7 +1,7 @@
 import { createPrivateKey } from "node:crypto";
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_CERT_FILE, AUTHORITY_KEY_FILE } from "../../../system/certificates/authority.ts";
 import { readBytes, textIn } from "../../../system/files/text-file.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
@@ -74,8 +74,8 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
       ? [key, cert, ca].join("\n")
       : undefined;
   } catch (cause) {
-    const message = `'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form: name this machine's configuration with --etcd-config`;
-    throw new ProgramError(message, { reason: "local", code: "tls", cause });
+    const message = `'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form: name this machine's configuration`;
+    throw hinted("etcdConfig", new ProgramError(message, { reason: "local", code: "tls", cause }));
   }
 }
 

@@ -5,7 +5,7 @@ import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
@@ -113,8 +113,8 @@ async function restorerOf(named: string | undefined): Promise<string> {
     const help = await execute(tool, ["snapshot", "restore", "--help"], "").catch(() => "");
     if (help.includes("--initial-cluster")) return tool;
   }
-  const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: install that of your etcd's release, or name it with --etcdutl`;
-  throw new ProgramError(message, { reason: "local", code: "no_etcdutl" });
+  const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: install that of your etcd's release`;
+  throw hinted("etcdutl", new ProgramError(message, { reason: "local", code: "no_etcdutl" }));
 }
 
 /** Asks the running cluster for its members, which may have changed since the plan. */
@@ -216,8 +216,7 @@ async function refuseLooser(
     };
     if (tries) await saveTo(nowhere, client, { ...move, job: { ...move.job, onNote } });
   });
-  if (reasons.length > 0 && !force)
-    throw unsafe("looser", [...reasons, "to go back all the same, add --force"].join("\n"));
+  if (reasons.length > 0 && !force) throw hinted("looser", unsafe("looser", reasons.join("\n")));
   for (const reason of reasons) move.job.onNote(reason);
 }
 

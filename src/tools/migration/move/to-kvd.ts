@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { toHex } from "../../../core/base/bytes.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
@@ -102,15 +102,13 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
 async function memberOf(move: Move): Promise<PlannedMember> {
   const { member, blocking } = await withOwnFlags(move, await ownMember(move.plan.members, move.node));
   if (blocking.length > 0) {
-    const advice = "nothing was changed; mend that, or name a copy without it with --etcd-config";
-    throw new ProgramError([...blocking, advice].join("\n"), {
-      reason: "refused",
-      code: "blocked",
-    });
+    const message = [...blocking, "nothing was changed; mend that, or name a copy without it"].join("\n");
+    throw hinted("etcdConfig", new ProgramError(message, { reason: "refused", code: "blocked" }));
   }
   if (member.is_assumed)
     move.job.onNote(
-      `no configuration of ${member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them with --etcd-config`,
+      `no configuration of ${member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them`,
+      "etcdConfig",
     );
   return member;
 }
@@ -184,7 +182,7 @@ async function lockStopped(
     const unlock = reason === undefined ? lockDatabase(member) : undefined;
     if (unlock !== undefined) return unlock;
     const why = reason ?? "etcd runs on this machine: stop it with SIGTERM";
-    if (!waits) throw unsafe("etcd_runs", `${why}; then repeat the command, or wait for that with --wait`);
+    if (!waits) throw hinted("wait", unsafe("etcd_runs", `${why}; then repeat the command`));
     job.onProgress(undefined, `waiting, because ${why}`);
   }
 }

@@ -21,6 +21,7 @@ import {
 import { shrinkTo } from "../../../../tools/backup/run/size-limit.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -114,7 +115,7 @@ function warnOfOtherOwner({ terminal }: Run, path: string): void {
 
 async function settingsOf({ args }: Run): Promise<BackupSettings> {
   const recipients = (args.optionalText("encrypt-to")?.split(",") ?? []).map((key) => key.trim()).sort();
-  await refuseInvalidRecipients(recipients);
+  await refuseInvalidRecipients(recipients, "--encrypt-to");
   const [days, weeks] = ["keep-daily", "keep-weekly"].map((name) => args.integer(name, 0, PERIODS_MAX));
   return {
     recipients,
@@ -174,7 +175,8 @@ async function follow(
       isFailing = false;
     } catch (error) {
       if (job.signal.aborted || !isOutage(error)) throw error;
-      if (!isFailing) print(run, { note: `kvadm: the backup waits for the cluster: ${error.message}\n` });
+      if (!isFailing)
+        print(run, { note: `kvadm: the backup waits for the cluster: ${hintedMessage(error)}\n` });
       isFailing = true;
     }
   }

@@ -5,10 +5,10 @@ import {
   LEASE_MS_MAX,
   LEASE_MS_MIN,
 } from "../../../../core/base/limits.ts";
-import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
 import { yesOrNo } from "../../../../core/base/yes-no.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
-import { leaderOf, pollMembers, whyNoLeader } from "../../../../tools/monitor/poll.ts";
+import { leaderOf, noLeaderError, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -43,10 +43,7 @@ export const configCommand: Command = {
 async function show(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => pollMembers(client, timeoutOf(run)));
   const status = leaderOf(members)?.status;
-  if (status === undefined) {
-    const message = whyNoLeader(members);
-    throw new ProgramError(message, { reason: "negative", code: "no_leader" });
-  }
+  if (status === undefined) throw noLeaderError(members);
   return settingsResult(run, {
     leaseMs: status.leaderLeaseMs,
     audit: status.measures?.figures.get("audit_limit"),

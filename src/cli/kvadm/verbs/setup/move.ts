@@ -9,6 +9,7 @@ import type { Plan } from "../../../../tools/migration/move/plan-file.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { namedTimeoutOf } from "../../../shared/session/session.ts";
@@ -149,11 +150,15 @@ async function plan(run: Run): Promise<Result> {
               bytes: etcd.bytes,
             },
       members,
-      problems,
+      problems: problems.map(problemText),
     },
     text: [configurations.map(flagLines), siteLines(report), nextSteps(report, directory)],
     status: files === undefined ? EXIT_CODES.refused : EXIT_CODES.done,
   };
+}
+
+function problemText(problem: string | Error): string {
+  return typeof problem === "string" ? problem : hintedMessage(problem);
 }
 
 function flagLines({ source, verdicts }: SiteReport["configurations"][number]): string {
@@ -193,7 +198,8 @@ function nextSteps({ configurations, problems, files }: SiteReport, directory: s
     flags.length === 0
       ? []
       : [`blocking: --${flags.join(", --")}; mend that, or accept the difference with --ignore ${flags}`];
-  if (files === undefined) return [...ofFlags, ...problems].map((line) => ({ note: `kvadm: ${line}\n` }));
+  if (files === undefined)
+    return [...ofFlags, ...problems.map(problemText)].map((line) => ({ note: `kvadm: ${line}\n` }));
   if (directory === undefined) return "nothing blocks the move; write its plan with --out DIR\n";
   return [
     `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,

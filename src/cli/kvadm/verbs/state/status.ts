@@ -14,10 +14,10 @@ import {
   leaderNameOf,
   leaderOf,
   memberNamed,
+  noLeaderError,
   outageOf,
   type PolledMember,
   pollMembers,
-  whyNoLeader,
 } from "../../../../tools/monitor/poll.ts";
 import { statusTable } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -173,10 +173,7 @@ async function leader(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => pollMembers(client, timeoutOf(run)));
   const found = leaderOf(members);
   const status = found?.status;
-  if (found === undefined || status === undefined) {
-    const message = whyNoLeader(members);
-    throw new ProgramError(message, { reason: "negative", code: "no_leader" });
-  }
+  if (found === undefined || status === undefined) throw noLeaderError(members);
   return {
     kind: "leader",
     json: {

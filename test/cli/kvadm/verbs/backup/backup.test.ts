@@ -546,7 +546,11 @@ t.test("once clocks that were ahead are set back, a new full copy has the right 
 t.test("a change whose time lies in the future gets that of its round", async (t) => {
   const { revision } = await client.put("future", "");
   const begunMs = Date.now() - HOUR_MS;
-  const job = { signal: new AbortController().signal, onProgress: () => undefined, onNote: t.fail };
+  const job = {
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+    onNote: (note: string) => t.fail(note),
+  };
   const blocks: Uint8Array[] = [];
   const write = async (block: Uint8Array) => void blocks.push(block);
   await copyChanges(revision, revision + 1, {

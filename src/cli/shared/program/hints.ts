@@ -1,0 +1,43 @@
+import type { Hint, HintedError } from "../../../core/base/program-error.ts";
+
+/** What the command line appends to the words of an engine. */
+const ENDINGS: Readonly<Record<Hint, string>> = {
+  moment: " with --at",
+  rollBack: ", and --at TIME puts it back as it was then",
+  anyState: "; --at TIME puts back the state of a time",
+  olderState: ", and --at TIME restores an older state",
+  earlier: " for --at",
+  last: ", or leave out --at for the last one",
+  backup: " with --from",
+  scope: ", or use --selector or --release",
+  endpoints: ": add a reachable address for it to --endpoints",
+  etcdTls: ", and whether it needs --cacert, --cert and --key",
+  etcdLogin: ", with --user and --password",
+  wrongLogin: "; check --user and --password",
+  identity: " with --identity",
+  authority: ", or name another authority with --ca",
+  replace: ", or replace it with --force",
+  notJson: ", or use --format",
+  escapes: ": use --format redis or --format csv",
+  noFormat: ": choose one with --format; etcdctl needs -w json, and kvcli export exports a kvd cluster",
+  base64: ", or use --format etcd",
+  otherValue: "; --overwrite replaces it, --if-absent leaves it",
+  otherLifetime: "; --overwrite changes that",
+  etcdConfig: " with --etcd-config",
+  etcdutl: ", or name it with --etcdutl",
+  node: " with --node",
+  directory: ", or name a directory for the node with --dir",
+  wait: ", or wait for that with --wait",
+  loseWrites: "; --force gives them up",
+  looser: "\nto go back all the same, add --force",
+};
+
+export function withHint(text: string, hint: Hint | undefined): string {
+  return text + ((hint && ENDINGS[hint]) ?? "");
+}
+
+/** The message with its hint. Where it quotes the message of its cause, that gets its own hint. */
+export function hintedMessage({ message, hint, cause }: HintedError): string {
+  const whole = cause instanceof Error ? message.replace(cause.message, () => hintedMessage(cause)) : message;
+  return withHint(whole, hint);
+}

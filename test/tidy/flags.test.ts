@@ -1,0 +1,63 @@
+import t from "tap";
+import { type SourceFile, sourceFiles } from "./source-files.ts";
+import { lineAt, visibleText } from "./source-text.ts";
+
+const ENGINES = [...sourceFiles("src/tools", [".ts"]), ...sourceFiles("src/system", [".ts"])];
+
+/** A word of another program's command line, or a flag in a command that a text offers whole. Both are data. */
+const DATA = /["`]--[a-z-]+["=]|\b(?:kvadm|kvcli|etcdctl|redis-cli|systemctl) [^;:,`"\n]*|\bkvd --[a-z-]+/g;
+const FLAG = /(?<![\w-])--[a-z][a-z-]+/g;
+
+/** The flags that a file of src/tools names all the same, and why. */
+const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
+  // These are flags of etcd and its tools.
+  "import/document-entries.ts": ["--keys-only"],
+  "migration/snapshot/kvd-to-etcd.ts": ["--client-crl-file"],
+  "migration/move/verdicts.ts": [
+    "--trusted-ca-file",
+    "--cert-file",
+    "--key-file",
+    "--auto-compaction-retention",
+  ],
+  // These are parts of a command that the engine runs or offers.
+  "migration/move/services.ts": ["--follow", "--every", "--keep", "--keep-size"],
+  "backup/snapshot/joined-snapshot.ts": ["--size"],
+  // A backup stores these texts in its records.
+  "backup/run/copy-reason.ts": ["--encrypt-to", "--full-every"],
+  // Remedies are the product of the doctor and of a restore's plan. The console says that the latter are for kvcli.
+  "monitor/findings.ts": ["--timeout", "--endpoints", "--group"],
+  "monitor/cluster-findings.ts": ["--at"],
+  "monitor/cluster-probe.ts": ["--endpoints", "--key-file"],
+  "kube/past/doubts.ts": ["--manifests", "--at", "--force"],
+  // A hint can only end a message, and these flags stand in the middle of one.
+  "backup/format/encryption.ts": ["--identity"],
+  "migration/move/to-etcd.ts": ["--etcd-config"],
+};
+
+function flagsIn({ text }: SourceFile): readonly { readonly flag: string; readonly line: number }[] {
+  const prose = visibleText(text, "code-and-strings").replace(DATA, "");
+  return [...prose.matchAll(FLAG)].map(({ 0: flag, index }) => ({ flag, line: lineAt(prose, index) }));
+}
+
+t.test("an engine gives a hint, and leaves the flag to the command line", async (t) => {
+  const named = ENGINES.filter(({ text }) => text.includes("--")).flatMap((file) =>
+    flagsIn(file).map((found) => ({ ...found, path: file.path.replace("src/tools/", "") })),
+  );
+  t.strictSame(
+    named.filter(({ path, flag }) => !EXCEPTIONS[path]?.includes(flag)),
+    [],
+  );
+  const unused = Object.entries(EXCEPTIONS).flatMap(([path, flags]) =>
+    flags.filter((flag) => !named.some((one) => one.path === path && one.flag === flag)),
+  );
+  t.strictSame(unused, [], "every exception is needed");
+});
+
+t.test("the scan tells advice from commands and comments", async (t) => {
+  const count = (text: string): number => flagsIn({ path: "", text }).length;
+  t.equal(count('fail("it exists; add --force");'), 1);
+  t.equal(count('fail("--force replaces it");'), 1);
+  t.equal(count('fail("see kvadm status; or add --force");'), 1);
+  t.equal(count('fail("run kvadm failover --force");'), 0);
+  t.equal(count('run("git", ["status", "--porcelain"]); // or add --force'), 0);
+});
