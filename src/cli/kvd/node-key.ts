@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { toHex } from "../../core/base/bytes.ts";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { localError } from "../../core/base/program-error.ts";
 import { newKeyPair } from "../../node/settings/cluster-secrets.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
 import type { Command, Run } from "../shared/program/command.ts";
@@ -33,7 +33,7 @@ async function create({ args }: Run): Promise<Result> {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     const message =
       code === "EEXIST" ? `'${path}' exists already; name another file` : `cannot write '${path}': ${code}`;
-    throw new ProgramError(message, { reason: "local", code: "file", cause: error });
+    throw localError("file", message, error);
   }
   return { kind: "node_key", json: { public_key: toHex(publicKey) }, text: `${toHex(publicKey)}\n` };
 }

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { AssertionError } from "../../core/base/assert.ts";
-import { ProgramError, usageError } from "../../core/base/program-error.ts";
+import { localError, usageError } from "../../core/base/program-error.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { type Replay, replay, replayableRecords } from "../../lab/capture/replay.ts";
 import { type Capture, captureTime, type Part } from "../../node/recorder/capture.ts";
@@ -73,7 +73,7 @@ function replayed(part: Part, group: number): Replay {
     if (!(cause instanceof AssertionError)) throw cause;
     const { node, writer } = part.head;
     const message = `the checkpoint of ${node} does not fit this program (${cause.message}); replay it with the kvlab of ${writer}`;
-    throw new ProgramError(message, { reason: "local", code: "capture", cause });
+    throw localError("capture", message, cause);
   }
 }
 

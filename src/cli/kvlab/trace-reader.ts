@@ -1,6 +1,6 @@
 import type { ReadStream } from "node:fs";
 import { open } from "node:fs/promises";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { localError, ProgramError } from "../../core/base/program-error.ts";
 import { withLeaseLeft } from "../../lab/report/lease-left.ts";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/recorder/trace-line.ts";
 import { type ByteLine, byteLines } from "../../system/files/byte-lines.ts";
@@ -104,7 +104,7 @@ export class TraceReader {
   }
 
   #refusal(what: string): ProgramError {
-    return new ProgramError(`'${this.#path}' ${what}`, { reason: "local", code: "trace" });
+    return localError("trace", `'${this.#path}' ${what}`);
   }
 }
 

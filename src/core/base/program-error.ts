@@ -83,6 +83,10 @@ export function usageError(message: string): ProgramError {
   return new ProgramError(message, { reason: "usage", code: "usage" });
 }
 
+export function localError(code: string, message: string, cause?: unknown): ProgramError {
+  return new ProgramError(message, { reason: "local", code, cause });
+}
+
 /** These codes are negative answers rather than errors. */
 const NEGATIVE_CODES: readonly ErrorCode[] = [
   "condition_failed",

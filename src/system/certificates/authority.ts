@@ -6,7 +6,7 @@ import {
   type X509Certificate,
 } from "node:crypto";
 import { join } from "node:path";
-import { hinted, ProgramError } from "../../core/base/program-error.ts";
+import { hinted, localError } from "../../core/base/program-error.ts";
 import { subjectOf } from "../../core/kv/access/certified.ts";
 import { certificatesIn, expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../io/certificates.ts";
 import { readPrivateFile, readSavedText } from "../io/private-file.ts";
@@ -137,6 +137,6 @@ function parsed<Value>(parse: () => Value, flaw: string): Value {
   }
 }
 
-function problem(message: string, cause?: unknown): ProgramError {
-  return new ProgramError(message, { reason: "local", code: "tls", cause });
+function problem(message: string, cause?: unknown): Error {
+  return localError("tls", message, cause);
 }

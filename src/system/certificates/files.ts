@@ -1,7 +1,7 @@
 import { createPrivateKey } from "node:crypto";
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { localError, type ProgramError } from "../../core/base/program-error.ts";
 import { TextError, Utf8Converter } from "../../core/base/saved-text.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 import type { TlsPair } from "./trust.ts";
@@ -103,5 +103,5 @@ function bytesOf(path: string): Buffer {
 }
 
 export function tlsProblem(message: string, cause?: unknown): ProgramError {
-  return new ProgramError(message, { reason: "local", code: "tls", cause });
+  return localError("tls", message, cause);
 }

@@ -1,6 +1,6 @@
 import { open, stat } from "node:fs/promises";
 import { crc32 } from "node:zlib";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { localError } from "../../core/base/program-error.ts";
 import { type ByTape, CAPTURE_VERSION, type Capture, type Part } from "../../node/recorder/capture.ts";
 import { filePieces, readBytes } from "./text-file.ts";
 
@@ -35,7 +35,7 @@ export async function readCapture(path: string): Promise<Capture> {
   const { buffer, byteOffset, length } = await captureBytes(path);
   const file = Buffer.from(buffer, byteOffset, length);
   const flaw = flawOf(file);
-  if (flaw !== undefined) throw new ProgramError(`'${path}' ${flaw}`, { reason: "local", code: "capture" });
+  if (flaw !== undefined) throw localError("capture", `'${path}' ${flaw}`);
   let at = file.indexOf("\n", FIRST_LINE.length) + 1;
   const contents: Contents = JSON.parse(file.toString("utf8", FIRST_LINE.length, at));
   const take = (bytes: number): Uint8Array => {

@@ -1,5 +1,5 @@
 import { createReadStream } from "node:fs";
-import { ProgramError, type Reason, usageError } from "../../core/base/program-error.ts";
+import { localError, ProgramError, type Reason, usageError } from "../../core/base/program-error.ts";
 import { savedText, TextError } from "../../core/base/saved-text.ts";
 
 /** How much of one kind of input may be held in memory. */
@@ -25,7 +25,7 @@ export async function* filePieces(
     yield* createReadStream(path);
   } catch (cause) {
     const message = `cannot read '${path}': ${(cause as NodeJS.ErrnoException).code ?? "unreadable"}; ${advice}`;
-    throw new ProgramError(message, { reason: "local", code: "file", cause });
+    throw localError("file", message, cause);
   }
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { hinted, ProgramError } from "../../core/base/program-error.ts";
+import { hinted, localError } from "../../core/base/program-error.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
 const MODE = 0o600;
@@ -52,9 +52,7 @@ export class WholeFile {
     if (!this.#mayReplace) refuseExisting(this.#path);
     await local(this.#path, async () => {
       await rename(this.#partPath, this.#path);
-      const directory = await open(dirname(this.#path), "r");
-      await directory.sync();
-      await directory.close();
+      await syncDirectory(dirname(this.#path));
     });
   }
 
@@ -65,6 +63,12 @@ export class WholeFile {
   }
 }
 
+export async function syncDirectory(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  await handle.sync();
+  await handle.close();
+}
+
 function partPathOf(path: string): string {
   return `${path}.${process.pid}.part`;
 }
@@ -73,7 +77,7 @@ function partPathOf(path: string): string {
 export function refuseExisting(path: string): void {
   if (!existsSync(path)) return;
   const message = `'${path}' already exists: name another file`;
-  throw hinted("replace", new ProgramError(message, { reason: "local", code: "file_exists" }));
+  throw hinted("replace", localError("file_exists", message));
 }
 
 /** Runs `act`, and converts its failure to a program error about writing `path`. */
@@ -82,14 +86,8 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     return await act();
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? "unwritable";
-    throw new ProgramError(
-      `cannot write '${path}': ${reason}; choose a writable location with enough space`,
-      {
-        reason: "local",
-        code: "file",
-        cause: error,
-      },
-    );
+    const message = `cannot write '${path}': ${reason}; choose a writable location with enough space`;
+    throw localError("file", message, error);
   }
 }
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { localError } from "../../core/base/program-error.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
 import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";
@@ -125,12 +125,7 @@ function answerOf<Answer extends GuardReady | GuardReport>(
       if (answer.kind === kind) resolve(answer);
     });
     const fail = (why: string): void =>
-      reject(
-        new ProgramError(`the command's guard process ended early: ${why}`, {
-          reason: "local",
-          code: "command",
-        }),
-      );
+      reject(localError("command", `the command's guard process ended early: ${why}`));
     guard.once("error", (error) => fail(error.message));
     guard.once("exit", (status, signal) => fail(`${signal ?? status}`));
   });
@@ -140,7 +135,7 @@ function ended(child: ChildProcess, program: string): Promise<ShellStatus> {
   return new Promise((resolve, reject) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const message = `cannot run '${program}': ${error.code ?? error.message}`;
-      reject(new ProgramError(message, { reason: "local", code: "command", cause: error }));
+      reject(localError("command", message, error));
     });
     child.once("exit", (status, signal) => {
       resolve(statusOf(signal ?? status ?? 0));

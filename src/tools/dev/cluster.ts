@@ -6,10 +6,10 @@ import { parseEndpoint } from "../../client/endpoint-text.ts";
 import { openClient } from "../../client/open.ts";
 import type { ClientOptions } from "../../client/options.ts";
 import { KvdError } from "../../core/base/errors.ts";
+import { usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { makeDirectories } from "./make-directories.ts";
-import { MisuseError } from "./misuse-error.ts";
 import { freePorts } from "./ports.ts";
 import type { ProcessState } from "./process-identity.ts";
 import { signalProcess, stateOf } from "./process-identity.ts";
@@ -74,7 +74,7 @@ export interface NewCluster {
 /**
  * A cluster of real `kvd` processes on this host. They outlive this process: a later command finds them again
  * through the file `dev.json` in the cluster's directory. Each error has a message of one line;
- * mistakes of the caller are `MisuseError`s.
+ * mistakes of the caller are usage errors.
  */
 export class DevCluster {
   readonly dir: string;
@@ -95,7 +95,7 @@ export class DevCluster {
     const dir = resolve(options.dir ?? DEFAULT_DEV_DIR);
     const found = readState(dir);
     if (found !== undefined && options.nodes !== undefined && options.nodes !== found.length) {
-      throw new MisuseError(
+      throw usageError(
         `${dir} holds a cluster of ${found.length} nodes: use another directory, or remove it`,
       );
     }
@@ -103,7 +103,7 @@ export class DevCluster {
     const entries = found ?? (await createNodes({ dir, names: numberedNames(nodes), isEncrypted }));
     const cluster = new DevCluster(dir, entries, options.startArguments);
     if (isEncrypted && cluster.keyFile === undefined)
-      throw new MisuseError(`${dir} holds a plain cluster: use another directory, or remove it`);
+      throw usageError(`${dir} holds a plain cluster: use another directory, or remove it`);
     if (options.isTraced === true) cluster.startTracing();
     if (options.hasDoors === true) await cluster.openDoors();
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
@@ -183,7 +183,7 @@ export class DevCluster {
   startTracing(): void {
     if (existsSync(this.traceDir)) return;
     if (this.pids().length > 0)
-      throw new MisuseError("nodes are running without a trace: stop them first with kvadm dev down");
+      throw usageError("nodes are running without a trace: stop them first with kvadm dev down");
     makeDirectories(this.traceDir);
   }
 
@@ -366,7 +366,7 @@ export class DevCluster {
     const entry = this.#entries.find((candidate) => candidate.id === id);
     if (entry !== undefined) return entry;
     const names = this.#entries.map((candidate) => candidate.id).join(", ");
-    throw new MisuseError(`there is no node '${id}' in ${this.dir}; the nodes are ${names}`);
+    throw usageError(`there is no node '${id}' in ${this.dir}; the nodes are ${names}`);
   }
 }
 

@@ -1,7 +1,7 @@
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { demandYes } from "../../shared/terminal/confirmation.ts";
 import { memberOfView } from "./promotion-wait.ts";
 
 /** The names of the outgoing node and its replacement. */
@@ -49,7 +49,5 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
   if (!terminal.isInteractive) {
     throw usageError(`${doubt}: --yes removes ${old} anyway; --dry-run shows the resulting voters`);
   }
-  const line = await terminal.ask(`${doubt}: remove ${old}? [y/N] `);
-  if (yesOrNo(line) === true) return;
-  throw new ProgramError("nothing was changed", { reason: "usage", code: "not_confirmed" });
+  await demandYes(terminal, `${doubt}: remove ${old}?`);
 }

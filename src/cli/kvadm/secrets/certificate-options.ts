@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { isIP, isIPv6 } from "node:net";
 import { dirname, join } from "node:path";
 import { domainToASCII } from "node:url";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, usageError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "../../../system/certificates/authority.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -43,7 +43,7 @@ export async function authorityOf(run: Run): Promise<Authority> {
   const message =
     `there is no ${AUTHORITY_KEY_FILE} in '${await authorityDirectoryOf(run)}': name the authority's directory ` +
     "with --ca; if the cluster has none, run kvadm cert new-authority";
-  throw new ProgramError(message, { reason: "local", code: "no_authority" });
+  throw localError("no_authority", message);
 }
 
 /** The value of `--valid`, if it is given. */

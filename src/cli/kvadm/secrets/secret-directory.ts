@@ -1,6 +1,7 @@
-import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { localError, type ProgramError } from "../../../core/base/program-error.ts";
+import { syncDirectory } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 
 /**
@@ -39,18 +40,12 @@ async function refuseFull(directory: string): Promise<void> {
   if (names.length === 0) return;
   const example = names.find((name) => !name.startsWith(".")) ?? names[0];
   const message = `'${directory}' is not empty (${example}): name another directory; existing files are never overwritten`;
-  throw new ProgramError(message, { reason: "local", code: "exists" });
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  await handle.sync();
-  await handle.close();
+  throw localError("exists", message);
 }
 
 function cannotWrite(path: string, cause: unknown): ProgramError {
   const reason =
     (cause as NodeJS.ErrnoException).code ?? (cause instanceof Error ? cause.message : "unknown error");
   const message = `cannot write to '${path}': ${reason}; choose a writable location with enough space`;
-  return new ProgramError(message, { reason: "local", code: "file", cause });
+  return localError("file", message, cause);
 }

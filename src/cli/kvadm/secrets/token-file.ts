@@ -1,5 +1,5 @@
 import { rename, rm, writeFile } from "node:fs/promises";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { localError, type ProgramError } from "../../../core/base/program-error.ts";
 
 /** Only its owner may read it. */
 const MODE = 0o600;
@@ -41,10 +41,6 @@ async function write(path: string, token: string): Promise<void> {
 function cannotWrite(path: string, cause: unknown): ProgramError {
   const errno = (cause as NodeJS.ErrnoException).code ?? "unknown error";
   return errno === "EEXIST"
-    ? new ProgramError(`'${path}' exists already; remove it or name another`, {
-        reason: "local",
-        code: "exists",
-        cause,
-      })
-    : new ProgramError(`cannot write '${path}': ${errno}`, { reason: "local", code: "file", cause });
+    ? localError("exists", `'${path}' exists already; remove it or name another`, cause)
+    : localError("file", `cannot write '${path}': ${errno}`, cause);
 }

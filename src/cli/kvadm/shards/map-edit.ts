@@ -1,6 +1,5 @@
 import type { NodeId } from "../../../core/base/ids.ts";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import { groupOf, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.ts";
 import { GROUP_SIZE } from "../../../core/kv/shards/plans.ts";
@@ -11,6 +10,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { printForPeople } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
+import { demandYes } from "../../shared/terminal/confirmation.ts";
 import { refuseNodesWithoutRepairs, refuseOlderNodes, refuseUnreachable, unsafe } from "./map-guards.ts";
 import { awaitMoves, dueMoves, jsonMove, showMove } from "./moves.ts";
 
@@ -117,8 +117,7 @@ async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
   terminal.err(planText(edit, true));
   if (!terminal.isInteractive)
     throw usageError("nothing was changed: without a terminal, this plan needs --yes");
-  if (yesOrNo(await terminal.ask("go on? [y/N] ")) !== true)
-    throw new ProgramError("nothing was changed", { reason: "usage", code: "not_confirmed" });
+  await demandYes(terminal, "go on?");
 }
 
 /** Runs a plan with the size from `--size`, and refuses it if too few nodes answer for its new groups. */

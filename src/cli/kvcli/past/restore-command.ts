@@ -2,12 +2,11 @@ import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { KeysOptions, PastPoint } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../core/base/yes-no.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { quoteWord } from "../../shared/program/error-report.ts";
 import type { Json } from "../../shared/program/result.ts";
+import { demandYes, notConfirmed } from "../../shared/terminal/confirmation.ts";
 
 /** Without them the command might reach another cluster. */
 const CONNECTION_OPTIONS = ["endpoints", "key-file", "context"];
@@ -44,13 +43,9 @@ export function commandLine({ args }: Run, words: readonly string[]): string {
 
 export async function confirmRestore({ args, terminal }: Run, things: string): Promise<void> {
   if (args.flag("yes")) return;
-  if (terminal.isInteractive && yesOrNo(await terminal.ask(`restore these ${things}? [y/N] `)) === true)
-    return;
-  const advice = terminal.isInteractive ? "" : ": without a terminal, a restore needs --yes";
-  throw new ProgramError(`nothing was changed${advice}`, {
-    reason: "usage",
-    code: "not_confirmed",
-  });
+  if (!terminal.isInteractive)
+    throw notConfirmed("nothing was changed: without a terminal, a restore needs --yes");
+  await demandYes(terminal, `restore these ${things}?`);
 }
 
 export function revisionFields({ from, seen }: Restore): Json {

@@ -2,8 +2,7 @@ import type { Options } from "yargs";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -11,6 +10,7 @@ import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { demandYes } from "../../shared/terminal/confirmation.ts";
 import { fencedOptionsOf } from "../data/data-options.ts";
 import { restoreCommandLine } from "../past/restore-command.ts";
 
@@ -133,10 +133,7 @@ async function held(client: Client, options: DeleteRangeOptions): Promise<Held> 
 /** Asks the user, and adds the confirmed count as a guard if the range fits in one request. */
 async function confirm(run: Run, client: Client, options: DeleteRangeOptions): Promise<DeleteRangeOptions> {
   const found = await held(client, options);
-  const line = await run.terminal.ask(`delete ${describe(found)}? [y/N] `);
-  if (yesOrNo(line) !== true) {
-    throw new ProgramError("nothing was deleted", { reason: "usage", code: "not_confirmed" });
-  }
+  await demandYes(run.terminal, `delete ${describe(found)}?`, "nothing was deleted");
   if (options.limit !== undefined || found.count > SLOT_KEYS_MAX) return options;
   return { ...options, expectedCount: found.count };
 }

@@ -13,7 +13,7 @@ import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { interrupted, namedTimeoutOf, withClient } from "../../shared/session/session.ts";
-import { readValue, ttlOf } from "../data/data-options.ts";
+import { newTtlOf, readValue } from "../data/data-options.ts";
 import { holdDuring } from "./hold-during.ts";
 import { warnOfOutage } from "./watch.ts";
 
@@ -68,7 +68,7 @@ async function lock(run: Run): Promise<Result | ExitCode> {
   const wait = waitOf(run);
   const text = run.args.optionalText("value");
   const value = text === undefined ? undefined : await readValue(run, text);
-  const options = { ...ttlOptionOf(run.args), ...(value === undefined ? {} : { value }) };
+  const options = { ...newTtlOf(run.args), ...(value === undefined ? {} : { value }) };
   return holdDuring(run, words, async (client, signal) => {
     const got =
       wait === 0
@@ -168,7 +168,7 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
     );
   const value = await readValue(run, text);
   return holdDuring(run, words, async (client, signal) => {
-    const leadership = await client.campaign(name, value, { ...ttlOptionOf(run.args), signal });
+    const leadership = await client.campaign(name, value, { ...newTtlOf(run.args), signal });
     const { key, token, leaseId } = leadership;
     if (words.length === 0) printResult(run, resultOf(name, { key, token, leaseId, value: bytesOf(value) }));
     return { title: `the leadership of ${name}`, lock: leadership, release: () => leadership.resign() };
@@ -219,11 +219,6 @@ function resultOf(name: string, holder: Holder | undefined): Result {
         : `${showKey(holder.value)}  token=${holder.token}  lease=${holder.leaseId}\n`,
     value: [holder === undefined ? "" : holder.value, "\n"],
   };
-}
-
-function ttlOptionOf(args: Arguments): { readonly ttlMs?: number } {
-  const ttl = args.optionalText("ttl");
-  return ttl === undefined ? {} : { ttlMs: ttlOf(ttl, "--ttl") };
 }
 
 /** The name of a lock or an election, which is text. */

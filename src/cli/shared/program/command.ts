@@ -110,6 +110,10 @@ export function nameOf(command: Command): string {
   return command.usage.split(" ", 1)[0] ?? command.usage;
 }
 
+export function namesOf(command: Command): readonly string[] {
+  return [nameOf(command), ...(command.aliases ?? [])];
+}
+
 /** Finds a command by name or alias. */
 export function commandOf(commands: readonly Command[], word: string): Command | undefined {
   return commands.find((command) => nameOf(command) === word || command.aliases?.includes(word) === true);

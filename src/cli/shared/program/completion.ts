@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { type Command, type CommandTree, nameOf } from "./command.ts";
+import { type Command, type CommandTree, nameOf, namesOf } from "./command.ts";
 
 /** Arguments and options that name keys or key prefixes. */
 const KEY_ARGUMENTS = ["key", "keys", "prefix", "start", "end"];
@@ -44,7 +44,7 @@ function partFor(program: CommandTree, shell: Shell): readonly string[] {
 /** A shell function that prints the candidates. $1 is the word under the cursor; the preceding words follow from $2. */
 function candidates({ name, commands, options }: CommandTree): readonly string[] {
   const standard = { ...STANDARD_OPTIONS, ...options };
-  const root: CommandNode = { path: "", words: wordsOf(commands), options: standard, isAsked: false };
+  const root: CommandNode = { path: "", words: commands.flatMap(namesOf), options: standard, isAsked: false };
   const nodes = [root, ...commands.flatMap((command) => nodesOf(command, root))];
   return [
     `_${name}_candidates() {`,
@@ -86,7 +86,7 @@ function nodesOf(command: Command, above: CommandNode): readonly CommandNode[] {
   const path = below(above.path, command);
   const nested = command.commands ?? [];
   const choices = Object.values(command.positionals ?? {}).flatMap((positional) => choicesOf(positional));
-  const words = nested.length > 0 ? wordsOf(nested) : choices;
+  const words = nested.length > 0 ? nested.flatMap(namesOf) : choices;
   const isAsked =
     words.length === 0 &&
     Object.keys(command.positionals ?? {}).some((name) => knownArgument(name) !== undefined);
@@ -96,9 +96,10 @@ function nodesOf(command: Command, above: CommandNode): readonly CommandNode[] {
 
 /** The `case` branches that descend the command tree by one word. */
 function steps(command: Command, path: string): readonly string[] {
-  const names = [nameOf(command), ...(command.aliases ?? [])];
   const here = below(path, command);
-  const patterns = names.map((name) => `'${path} ${name}'`).join("|");
+  const patterns = namesOf(command)
+    .map((name) => `'${path} ${name}'`)
+    .join("|");
   return [
     `      ${patterns}) at='${here}' ;;`,
     ...(command.commands ?? []).flatMap((inner) => steps(inner, here)),
@@ -159,11 +160,7 @@ function below(path: string, command: Command): string {
   return path === "" ? nameOf(command) : `${path} ${nameOf(command)}`;
 }
 
-function wordsOf(commands: readonly Command[]): readonly string[] {
-  return commands.flatMap((command) => [nameOf(command), ...(command.aliases ?? [])]);
-}
-
-function choicesOf({ choices }: Pick<Options, "choices">): readonly string[] {
+export function choicesOf({ choices }: Pick<Options, "choices">): readonly string[] {
   return Array.isArray(choices) ? choices.map(String) : [];
 }
 

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import type { Argv } from "yargs";
 import { nearestName } from "../../../core/base/nearest.ts";
 import { usageError } from "../../../core/base/program-error.ts";
-import { type Command, type CommandTree, calledBy, commandOf, nameOf } from "./command.ts";
+import { type Command, type CommandTree, calledBy, commandOf, nameOf, namesOf } from "./command.ts";
 import { adviceFor, meantBy } from "./foreign-verbs.ts";
 
 /** A noncharacter of Unicode, so that it does not occur in what a user types. */
@@ -194,7 +194,7 @@ function allPaths(
 ): Map<string, readonly Command[]> {
   const below = commands.flatMap((command) => [...allPaths(command.commands ?? [], [...above, command])]);
   const own = commands.flatMap((command) =>
-    [nameOf(command), ...(command.aliases ?? [])].map((name) => [name, [...above, command]] as const),
+    namesOf(command).map((name) => [name, [...above, command]] as const),
   );
   // The verbs of this level come first among equally near names, and win over deeper verbs of the same name.
   return new Map([...own, ...below, ...own]);

@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, usageError } from "../../../core/base/program-error.ts";
 import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../../../system/files/text-file.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
@@ -25,7 +25,7 @@ export async function readContexts(terminal: Pick<Terminal, "environment">): Pro
     return parseContexts(text);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw local(`${path}: ${why}; fix it, or remove it and repeat kvadm context add`, error);
+    throw localError("file", `${path}: ${why}; fix it, or remove it and repeat kvadm context add`, error);
   }
 }
 
@@ -35,12 +35,10 @@ export async function writeContexts(
 ): Promise<void> {
   const path = contextsPath(terminal);
   if (path === undefined)
-    throw local("neither XDG_CONFIG_HOME nor HOME is set, so the context cannot be saved");
+    throw localError("file", "neither XDG_CONFIG_HOME nor HOME is set, so the context cannot be saved");
   const { formatContexts } = await import("./context-file.ts");
   makeDirectories(dirname(path));
-  const file = await WholeFile.create(path, true);
-  await file.write(new TextEncoder().encode(formatContexts(contexts)));
-  await file.finish();
+  await WholeFile.save(path, Buffer.from(formatContexts(contexts)), true);
 }
 
 /** Throws a usage error for an unknown name. */
@@ -61,8 +59,4 @@ async function bytesOf(path: string): Promise<Uint8Array | undefined> {
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;
     throw error;
   }
-}
-
-function local(message: string, cause?: unknown): ProgramError {
-  return new ProgramError(message, { reason: "local", code: "file", cause });
 }

@@ -1,7 +1,7 @@
 import type { Options } from "yargs";
 import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { NodeKeys } from "../../../node/runtime/access/node-keys.ts";
 import type { ClusterPlan } from "../../../node/settings/cluster-file.ts";
@@ -139,7 +139,7 @@ function nodeFileText(path: string): SavedText {
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     const message = `${why}; kvadm cluster new --out and kvadm member add write such files`;
-    throw new ProgramError(message, { reason: "local", code: "file", cause: error });
+    throw localError("file", message, error);
   }
 }
 

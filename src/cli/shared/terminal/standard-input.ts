@@ -1,5 +1,5 @@
 import { fstatSync, statSync, writeSync } from "node:fs";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, type ProgramError, usageError } from "../../../core/base/program-error.ts";
 
 const STDIN = 0;
 let isTaken = false;
@@ -42,5 +42,5 @@ function isClosed(): boolean {
 
 function unreadable(reason: string, cause?: unknown): ProgramError {
   const message = `cannot read standard input: ${reason}; pipe or redirect into it, or use < /dev/null for empty input`;
-  return new ProgramError(message, { reason: "local", code: "file", cause });
+  return localError("file", message, cause);
 }

@@ -1,4 +1,4 @@
-import { type Command, nameOf } from "../program/command.ts";
+import { type Command, namesOf } from "../program/command.ts";
 
 /** Commands that exist only at the prompt. */
 export const PROMPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [
@@ -24,6 +24,5 @@ export const SCRIPT_WORDS: readonly (readonly [usage: string, describe: string])
 
 /** Every word that can start a line. */
 export function firstWords(commands: readonly Command[]): readonly string[] {
-  const verbs = commands.flatMap((command) => [nameOf(command), ...(command.aliases ?? [])]);
-  return [...verbs, "help", "multi", "expect"];
+  return [...commands.flatMap(namesOf), "help", "multi", "expect"];
 }

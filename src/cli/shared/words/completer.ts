@@ -1,9 +1,7 @@
-import type { Options } from "yargs";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Command, CommandTree } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
-import type { Known } from "../program/completion.ts";
-import { knownArgument, knownOption } from "../program/completion.ts";
+import { choicesOf, type Known, knownArgument, knownOption } from "../program/completion.ts";
 import { firstWords, PROMPT_WORDS } from "./built-in-words.ts";
 import type { Cursor } from "./line-cursor.ts";
 import { argumentsOf, cursorOf } from "./line-cursor.ts";
@@ -65,10 +63,6 @@ function argumentName(command: Command, index: number): string | undefined {
   const last = names.at(-1);
   const usage = names[index] ?? (last?.includes("..") === true ? last : undefined);
   return usage?.replace(/[<>[\].]/g, "");
-}
-
-function choicesOf({ choices }: Pick<Options, "choices">): readonly string[] {
-  return Array.isArray(choices) ? choices.map(String) : [];
 }
 
 async function knownWords(known: Known, word: string, source: WordSource): Promise<readonly string[]> {

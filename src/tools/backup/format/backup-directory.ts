@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { type BackupDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
 import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
 
@@ -210,7 +210,7 @@ function listed(disk: BackupDisk, path: string): readonly string[] {
       code === "ENOTDIR"
         ? `'${path}' is no directory; name the one that 'kvadm backup run' writes`
         : `cannot read '${path}': ${code}; name a readable directory`;
-    throw new ProgramError(message, { reason: "local", code: "file", cause });
+    throw localError("file", message, cause);
   }
 }
 

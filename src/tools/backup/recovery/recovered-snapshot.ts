@@ -1,7 +1,7 @@
 import { assert } from "../../../core/base/assert.ts";
 import { HOME_GROUP, offsetSlot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { localError } from "../../../core/base/program-error.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
 import { ChainDigest } from "../../../core/paxos/log/digest.ts";
 import type { Salvage } from "../../../core/paxos/log/salvage.ts";
@@ -130,7 +130,7 @@ function* chunksOf(storage: Storage, { chunks }: SnapshotManifest): Generator<Ui
     if (chunk === undefined) {
       const message =
         "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";
-      throw new ProgramError(message, { reason: "local", code: "file" });
+      throw localError("file", message);
     }
     yield chunk;
   }

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { z } from "zod";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, usageError } from "../../../core/base/program-error.ts";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
 import { readYaml } from "../../../system/files/yaml-file.ts";
 
@@ -251,7 +251,7 @@ function processStart(pid: string): Start {
     directory = readlinkSync(`/proc/${pid}/cwd`);
   } catch (cause) {
     const message = `the process ${pid} belongs to another user: run this as root, or name etcd's files`;
-    throw new ProgramError(message, { reason: "local", code: "file", cause });
+    throw localError("file", message, cause);
   }
   const pairs = processWords(pid, "environ").map((entry) => entry.split(/=(.*)/s));
   const variables = new Map(pairs.map(([name = "", value = ""]) => [name, value]));

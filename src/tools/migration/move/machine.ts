@@ -8,7 +8,7 @@ import type { Client } from "../../../client/client.ts";
 import { isLoopback } from "../../../client/endpoint-text.ts";
 import { openClient } from "../../../client/open.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { hinted, localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
 import { loadConfig } from "../../../node/settings/config.ts";
 import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
@@ -91,7 +91,7 @@ export class Machine {
       return JOURNAL.parse(JSON.parse(readFileSync(this.#journalPath, "utf8")));
     } catch (cause) {
       const message = `cannot read '${this.#journalPath}': run this as root, and with the kvadm that began the move`;
-      throw new ProgramError(message, { reason: "local", code: "file", cause });
+      throw localError("file", message, cause);
     }
   }
 

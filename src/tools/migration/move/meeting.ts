@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { z } from "zod";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { joinedUpTo } from "../../../system/files/text-file.ts";
 import { pause } from "../../../system/io/system-timers.ts";
@@ -181,7 +181,7 @@ export class Meeting {
       );
     } catch (cause) {
       const message = `cannot listen at TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm move on this machine`;
-      throw new ProgramError(message, { reason: "local", code: "port", cause });
+      throw localError("port", message, cause);
     }
   }
 

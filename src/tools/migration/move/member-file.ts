@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync } from "node
 import { join } from "node:path";
 import protobuf from "protobufjs/minimal.js";
 import { z } from "zod";
-import { hinted, ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import { tryLock } from "../../../system/io/kernel/file-lock.ts";
 import { BoltReader } from "../bolt/bolt-reader.ts";
 import { openEtcdFile } from "../snapshot/etcd-file.ts";
@@ -42,11 +42,7 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     const advice = code === "ENOENT" ? "name this machine's configuration of etcd" : "run this as root";
-    const error = new ProgramError(`cannot read etcd's file '${path}': ${code}; ${advice}`, {
-      reason: "local",
-      code: "file",
-      cause,
-    });
+    const error = localError("file", `cannot read etcd's file '${path}': ${code}; ${advice}`, cause);
     throw code === "ENOENT" ? hinted("etcdConfig", error) : error;
   }
   if (tryLock(descriptor)) return () => closeSync(descriptor);

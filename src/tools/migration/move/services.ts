@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { hinted, ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, localError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../dev/process-identity.ts";
 import { startDaemon } from "../../dev/programs.ts";
@@ -44,7 +44,7 @@ export function execute(program: string, words: readonly string[], advice: strin
       if (cause === null) return done(stdout);
       const why = stderr.trim().split("\n").at(-1) || `status ${cause.code}`;
       const message = `${[program, ...words].join(" ")} failed: ${why}; ${advice}`;
-      fail(new ProgramError(message, { reason: "local", code: "command", cause }));
+      fail(localError("command", message, cause));
     });
   });
 }
@@ -64,7 +64,7 @@ export function packagedServices(): Services {
       const advice = "install kvd's package and run this as root";
       const message = `cannot set up the service kvd: ${advice}`;
       if (process.getuid?.() !== 0 || !existsSync("/etc/kvd"))
-        throw hinted("directory", new ProgramError(message, { reason: "local", code: "no_package" }));
+        throw hinted("directory", localError("no_package", message));
       await execute("systemctl", ["cat", "kvd.service"], advice).catch((error: Error) => {
         throw hinted("directory", error);
       });

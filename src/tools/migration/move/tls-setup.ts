@@ -1,7 +1,7 @@
 import { createPrivateKey } from "node:crypto";
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { hinted, ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, localError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_CERT_FILE, AUTHORITY_KEY_FILE } from "../../../system/certificates/authority.ts";
 import { readBytes, textIn } from "../../../system/files/text-file.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
@@ -75,7 +75,7 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
       : undefined;
   } catch (cause) {
     const message = `'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form: name this machine's configuration`;
-    throw hinted("etcdConfig", new ProgramError(message, { reason: "local", code: "tls", cause }));
+    throw hinted("etcdConfig", localError("tls", message, cause));
   }
 }
 

@@ -5,7 +5,7 @@ import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { hinted, ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, localError } from "../../../core/base/program-error.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
@@ -114,7 +114,7 @@ async function restorerOf(named: string | undefined): Promise<string> {
     if (help.includes("--initial-cluster")) return tool;
   }
   const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: install that of your etcd's release`;
-  throw hinted("etcdutl", new ProgramError(message, { reason: "local", code: "no_etcdutl" }));
+  throw hinted("etcdutl", localError("no_etcdutl", message));
 }
 
 /** Asks the running cluster for its members, which may have changed since the plan. */

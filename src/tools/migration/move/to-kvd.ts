@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { toHex } from "../../../core/base/bytes.ts";
-import { hinted, ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
@@ -143,7 +143,7 @@ async function prepare(
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
   if (diskSpace(nearestDirectory(directory)).freeBytes < neededBytes) {
     const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
-    throw new ProgramError(message, { reason: "local", code: "no_space" });
+    throw localError("no_space", message);
   }
   const tls = await tlsSetupOf(member.settings, owner && settingsDirectory);
   const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { localError, usageError } from "../../../../core/base/program-error.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
 import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
@@ -203,7 +203,7 @@ async function createAuthority(run: Run): Promise<Result> {
   const taken = [...authority.files.keys()].map((name) => join(directory, name)).find(existsSync);
   if (taken !== undefined) {
     const message = `'${taken}' exists already, and is never overwritten: extend that authority with kvadm cert renew-authority, or name another directory with --ca`;
-    throw new ProgramError(message, { reason: "local", code: "exists" });
+    throw localError("exists", message);
   }
   if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);
   else

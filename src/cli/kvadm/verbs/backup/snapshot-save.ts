@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { localError, usageError } from "../../../../core/base/program-error.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseUrl } from "../../../../tools/backup/format/backup-directory.ts";
@@ -88,7 +88,7 @@ function standardOutput({ terminal }: Run): Sink {
     await terminal.flushed().catch(() => undefined);
     if (!isLost) return;
     const message = "standard output was closed before the snapshot was complete";
-    throw new ProgramError(message, { reason: "local", code: "output" });
+    throw localError("output", message);
   };
   return { write, finish: () => write(new Uint8Array(0)), abandon: async () => undefined };
 }

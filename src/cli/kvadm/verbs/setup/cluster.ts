@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import {
@@ -321,14 +321,7 @@ function parseMember(text: string): NamedEndpoint {
 }
 
 function cannotWrite(path: string, code: string | undefined): ProgramError {
-  if (code === "EEXIST") {
-    return new ProgramError(`'${path}' exists already; remove it or name another with -f`, {
-      reason: "local",
-      code: "exists",
-    });
-  }
-  return new ProgramError(`cannot write '${path}': ${code ?? "unknown error"}`, {
-    reason: "local",
-    code: "file",
-  });
+  if (code === "EEXIST")
+    return localError("exists", `'${path}' exists already; remove it or name another with -f`);
+  return localError("file", `cannot write '${path}': ${code ?? "unknown error"}`);
 }

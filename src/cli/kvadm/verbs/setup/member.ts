@@ -3,7 +3,7 @@ import type { Client } from "../../../../client/client.ts";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { EMPTY_BYTES, equalBytes, toHex } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../../core/wire/member-messages.ts";
@@ -279,7 +279,7 @@ async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined)
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another -f`;
-    throw new ProgramError(message, { reason: "local", code: "file", cause: error });
+    throw localError("file", message, error);
   }
   const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;
   printResult(run, {

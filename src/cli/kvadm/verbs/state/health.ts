@@ -1,7 +1,7 @@
 import { closeSync, constants, fdatasyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { ProgramError } from "../../../../core/base/program-error.ts";
+import { localError, ProgramError } from "../../../../core/base/program-error.ts";
 import { columnsOf, formatTable } from "../../../../system/text/table.ts";
 import { type ClusterProbe, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
 import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/findings.ts";
@@ -205,11 +205,7 @@ export function measureDisk(directory: string, nowMs: () => number): readonly nu
     }
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
-    throw new ProgramError(`cannot measure the disk of ${directory}: ${code}`, {
-      reason: "local",
-      code: "disk",
-      cause: error,
-    });
+    throw localError("disk", `cannot measure the disk of ${directory}: ${code}`, error);
   }
 }
 

@@ -3,13 +3,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Options } from "yargs";
-import { usageError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { EndSignals } from "../../../../system/processes/signals.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { Chaos, type ChaosReport } from "../../../../tools/dev/chaos.ts";
 import { DEFAULT_DEV_DIR, DevCluster, type DevNode, type DevOptions } from "../../../../tools/dev/cluster.ts";
-import { MisuseError } from "../../../../tools/dev/misuse-error.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, print, tableText } from "../../../shared/program/output.ts";
@@ -133,7 +131,7 @@ function nodeCommand(
     options: DIR,
     examples: [[`$0 dev ${verb} n1`, "kvadm dev ls lists the names"]],
     run: async (run) => {
-      await act(DevCluster.open(dirOf(run)), run.args.text("node")).catch(explainMisuse);
+      await act(DevCluster.open(dirOf(run)), run.args.text("node"));
       return EXIT_CODES.done;
     },
   };
@@ -149,13 +147,11 @@ function chaos(run: Run): Promise<Result> {
   const wanted = wantedOf(run);
   const isNew = wanted.nodes !== undefined || wanted.isEncrypted === true;
   const isUp = !isNew && DevCluster.exists(DEFAULT_DEV_DIR) && DevCluster.open().pids().length > 0;
-  return runChaos(run, { ...(isUp && { dir: DEFAULT_DEV_DIR }), ...wanted }).catch(explainMisuse);
+  return runChaos(run, { ...(isUp && { dir: DEFAULT_DEV_DIR }), ...wanted });
 }
 
 async function up(run: Run): Promise<Result> {
-  const cluster = await DevCluster.up({ ...wantedOf(run), hasDoors: run.args.flag("etcd") }).catch(
-    explainMisuse,
-  );
+  const cluster = await DevCluster.up({ ...wantedOf(run), hasDoors: run.args.flag("etcd") });
   const doors = cluster.doorUrls();
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
@@ -193,9 +189,7 @@ async function restart(run: Run): Promise<ExitCode> {
   const ended = cluster.list().flatMap(({ id, state }) => (state === "stopped" ? [id] : []));
   if (name === undefined && ended.length === 0)
     run.terminal.err("kvadm: no node is stopped; name the one to restart\n");
-  await Promise.all((name === undefined ? ended : [name]).map((id) => cluster.restart(id))).catch(
-    explainMisuse,
-  );
+  await Promise.all((name === undefined ? ended : [name]).map((id) => cluster.restart(id)));
   return EXIT_CODES.done;
 }
 
@@ -206,10 +200,6 @@ async function down(run: Run): Promise<ExitCode> {
 
 async function demo(run: Run): Promise<ExitCode> {
   return runDemo(run, run.args.integer("nodes", 1, NODES_MAX) ?? 3, run.args.flag("etcd"));
-}
-
-function explainMisuse(error: unknown): never {
-  throw error instanceof MisuseError ? usageError(error.message) : error;
 }
 
 function dirOf(run: Run): { readonly dir?: string } {
