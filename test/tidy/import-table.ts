@@ -213,6 +213,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   processes: { folders: ["base", "io"], files: ["src/tools/dev/process-identity.ts"], outside: ["node:*"] },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
+  shards: { folders: ["base", "kv", "wire", "text", "monitor"] },
   backup: {
     layers: ["snapshot", "format", "restore", "run", "recovery"],
     folders: [
@@ -350,6 +351,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "migration",
       "kube",
       "import",
+      "shards",
       "processes",
       "diagnosis",
     ],

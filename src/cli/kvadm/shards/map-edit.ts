@@ -1,18 +1,24 @@
-import type { NodeId } from "../../../core/base/ids.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { groupOf, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.ts";
 import { GROUP_SIZE } from "../../../core/kv/shards/plans.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
-import { groupPoll, nodeName, type PolledGroup } from "../../../tools/monitor/group-poll.ts";
+import { groupPoll, nodeName } from "../../../tools/monitor/group-poll.ts";
 import { type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
+import { dueMoves, showMove } from "../../../tools/shards/due-moves.ts";
+import {
+  refuseNodesWithoutRepairs,
+  refuseOlderNodes,
+  refuseUnreachable,
+  unsafe,
+} from "../../../tools/shards/map-guards.ts";
+import type { Layout, Repair } from "../../../tools/shards/repairs.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printForPeople } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
-import { refuseNodesWithoutRepairs, refuseOlderNodes, refuseUnreachable, unsafe } from "./map-guards.ts";
-import { awaitMoves, dueMoves, jsonMove, showMove } from "./moves.ts";
+import { awaitMoves, jsonMove } from "./moves.ts";
 
 /** The options of every verb that changes the map. */
 export const EDIT_OPTIONS = {
@@ -24,25 +30,14 @@ export const EDIT_OPTIONS = {
   },
 } as const;
 
+export const REPAIR_OPTIONS = {
+  ...EDIT_OPTIONS,
+  yes: { type: "boolean", alias: "y", describe: "do not ask for confirmation" },
+} as const;
+
 export const SIZE_OPTION = {
   size: { type: "string", choices: ["3", "5"], describe: "the members of each new group [3]" },
 } as const;
-
-/** The input of a plan. */
-export interface Layout extends ShardView {
-  /** The nodes that answer. */
-  readonly available: readonly NodeId[];
-  readonly groups: readonly PolledGroup[];
-}
-
-/** A plan that needs the operator's confirmation, and may involve groups that do not answer. */
-export interface Repair {
-  readonly changes: readonly MapChange[];
-  /** What it does besides adding and removing groups and moving shards. */
-  readonly steps: readonly string[];
-  /** The data that may be lost. */
-  readonly losses: readonly string[];
-}
 
 /** Changes the map by a plan, says what follows from that, and waits for the moves. */
 export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[] | Repair): Promise<Result> {

@@ -1,18 +1,11 @@
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
-import {
-  hasSwitched,
-  isLost,
-  type Move,
-  misplacedCount,
-  type ShardMap,
-  shardsByGroup,
-} from "../../../core/kv/shards/map.ts";
+import { hasSwitched, isLost, misplacedCount, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { shardsIn } from "../../../core/kv/shards/shard.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
-import { showScope, showShards } from "../../../system/text/shard-text.ts";
+import { showShards } from "../../../system/text/shard-text.ts";
 import {
   type GroupPoll,
   groupName,
@@ -20,6 +13,7 @@ import {
   lostMajorityAdvice,
 } from "../../../tools/monitor/group-poll.ts";
 import { pollMembers } from "../../../tools/monitor/poll.ts";
+import { type DueMove, showMove } from "../../../tools/shards/due-moves.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
@@ -34,25 +28,6 @@ const ASK_MS = 5_000;
 const NOTE_MS = 3_000;
 /** Without `--timeout`, the wait for such a group ends after this long. */
 const STUCK_MS = 30_000;
-
-type DueMove = Omit<Move, "epoch">;
-
-/** The moves that bring every shard to its target. */
-export function dueMoves({ prefixes }: ShardMap): readonly DueMove[] {
-  return prefixes.flatMap(({ prefix, owners, targets }) => {
-    const byTarget = [...shardsByGroup(targets)];
-    return [...shardsByGroup(owners)]
-      .flatMap(([from, owned]) =>
-        byTarget.map(([to, wanted]) => ({ prefix, shards: owned & wanted, from, to })),
-      )
-      .filter(({ shards, from, to }) => shards !== 0n && from !== to);
-  });
-}
-
-/** `256 shards of users/ from home to group 1`. */
-export function showMove(move: DueMove): string {
-  return `${showScope(move)} from ${groupName(move.from)} to ${groupName(move.to)}`;
-}
 
 export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
   return {

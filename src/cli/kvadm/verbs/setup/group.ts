@@ -5,11 +5,11 @@ import { leastLoaded, removalPlan, replacementPlan } from "../../../../core/kv/s
 import { knownGroup, parseGroup } from "../../../../system/text/shard-text.ts";
 import { nodeName } from "../../../../tools/monitor/group-poll.ts";
 import { memberNamed } from "../../../../tools/monitor/poll.ts";
+import { type Layout, type Loss, loseGroups } from "../../../../tools/shards/repairs.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
-import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
-import { loseGroups, REPAIR_OPTIONS } from "../../shards/repairs.ts";
+import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 
 const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
 const GROUPS = { groups: { type: "string", array: true, describe: "the numbers of the groups" } } as const;
@@ -65,7 +65,7 @@ export const groupCommand: Command = {
         ["$0 group recover 2 --dry-run", "show what may be lost"],
         ["$0 group recover 2 5", "two groups; all others go on serving"],
       ],
-      run: (run) => loseGroups(run, run.args.texts("groups").map(besidesHome), "recover"),
+      run: (run) => lose(run, "recover"),
     },
     {
       usage: "abandon <groups..>",
@@ -74,7 +74,7 @@ export const groupCommand: Command = {
       positionals: GROUPS,
       options: REPAIR_OPTIONS,
       examples: [["$0 group abandon 2 --dry-run", "show the shards whose keys would be lost"]],
-      run: (run) => loseGroups(run, run.args.texts("groups").map(besidesHome), "abandon"),
+      run: (run) => lose(run, "abandon"),
     },
   ],
 };
@@ -132,4 +132,9 @@ function namedNodes({ args }: Run, { nodes }: Layout): readonly NodeId[] {
   const ids = [...names].map((name) => memberNamed(nodes, name).id);
   if (ids.length === 3 || ids.length === 5) return ids.sort((left, right) => left - right);
   throw usageError(`a group has three or five different members, not ${ids.length}`);
+}
+
+function lose(run: Run, verb: Loss): Promise<Result> {
+  const ids = run.args.texts("groups").map(besidesHome);
+  return editMap(run, (layout) => loseGroups(layout, ids, verb));
 }

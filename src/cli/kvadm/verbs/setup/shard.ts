@@ -18,14 +18,14 @@ import { columnsOf } from "../../../../system/text/table.ts";
 import { groupCell, groupPoll, isSharded } from "../../../../tools/monitor/group-poll.ts";
 import { groupRates, groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
 import { pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
+import { cancelMoves, type Layout } from "../../../../tools/shards/repairs.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
+import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../../shards/moves.ts";
-import { cancelMoves, REPAIR_OPTIONS } from "../../shards/repairs.ts";
 
 /** `ls` counts requests for this long. */
 const SAMPLE_MS = 500;
@@ -105,7 +105,7 @@ export const shardCommand: Command = {
         ["$0 shard cancel --dry-run", "show the moves that would be cancelled"],
         ["$0 shard cancel --yes", "also works while the target group has no majority"],
       ],
-      run: cancelMoves,
+      run: (run) => editMap(run, cancelMoves),
     },
   ],
 };

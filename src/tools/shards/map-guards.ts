@@ -1,10 +1,10 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
-import type { ShardMap } from "../../../core/kv/shards/map.ts";
-import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
-import { groupName, groupPoll, lostMajorityAdvice } from "../../../tools/monitor/group-poll.ts";
-import type { PolledMember } from "../../../tools/monitor/poll.ts";
-import { dueMoves, showMove } from "./moves.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
+import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
+import { groupName, groupPoll, lostMajorityAdvice } from "../monitor/group-poll.ts";
+import type { PolledMember } from "../monitor/poll.ts";
+import { dueMoves, showMove } from "./due-moves.ts";
 
 /** An older node would exit when it finds a change of the map in its log. */
 export function refuseOlderNodes(members: readonly PolledMember[]): void {

@@ -1,8 +1,8 @@
 import t from "tap";
-import { refuseOlderNodes, refuseUnreachable } from "../../../../src/cli/kvadm/shards/map-guards.ts";
-import { ALL_HOME, EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
-import { polled } from "../../../tools/monitor/polled.ts";
-import { reporting, VIEW } from "../../../tools/monitor/polled-groups.ts";
+import { ALL_HOME, EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
+import { refuseOlderNodes, refuseUnreachable } from "../../../src/tools/shards/map-guards.ts";
+import { polled } from "../monitor/polled.ts";
+import { reporting, VIEW } from "../monitor/polled-groups.ts";
 
 t.test("a node that is too old for shards, or may be, prevents the first change", async (t) => {
   t.throws(() => refuseOlderNodes(polled([{}])), /n1 is too old/);
