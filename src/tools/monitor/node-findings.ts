@@ -6,8 +6,8 @@ import { frontOf } from "./front-state.ts";
 import { formatBytes } from "./status-table.ts";
 
 /** A leader hands over at 75 ms. A third of that already deserves advice. */
-const SLOW_COMMIT_MS = 75;
-const DULL_COMMIT_MS = 25;
+export const SLOW_COMMIT_MS = 75;
+export const DULL_COMMIT_MS = 25;
 /** A quantile of fewer commits is not meaningful. */
 const COMMITS_MIN = 20;
 /** Half the shortest election timeout: a longer stall comes close to triggering an election. */

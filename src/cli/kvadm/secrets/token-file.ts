@@ -38,9 +38,10 @@ async function write(path: string, token: string): Promise<void> {
   }
 }
 
-function cannotWrite(path: string, cause: unknown): ProgramError {
+/** For a file that must be new. `how` says how to name another. */
+export function cannotWrite(path: string, cause: unknown, how = ""): ProgramError {
   const errno = (cause as NodeJS.ErrnoException).code ?? "unknown error";
   return errno === "EEXIST"
-    ? localError("exists", `'${path}' exists already; remove it or name another`, cause)
+    ? localError("exists", `'${path}' exists already; remove it or name another${how}`, cause)
     : localError("file", `cannot write '${path}': ${errno}`, cause);
 }

@@ -27,8 +27,7 @@ export const exportCommand: Command = {
 };
 
 async function exportKeys(run: Run): Promise<ExitCode> {
-  const { terminal } = run;
-  const { args } = run;
+  const { args, terminal } = run;
   const named = pageOf(args);
   const progress = new ProgressLine(terminal, () => performance.now());
   let count = 0;

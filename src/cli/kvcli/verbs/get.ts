@@ -8,32 +8,18 @@ import { jsonLine } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import {
-  jsonFreshness,
-  keyOf,
-  LIMIT_OPTION,
-  READ_OPTIONS,
-  REVISION_OPTION,
-  readOptionsOf,
-} from "../data/data-options.ts";
+import { jsonFreshness, keyOf, READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
 import { jsonRecord, recordRow, recordsText, valueText } from "../data/record-text.ts";
-import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
+import { decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
-import { PREFIX_OPTION, printRange } from "./range.ts";
+import { printRange, RANGE_OPTIONS } from "./range.ts";
 
 /** `kvcli get KEY`: the value's exact bytes, and status 1 when there is none. */
 export const getCommand: Command = {
   usage: "get [key]",
   describe: "print a key's value",
   positionals: { key: { type: "string", describe: "the key" } },
-  options: {
-    ...PREFIX_OPTION,
-    ...KEY_OPTIONS,
-    ...READ_OPTIONS,
-    ...REVISION_OPTION,
-    ...LIMIT_OPTION,
-    ...DECODE_OPTIONS,
-  },
+  options: RANGE_OPTIONS,
   examples: [
     ["$0 get app/cfg", "the value; its exact bytes when piped"],
     ["$0 get app/cfg -o json", "with revisions and version"],

@@ -28,8 +28,13 @@ const VIEW: ItemView = {
   value: ({ record }) => record.value,
 };
 
-export const PREFIX_OPTION: Readonly<Record<string, Options>> = {
+export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
   prefix: { type: "string", describe: "all keys with this prefix, and their values" },
+  ...KEY_OPTIONS,
+  ...READ_OPTIONS,
+  ...REVISION_OPTION,
+  ...LIMIT_OPTION,
+  ...DECODE_OPTIONS,
 };
 
 /** `kvcli range A [B]`, or `--prefix P`: keys with their values. */
@@ -40,14 +45,7 @@ export const rangeCommand: Command = {
     start: { type: "string", describe: "the inclusive start, which need not exist" },
     end: { type: "string", describe: "the exclusive end; by default after the last key" },
   },
-  options: {
-    ...PREFIX_OPTION,
-    ...KEY_OPTIONS,
-    ...READ_OPTIONS,
-    ...REVISION_OPTION,
-    ...LIMIT_OPTION,
-    ...DECODE_OPTIONS,
-  },
+  options: RANGE_OPTIONS,
   examples: [
     ["$0 range --prefix app/", "all keys below app/, with their values"],
     ["$0 range app/a app/n", "app/a up to, not including, app/n"],

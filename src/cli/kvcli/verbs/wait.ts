@@ -62,10 +62,7 @@ async function awaited(run: Run, client: Client, { key, condition, endMs }: Awai
   for (let pauseMs = LOOK_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
     const reply = await read(client, key, { ...options, endMs });
     if (reply !== undefined && holds(condition, reply)) return reply;
-    if (performance.now() >= endMs) {
-      const message = `${showKey(key)}: timed out before the condition held`;
-      throw new ProgramError(message, { reason: "negative", code: "not_so" });
-    }
+    if (performance.now() >= endMs) throw notSo(`${showKey(key)}: timed out before the condition held`);
     await pause(Math.max(1, Math.min(pauseMs, endMs - performance.now())), signal);
   }
 }

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import {
@@ -33,6 +33,7 @@ import { withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+import { cannotWrite } from "../../secrets/token-file.ts";
 
 const ADMIN_CERTIFICATE_FILE = "admin.pem";
 
@@ -123,7 +124,7 @@ async function createPlain(run: Run): Promise<Result> {
   try {
     await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
   } catch (error) {
-    throw cannotWrite(path, (error as NodeJS.ErrnoException).code);
+    throw cannotWrite(path, error, " with -f");
   }
   warnOfUnreachable(run, plan.genesis.members);
   const names = members.map((member) => member.name);
@@ -318,10 +319,4 @@ function parseMember(text: string): NamedEndpoint {
   if (key === undefined)
     throw usageError(`'${text}': the second '=' must be followed by the public key that kvd key new printed`);
   return { name, ...address, key };
-}
-
-function cannotWrite(path: string, code: string | undefined): ProgramError {
-  if (code === "EEXIST")
-    return localError("exists", `'${path}' exists already; remove it or name another with -f`);
-  return localError("file", `cannot write '${path}': ${code ?? "unknown error"}`);
 }

@@ -6,6 +6,7 @@ import { columnsOf, formatTable } from "../../../../system/text/table.ts";
 import { type ClusterProbe, checkCluster, probeCluster } from "../../../../tools/monitor/cluster-probe.ts";
 import { doctorText, type Finding, worstFirst } from "../../../../tools/monitor/findings.ts";
 import { isSharded } from "../../../../tools/monitor/group-poll.ts";
+import { DULL_COMMIT_MS, SLOW_COMMIT_MS } from "../../../../tools/monitor/node-findings.ts";
 import { memberNamed, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
@@ -181,11 +182,6 @@ const WRITES = 50;
 
 const WRITE_BYTES = 4096;
 
-/** The threshold that a leader applies to its own writes. */
-const SLOW_MS = 75;
-
-const DULL_MS = 25;
-
 /** Times syncs of a temporary file in the directory. Returns ms in ascending order. */
 export function measureDisk(directory: string, nowMs: () => number): readonly number[] {
   const path = join(directory, `doctor-${process.pid}.tmp`);
@@ -212,11 +208,11 @@ export function measureDisk(directory: string, nowMs: () => number): readonly nu
 /** Returns no finding if the disk is fast. */
 export function diskFindings(directory: string, times: readonly number[]): readonly Finding[] {
   const p99 = times[Math.ceil(0.99 * times.length) - 1] ?? 0;
-  if (p99 <= DULL_MS) return [];
+  if (p99 <= DULL_COMMIT_MS) return [];
   const p50 = times[Math.ceil(0.5 * times.length) - 1] ?? 0;
   return [
     {
-      severity: p99 > SLOW_MS ? "warning" : "advice",
+      severity: p99 > SLOW_COMMIT_MS ? "warning" : "advice",
       subject: "this host",
       evidence: `${directory}: ${times.length} syncs took ${p50.toFixed(1)} ms at p50 and ${p99.toFixed(1)} ms at p99`,
       consequence: "every promise and every write waits for a sync",
