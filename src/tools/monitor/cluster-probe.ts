@@ -6,7 +6,7 @@ import { clusterFindings } from "./cluster-findings.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
-import { nodeFindings } from "./node-findings.ts";
+import { frontFindings, nodeFindings } from "./node-findings.ts";
 import { hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
 
@@ -24,11 +24,13 @@ export interface ClusterProbe {
 export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
   const members = await pollMembers(client, timeoutMs);
   const groups = await pollGroups(client, members);
+  const paths = await doubtfulPathFindings(client, members);
+  const others = [...answeredOf(members).flatMap(frontFindings), ...(await endpointFindings(client))];
   const findings = [
     ...diagnose(members),
-    ...(await doubtfulPathFindings(client, members)),
+    ...paths,
     ...groupFindings(groups),
-    ...(await endpointFindings(client)).filter(({ severity }) => severity !== "advice"),
+    ...others.filter(({ severity }) => severity !== "advice"),
   ];
   return { members, groups, findings: worstFirst(findings) };
 }

@@ -55,8 +55,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
-    ...frozenFront(member, measures),
-    ...endedFront(member, measures),
+    ...frontFindings(member),
     ...expiries(member, measures),
   ];
 }
@@ -219,6 +218,11 @@ function clientExpiry({ name }: Answered, { figures, wallMs }: NodeMeasures): re
 
 function expiryText(leftMs: number): string {
   return leftMs < 0 ? `expired ${roughly(-leftMs)} ago` : `expires in ${roughly(leftMs)}`;
+}
+
+export function frontFindings(member: Answered): readonly Finding[] {
+  const { measures } = member.status;
+  return measures === undefined ? [] : [...frozenFront(member, measures), ...endedFront(member, measures)];
 }
 
 function frozenFront({ name }: Answered, measures: NodeMeasures): readonly Finding[] {

@@ -5,7 +5,7 @@ import { checkCluster } from "../../../src/tools/monitor/cluster-probe.ts";
 import { pathTo, polled } from "./polled.ts";
 
 /** Checks a leader whose path to its follower has these round trips, before and after its test packets. */
-async function check(beforeMs: number, afterMs: number) {
+async function check(beforeMs: number, afterMs: number, figures: Record<string, number> = {}) {
   let isMeasured = false;
   const common = {
     voters: ["n1", "n2"],
@@ -19,7 +19,7 @@ async function check(beforeMs: number, afterMs: number) {
     const path = isMeasured ? pathTo("n2", { acked: 42 }, afterMs) : pathTo("n2", { acked: 10 }, beforeMs);
     return polled([
       { status: { ...common, role: "leader", serving: true, peers: [path] } },
-      { status: { ...common, role: "follower" } },
+      { status: { ...common, role: "follower" }, measures: { figures: new Map(Object.entries(figures)) } },
     ]);
   };
   const client = {
@@ -46,3 +46,10 @@ t.test(
     t.same(await check(140, 140), { isMeasured: true, evidence: ["to n2: round trip 140.0 ms, loss 0.0 %"] });
   },
 );
+
+t.test("a member is unhealthy while its front is frozen or down, but not once that is back", async (t) => {
+  const evidenceOf = async (figures: Record<string, number>) => (await check(1, 1, figures)).evidence.join();
+  t.match(await evidenceOf({ front_up: 1, front_frozen: 1 }), /HTTP interface is frozen/);
+  t.match(await evidenceOf({ etcd_up: 0, etcd_restarts: 1 }), /etcd door has ended once .* is down/);
+  t.equal(await evidenceOf({ front_up: 1, front_restarts: 1 }), "");
+});
