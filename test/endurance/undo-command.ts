@@ -6,9 +6,10 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Client } from "../../src/client/client.ts";
+import { encode } from "../../src/front/etcd/protocol/codec.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { boltSnapshot, type NewRow, newRow } from "../../src/tools/migration/bolt/bolt-writer.ts";
-import { encodeRow, revisionKey } from "../../src/tools/migration/snapshot/buckets.ts";
+import { revisionKey } from "../../src/tools/migration/snapshot/buckets.ts";
 import { withCluster, withDirectory } from "../e2e/with-cluster.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { replay, valuesOf } from "../tools/kube/recorded.ts";
@@ -154,7 +155,7 @@ async function checkFile(cluster: DevCluster, directory: string): Promise<void> 
         modRevision: revision,
         version: 1,
       };
-      yield newRow(revisionKey(revision), encodeRow("KeyValue", record));
+      yield newRow(revisionKey(revision), encode("KeyValue", record));
     }
   }
   async function* pieces(): AsyncGenerator<Uint8Array> {

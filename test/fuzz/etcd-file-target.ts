@@ -1,18 +1,14 @@
+import { encode } from "../../src/front/etcd/protocol/codec.ts";
 import { SnapshotFileError } from "../../src/node/storage/snapshots/snapshot-file.ts";
 import { newRow } from "../../src/tools/migration/bolt/bolt-writer.ts";
-import {
-  decodeRow,
-  encodeRow,
-  readRevisionKey,
-  revisionKey,
-} from "../../src/tools/migration/snapshot/buckets.ts";
+import { decodeRow, readRevisionKey, revisionKey } from "../../src/tools/migration/snapshot/buckets.ts";
 import { readerOf, snapshotOf } from "../tools/migration/bolt/bolt-files.ts";
 
 /** Most of a page is values and zeros, so an input holds only the start of each page. */
 const HEAD_BYTES = 96;
 const PAGE_BYTES = 4096;
 
-const item = encodeRow("KeyValue", { key: Uint8Array.of(1), version: 1, value: new Uint8Array(1900) });
+const item = encode("KeyValue", { key: Uint8Array.of(1), version: 1, value: new Uint8Array(1900) });
 const FILE = await snapshotOf({ key: [2, 3, 4, 5].map((revision) => newRow(revisionKey(revision), item)) });
 const PAGES = Array.from({ length: FILE.length / PAGE_BYTES }, (_, page) => page);
 

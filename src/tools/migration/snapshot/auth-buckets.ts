@@ -1,9 +1,10 @@
 import { compareBytes } from "../../../core/base/bytes.ts";
 import { UNMATCHED_HASH } from "../../../core/base/verifier.ts";
+import { encode } from "../../../front/etcd/protocol/codec.ts";
 import type { AuthStore } from "../../../front/etcd/services/auth-store.ts";
 import type { BoltReader } from "../bolt/bolt-reader.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
-import { bigEndian, decodeRow, encodeRow } from "./buckets.ts";
+import { bigEndian, decodeRow } from "./buckets.ts";
 
 /** The row of the bucket `auth` whose one byte says whether clients must authenticate. */
 const SWITCH = Buffer.from("authEnabled");
@@ -31,9 +32,9 @@ export function authBuckets({ isEnabled, revision, users, roles }: AuthStore): B
   return {
     auth: [newRow(SWITCH, Uint8Array.of(isEnabled ? 1 : 0)), newRow(REVISION, bigEndian(BigInt(revision)))],
     authUsers: byName(users, (user) =>
-      encodeRow("StoredUser", { ...user, options: { noPassword: user.passwordHash === "" } }),
+      encode("StoredUser", { ...user, options: { noPassword: user.passwordHash === "" } }),
     ),
-    authRoles: byName(roles, (role) => encodeRow("StoredRole", role)),
+    authRoles: byName(roles, (role) => encode("StoredRole", role)),
   };
 }
 

@@ -1,7 +1,6 @@
-import { decode, encodeFrame, type MessageName, PREFIX_BYTES } from "../../../front/etcd/protocol/codec.ts";
+import { decode, type MessageName } from "../../../front/etcd/protocol/codec.ts";
 import { EtcdError } from "../../../front/etcd/protocol/errors.ts";
 import type { Messages } from "../../../front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../front/etcd/protocol/schema.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
 import type { FoundRow } from "../bolt/bolt-reader.ts";
 
@@ -47,8 +46,4 @@ export function decodeRow<Name extends MessageName>(
   } catch (error) {
     throw error instanceof EtcdError ? damaged(`the row at byte ${offset} cannot be decoded`) : error;
   }
-}
-
-export function encodeRow<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Uint8Array {
-  return encodeFrame(name, message).subarray(PREFIX_BYTES);
 }

@@ -2,10 +2,10 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { replacesRecord } from "../../../core/kv/history/change-record.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { EventRow, KeyRow, MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
-import { decode } from "../../../front/etcd/protocol/codec.ts";
+import { decode, encode } from "../../../front/etcd/protocol/codec.ts";
 import { keyValueOf } from "../../../front/etcd/services/key-value.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
-import { bigEndian, encodeRow, revisionKey } from "./buckets.ts";
+import { bigEndian, revisionKey } from "./buckets.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { SortedIndex } from "./sorted-index.ts";
 
@@ -75,7 +75,7 @@ export class KeyBucket implements AsyncIterable<NewRow> {
         lease === undefined
           ? [offset, length]
           : await this.#append(
-              encodeRow("KeyValue", { ...decode("KeyValue", this.#scratch.read(offset, length)), lease }),
+              encode("KeyValue", { ...decode("KeyValue", this.#scratch.read(offset, length)), lease }),
             );
       await this.#note(revision, FACT.current, key, stored);
     }
@@ -135,7 +135,7 @@ export class KeyBucket implements AsyncIterable<NewRow> {
   }
 
   #store(key: Uint8Array, record: KeyRecord | undefined): Promise<readonly [number, number]> {
-    return this.#append(encodeRow("KeyValue", record === undefined ? { key } : keyValueOf(key, record)));
+    return this.#append(encode("KeyValue", record === undefined ? { key } : keyValueOf(key, record)));
   }
 
   async #append(bytes: Uint8Array): Promise<readonly [number, number]> {

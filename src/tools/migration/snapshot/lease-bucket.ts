@@ -2,9 +2,10 @@ import { present } from "../../../core/base/assert.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { ExpiryRow, Lease, LeaseRow } from "../../../core/kv/state.ts";
+import { encode } from "../../../front/etcd/protocol/codec.ts";
 import { randomLeaseId } from "../../../front/etcd/services/key-value.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
-import { bigEndian, encodeRow } from "./buckets.ts";
+import { bigEndian } from "./buckets.ts";
 
 /** Makes etcd's bucket `lease` from the leases and expiries of a kvd snapshot. */
 export class LeaseBucket {
@@ -49,7 +50,7 @@ export class LeaseBucket {
         this.#leases.get(leaseIdsOf(ID).leaseId),
         "a lease's number follows from its id",
       );
-      yield newRow(bigEndian(ID), encodeRow("StoredLease", { ID, TTL: Math.ceil(ttlMs / 1000) }));
+      yield newRow(bigEndian(ID), encode("StoredLease", { ID, TTL: Math.ceil(ttlMs / 1000) }));
     }
   }
 

@@ -6,9 +6,10 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { KEY_BYTES_MAX } from "../../../../../src/core/base/limits.ts";
+import { encode } from "../../../../../src/front/etcd/protocol/codec.ts";
 import { newRow } from "../../../../../src/tools/migration/bolt/bolt-writer.ts";
 import { authBuckets } from "../../../../../src/tools/migration/snapshot/auth-buckets.ts";
-import { encodeRow, revisionKey } from "../../../../../src/tools/migration/snapshot/buckets.ts";
+import { revisionKey } from "../../../../../src/tools/migration/snapshot/buckets.ts";
 import { snapshotOf } from "../../../../tools/migration/bolt/bolt-files.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
@@ -16,11 +17,11 @@ const LONG = "k".repeat(KEY_BYTES_MAX + 1);
 
 function put(revision: number, key: string, lease = 0n) {
   const numbers = { createRevision: revision, modRevision: revision, version: 1, lease };
-  return newRow(revisionKey(revision), encodeRow("KeyValue", { key: Buffer.from(key), ...numbers }));
+  return newRow(revisionKey(revision), encode("KeyValue", { key: Buffer.from(key), ...numbers }));
 }
 
 const remove = (revision: number, key: string) =>
-  newRow(revisionKey(revision, 0, true), encodeRow("KeyValue", { key: Buffer.from(key) }));
+  newRow(revisionKey(revision, 0, true), encode("KeyValue", { key: Buffer.from(key) }));
 
 /** `made` has the names that the verb left beside the file. */
 async function run(verb: string, content: Buffer, ...more: string[]) {
