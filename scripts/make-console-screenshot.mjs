@@ -21,18 +21,18 @@ const NARROW = { width: 390, height: 844 };
 const PRINCIPALS = { ops: ["admin", ""], deploy: ["read-write", ""], web: ["read-write", "services/"] };
 
 /** Creates the principals, and returns a token and a client for each. */
-async function admit(cluster) {
+async function createUsers(cluster) {
   const admin = await openClient(cluster.access);
-  const admitted = {};
+  const users = {};
   for (const [id, [role, prefix]] of Object.entries(PRINCIPALS)) {
     const token = newToken(id);
     await admin.createPrincipal(id, { role, prefix, verifier: verifierOf(token) });
     for (const endpoint of cluster.addresses()) await admin.principals({ endpoint });
     const key = formatToken(token);
-    admitted[id] = { key, client: await openClient({ endpoints: cluster.endpoints(), key }) };
+    users[id] = { key, client: await openClient({ endpoints: cluster.endpoints(), key }) };
   }
   admin.close();
-  return admitted;
+  return users;
 }
 
 /** Returns the revision before the accident. */
@@ -53,10 +53,10 @@ async function fill({ ops: { client: ops }, deploy: { client: deploy } }) {
 }
 
 async function load({ web: { client: web }, deploy: { client: deploy } }, signal) {
-  for (let turn = 0; !signal.aborted; turn++) {
-    const length = Math.round(7 + 3 * Math.sin(turn / 45) + 2 * Math.sin(turn / 17));
-    const keys = Array.from({ length }, (_, index) => `services/web-${(7 * turn + index) % 240}`);
-    const value = JSON.stringify({ port: 8080, connections: turn % 97 });
+  for (let round = 0; !signal.aborted; round++) {
+    const length = Math.round(7 + 3 * Math.sin(round / 45) + 2 * Math.sin(round / 17));
+    const keys = Array.from({ length }, (_, index) => `services/web-${(7 * round + index) % 240}`);
+    const value = JSON.stringify({ port: 8080, connections: round % 97 });
     await Promise.allSettled([
       sleep(200),
       ...keys.flatMap((key) => [web.put(key, value), web.get(key), deploy.get(KEY)]),
@@ -123,8 +123,8 @@ async function signIn(browser, url, key) {
   return page;
 }
 
-async function shoot(cluster, admitted, { revision, startLoad }) {
-  const { key, client } = admitted.ops;
+async function shoot(cluster, users, { revision, startLoad }) {
+  const { key, client } = users.ops;
   if (gallery === undefined) {
     startLoad();
     await sleep(35_000);
@@ -148,15 +148,15 @@ async function shoot(cluster, admitted, { revision, startLoad }) {
 await withDirectory(async (dir) => {
   const cluster = await DevCluster.up({ dir, isEncrypted: true, hasDoors: gallery !== undefined });
   const stop = new AbortController();
-  let admitted = {};
+  let users = {};
   try {
-    admitted = await admit(cluster);
-    if (gallery !== undefined) await replay(admitted.ops.client);
-    const revision = await fill(admitted);
-    await shoot(cluster, admitted, { revision, startLoad: () => void load(admitted, stop.signal) });
+    users = await createUsers(cluster);
+    if (gallery !== undefined) await replay(users.ops.client);
+    const revision = await fill(users);
+    await shoot(cluster, users, { revision, startLoad: () => void load(users, stop.signal) });
   } finally {
     stop.abort();
-    for (const { client } of Object.values(admitted)) client.close();
+    for (const { client } of Object.values(users)) client.close();
     await cluster.down();
   }
 });

@@ -11,7 +11,7 @@ export interface ClusterPlan extends Schedule, Output {
   readonly kind: "cluster";
   readonly loads: readonly Load[];
   readonly nodes: readonly number[];
-  /** With `both`, a plain and an encrypted cluster take turns. */
+  /** With `both`, a plain and an encrypted cluster alternate. */
   readonly security: "plain" | "encrypted" | "both";
 }
 
@@ -35,7 +35,7 @@ export function parsePlan(argv: readonly string[]): ClusterPlan | AttachPlan {
     .option("encrypted", { type: "boolean", describe: "encrypt the cluster" })
     .option("encryption", {
       type: "boolean",
-      describe: "load a plain and an encrypted cluster in turns, and print the ratios",
+      describe: "load a plain and an encrypted cluster alternately, and print the ratios",
     })
     .option("attach", {
       type: "string",

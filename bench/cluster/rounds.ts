@@ -76,8 +76,8 @@ async function runRounds(runs: readonly Run[], schedule: Schedule): Promise<void
         return charged(tried, await settle(cluster, schedule.awaitsDeferredWork));
       });
       windows.push(window);
-      const isTurnOver = isShared && order[at + 1]?.cluster !== cluster;
-      if (isTurnOver && load.connections >= CROWD_CONNECTIONS_MIN) await dismissCrowd({ cluster, load });
+      const isAnotherNext = isShared && order[at + 1]?.cluster !== cluster;
+      if (isAnotherNext && load.connections >= CROWD_CONNECTIONS_MIN) await dismissCrowd({ cluster, load });
       const pace = load.rate === 0 ? load.outstanding : `${load.rate}/s`;
       const what = `cell ${cell}, ${cluster.system.name}, ${load.op} of ${load.valueBytes} bytes at ${pace}`;
       console.error(`round ${round} of ${schedule.rounds}: ${what}: ${Math.round(rateOf(window))} ops/s`);

@@ -17,7 +17,7 @@ import { type CommandLine, endChild, outputOf, startChild } from "../systems/pro
 await runCommand(async () => {
   const options = commandLine(
     "backup",
-    "Puts without a backup and with `kvadm backup run --follow`, in turns.",
+    "Puts without a backup and with `kvadm backup run --follow`, alternately.",
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
     .option("age", { type: "boolean", default: false, describe: "encrypt the backup" })

@@ -24,7 +24,7 @@ const TWO_SIDES = "name two commits or directories, such as: npm run bench -- co
 await runCommand(async () => {
   const options = commandLine(
     "compare",
-    "Two versions of kvd in turns. Each is a commit or a built checkout.\n\n$0 A B [options]",
+    "Two versions of kvd, alternately. Each is a commit or a built checkout.\n\n$0 A B [options]",
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS, ...DISK_OPTIONS, ...NETWORK_OPTIONS })
     .default({ ops: "put,get", seconds: 2 })

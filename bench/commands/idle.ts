@@ -28,7 +28,7 @@ await runCommand(async () => {
   const [seconds, settle] = [positive("seconds", options.seconds), positive("settle", options.settle)];
   const runs = whole("runs", options.runs, 1000);
   const checkout = await builtCheckout(options.of ?? REPOSITORY);
-  const report = new Report("kvd at rest", options);
+  const report = new Report("kvd when idle", options);
   const cluster = await startKvd({ checkout });
   const { client } = cluster.system;
   await client.put("key", "value");

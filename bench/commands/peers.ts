@@ -53,7 +53,7 @@ interface Comparison {
 await runCommand(async () => {
   const options = commandLine(
     "peers",
-    "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
+    "An encrypted kvd beside etcd and ZooKeeper, three servers each, alternately.",
   )
     .options({ ...SCHEDULE_OPTIONS, ...DISK_OPTIONS, ...NETWORK_OPTIONS })
     .default({ seconds: 5, "warm-up": 50 })

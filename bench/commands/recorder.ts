@@ -6,7 +6,7 @@ import { Report } from "../report/report.ts";
 import { startKvd } from "../systems/kvd.ts";
 
 await runCommand(async () => {
-  const options = commandLine("recorder", "A cluster with the recorder and one without, in turns.")
+  const options = commandLine("recorder", "A cluster with the recorder and one without, alternately.")
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
     .default({ ops: "put", outstanding: "64,256", seconds: 1, rounds: 20 })
     .example("$0 --ops put,get --outstanding 1", "its price for single requests")

@@ -64,7 +64,7 @@ func (c command) endpoints() []string {
 	return strings.Split(c.Get("endpoints"), ",")
 }
 
-// dial opens connections to all endpoints in turn.
+// dial opens connections to all endpoints, round-robin.
 func (c command) dial(count int) (opened []*grpc.ClientConn) {
 	endpoints := c.endpoints()
 	unlimited := grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1 << 30))
@@ -310,10 +310,10 @@ func window(c command) {
 	defer closeAll(c.watch(&events))
 	first := time.Now()
 	lanes := startLanes(outstanding, func(lane int) {
-		for turn := lane; !isOver.Load(); turn += outstanding {
+		for serial := lane; !isOver.Load(); serial += outstanding {
 			sent := time.Now()
 			if rate > 0 {
-				sent = first.Add(time.Duration(turn) * time.Second / time.Duration(rate))
+				sent = first.Add(time.Duration(serial) * time.Second / time.Duration(rate))
 				time.Sleep(time.Until(sent))
 			}
 			index := rand.Intn(keys)
@@ -323,7 +323,7 @@ func window(c command) {
 			}
 			stub := stubs[lane%len(stubs)]
 			if len(stubs) > outstanding {
-				stub = stubs[turn%len(stubs)]
+				stub = stubs[serial%len(stubs)]
 			}
 			err := call(stub, index)
 			if hasBegun.Load() {
@@ -387,9 +387,9 @@ func bystand(c command) {
 	go func() { stdin.Scan(); isOver.Store(true) }()
 	var calls tally
 	key := []byte("bystander")
-	for turn, isLast := 0, false; !isLast; turn++ {
+	for serial, isLast := 0, false; !isLast; serial++ {
 		isLast = isOver.Load()
-		stub, sent := pb.NewKVClient(servers[turn%len(servers)]), time.Now()
+		stub, sent := pb.NewKVClient(servers[serial%len(servers)]), time.Now()
 		_, err := stub.Put(background, &pb.PutRequest{Key: key})
 		calls.add(sent, err)
 		sent = time.Now()

@@ -51,11 +51,11 @@ class Applier {
     if (this.#overlay.slots < SLOTS_UNFLUSHED_MAX) return;
     this.#overlay.seal();
     for (
-      let slice = this.#overlay.nextFlush(this.#next);
-      slice;
-      slice = this.#overlay.nextFlush(this.#next)
+      let flushBatch = this.#overlay.nextFlush(this.#next);
+      flushBatch;
+      flushBatch = this.#overlay.nextFlush(this.#next)
     ) {
-      this.#overlay.flushed(slice.watermark);
+      this.#overlay.flushed(flushBatch.watermark);
     }
   }
 

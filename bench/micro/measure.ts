@@ -40,7 +40,7 @@ export function measure(suite: string, target: SyncCase | AsyncCase, seconds: nu
   });
 }
 
-/** The speed of `run` in relation to that of `against`: the median over short turns of both, one after the other. */
+/** The speed of `run` in relation to that of `against`: the median over short samples of both, one after the other. */
 export interface Compared {
   readonly suite: string;
   readonly name: string;
@@ -49,14 +49,14 @@ export interface Compared {
 }
 
 /** Long enough for the clock, short enough that both meet the same machine. */
-const TURN_MS = 5;
+const SAMPLE_MS = 5;
 
 export function compare(suite: string, target: RatioCase, seconds: number): Compared {
-  const turn = (run: () => void): number => {
+  const sample = (run: () => void): number => {
     const beganMs = performance.now();
     let runs = 0;
     let ms = 0;
-    for (; ms < TURN_MS; ms = performance.now() - beganMs) {
+    for (; ms < SAMPLE_MS; ms = performance.now() - beganMs) {
       run();
       runs++;
     }
@@ -66,9 +66,9 @@ export function compare(suite: string, target: RatioCase, seconds: number): Comp
   const untilMs = performance.now() + seconds * 1000;
   while (performance.now() < untilMs) {
     const isFirst = ratios.length % 2 === 0;
-    const before = isFirst ? turn(() => target.run()) : 0;
-    const against = turn(() => target.against());
-    ratios.push((isFirst ? before : turn(() => target.run())) / against);
+    const before = isFirst ? sample(() => target.run()) : 0;
+    const against = sample(() => target.against());
+    ratios.push((isFirst ? before : sample(() => target.run())) / against);
   }
   ratios.sort((left, right) => left - right);
   const at = (share: number): number => ratios[Math.floor(share * (ratios.length - 1))] ?? Number.NaN;

@@ -8,7 +8,7 @@ export interface SyncCase {
   run(): void;
 }
 
-/** A run that ends when it says so: a disk or a turn of the loop stands between. */
+/** A run that ends when it says so: a disk or a pass of the event loop stands between. */
 export interface AsyncCase {
   readonly kind: "async";
   readonly name: string;

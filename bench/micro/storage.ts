@@ -90,7 +90,7 @@ class Disk {
     this.#flushed = offsetSlot(from, 1);
     const meta = { ...FRESH_META, revision: from, timeMs: from, keyCount: this.#written.size };
     const { genesis: membership } = this.#storage.identity;
-    const slice = {
+    const flushBatch = {
       from,
       watermark: this.#flushed,
       rows,
@@ -100,7 +100,7 @@ class Disk {
       changes: NO_CHANGES,
       membership,
     };
-    this.#storage.state(HOME_GROUP).flush(slice, done);
+    this.#storage.state(HOME_GROUP).flush(flushBatch, done);
   }
 
   async close(): Promise<void> {
@@ -139,7 +139,7 @@ export async function openStorageSuite(): Promise<MicroSuite> {
       commitCase(disk, "commit a slot of 22 KiB (64 puts)", 22 * 1024, 1),
       commitCase(disk, "commit 64 slots of 350 B at once", 350, 64),
       commitCase(disk, "commit a slot of 1 MiB", 1024 * 1024, 1),
-      flushCase(disk, "flush a slice of 1,000 rows of 256 B", 1000),
+      flushCase(disk, "flush a batch of 1,000 rows of 256 B", 1000),
     ],
     close: () => disk.close(),
   };

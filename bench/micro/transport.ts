@@ -7,7 +7,7 @@ import type { MicroCase, MicroSuite } from "./micro-case.ts";
 import { CRYPTO, fixedRandom } from "./seams.ts";
 
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
-const TURNS_MAX = 100_000;
+const ROUNDS_MAX = 100_000;
 const NOTHING = new Uint8Array(0);
 
 const PAIR = CRYPTO.keyPair(new Uint8Array(32).fill(1));
@@ -47,7 +47,7 @@ class Loopback {
     this.#left = endpoint(1, this.#toRight, this.#handler());
     this.#right = endpoint(2, this.#toLeft, this.#handler());
     const link = this.#left.connect(this.#rightAddress, NOTHING, 0, credentials);
-    for (let turn = 0; this.#link === undefined && turn < TURNS_MAX; turn++) this.#turn();
+    for (let round = 0; this.#link === undefined && round < ROUNDS_MAX; round++) this.#round();
     if (this.#link !== link) throw new Error("the link did not come up");
   }
 
@@ -55,14 +55,14 @@ class Loopback {
   deliver(payload: Uint8Array, count: number): void {
     const goal = this.#received + count;
     let unsent = count;
-    for (let turn = 0; this.#received < goal; turn++) {
-      if (turn === TURNS_MAX) throw new Error("the messages did not arrive");
+    for (let round = 0; this.#received < goal; round++) {
+      if (round === ROUNDS_MAX) throw new Error("the messages did not arrive");
       while (unsent > 0 && this.#left.sendMessage(this.#link as LinkId, payload)) unsent--;
-      this.#turn();
+      this.#round();
     }
   }
 
-  #turn(): void {
+  #round(): void {
     this.#nowMs += 0.05;
     this.#left.flush(this.#nowMs);
     for (const datagram of this.#toRight.splice(0)) {
@@ -118,16 +118,16 @@ export async function openTransportSuite(): Promise<MicroSuite> {
     name: "transport",
     cases: [
       deliverCase(sameHost, "300 B message, alone", 300, 1),
-      deliverCase(sameHost, "300 B messages, 64 a turn", 300, 64),
-      deliverCase(sameHost, "16 KiB messages, 16 a turn", 16 * 1024, 16),
-      deliverCase(acrossHosts, "300 B messages, 64 a turn, 1,200 B datagrams", 300, 64),
-      deliverCase(acrossHosts, "4 KiB messages, 64 a turn, 1,200 B datagrams", 4096, 64),
+      deliverCase(sameHost, "300 B messages, 64 a round", 300, 64),
+      deliverCase(sameHost, "16 KiB messages, 16 a round", 16 * 1024, 16),
+      deliverCase(acrossHosts, "300 B messages, 64 a round, 1,200 B datagrams", 300, 64),
+      deliverCase(acrossHosts, "4 KiB messages, 64 a round, 1,200 B datagrams", 4096, 64),
       deliverCase(acrossHosts, "1 MiB message in 1,200 B datagrams", 1024 * 1024, 1),
       encryptedCase(true, "encrypted, 300 B message, alone", 300, 1),
-      encryptedCase(true, "encrypted, 300 B messages, 64 a turn", 300, 64),
-      encryptedCase(true, "encrypted, 300 B messages, 256 a turn", 300, 256),
-      encryptedCase(true, "encrypted, 16 KiB messages, 16 a turn", 16 * 1024, 16),
-      encryptedCase(false, "encrypted, 300 B, 64 a turn, 1,200 B datagrams", 300, 64),
+      encryptedCase(true, "encrypted, 300 B messages, 64 a round", 300, 64),
+      encryptedCase(true, "encrypted, 300 B messages, 256 a round", 300, 256),
+      encryptedCase(true, "encrypted, 16 KiB messages, 16 a round", 16 * 1024, 16),
+      encryptedCase(false, "encrypted, 300 B, 64 a round, 1,200 B datagrams", 300, 64),
     ],
     close: async () => undefined,
   };

@@ -459,7 +459,7 @@ export class Client {
     return this.#ranges.page(options);
   }
 
-  /** For a gateway: call when a request of `sender` has waited `waitedMs` before it reached this client. */
+  /** For the front: call when a request of `sender` has waited `waitedMs` before it reached this client. */
   noteWait(sender: string, waitedMs: number): void {
     this.#calls.noteWait(sender, waitedMs);
   }

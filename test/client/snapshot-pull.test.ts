@@ -61,7 +61,7 @@ t.test("a lost answer is asked for again, of the same node", async (t) => {
   client.close();
 });
 
-t.test("a node without room for a snapshot is asked only once", async (t) => {
+t.test("a node without space for a snapshot is asked only once", async (t) => {
   const { world, nodes, client, asked, address } = setUp();
   nodes[1].intercept = (request) =>
     request.kind === "snapshot"

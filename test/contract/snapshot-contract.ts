@@ -56,7 +56,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       const copy = await target.open();
       await installFrom(storage, copy, manifest);
       const isSame = contentOf(copy.state(HOME_GROUP)) === contents.get(manifest.watermark);
-      t.ok(isSame, `round ${round}: ${contents.size} slices, ${manifest.chunks} chunks`);
+      t.ok(isSame, `round ${round}: ${contents.size} flushes, ${manifest.chunks} chunks`);
       await copy.close();
       await target.dispose();
     }

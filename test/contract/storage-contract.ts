@@ -266,7 +266,7 @@ function commitContract(t: Test, make: MakeStorage): void {
     await new Promise<void>((resolve) => {
       storage.writeLog([group(promise(1), entryWrite(1, pattern(100)))], () => {
         calls++;
-        t.notOk(within, "a turn of its own");
+        t.notOk(within, "not within the call");
         t.type(storage.logReader(HOME_GROUP).read(slot(1)), "object");
         resolve();
       });

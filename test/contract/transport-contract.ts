@@ -24,7 +24,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
         world.faults = { loss: 0.3, duplicate: 0.2, delayMs: [1, 30] };
         const { a, b } = world.pair();
         const sizes: number[] = [];
-        for (let turn = 0; turn < 60; turn++) {
+        for (let round = 0; round < 60; round++) {
           for (let count = world.random.below(20); count > 0; count--) {
             const size = world.random.below(20) === 0 ? world.random.below(30_000) : world.random.below(600);
             t.ok(a.endpoint.sendMessage(a.link, numbered(sizes.length, size)));
@@ -95,7 +95,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
     t.same(b.payloads.map(indexOf), [1, 0]);
   });
 
-  t.test("a link takes no more than its memory allows, and withdrawing makes room", async (t) => {
+  t.test("a link takes no more than its memory allows, and withdrawing frees some", async (t) => {
     const world = new LossyWorld(1, open);
     const { a } = world.pair();
     world.filter = () => false;
@@ -120,7 +120,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
       b.endpoint.receive(sent[0] as Uint8Array, a.address, world.nowMs);
       world.run(50);
     }
-    t.equal(b.admitted, 1);
+    t.equal(b.accepted, 1);
     t.equal(b.ups.length, 1);
     t.same([...a.downs, ...b.downs], []);
   });

@@ -116,7 +116,7 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
   });
 });
 
-t.test("a fenced node still admits the admin, who can make it refetch the state", async (t) => {
+t.test("a quarantined node still accepts the admin, who can make it refetch the state", async (t) => {
   await withDirectory(async (directory) => {
     const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
     const admin = await openClient({ ...cluster.access, timeoutMs: 30_000 });

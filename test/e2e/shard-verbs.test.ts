@@ -205,7 +205,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
     t.ok((await json("status --group 2")).nodes[0].first_kept > 1);
   });
 
-  await t.test("a member that is fenced in one group fetches that state again", async (t) => {
+  await t.test("a member that is quarantined in one group fetches that state again", async (t) => {
     await cluster.stop("n3");
     t.match(await kvadm("group add"), { status: 8, stderr: /needs 3 members that answer/ });
     markQuarantined(groupPath(join(directory, "n3"), 1 as GroupId), "a test says so");

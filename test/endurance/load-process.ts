@@ -16,7 +16,7 @@ export interface LoadSetup {
   readonly endpoints: readonly Address[];
   readonly urls: readonly string[];
   readonly workers: number;
-  readonly turnsPerSecond: number;
+  readonly actionsPerSecond: number;
 }
 
 const TIMEOUT_MS = 30_000;
@@ -60,11 +60,11 @@ async function runLoad(setup: LoadSetup): Promise<void> {
       reject(error);
     });
   });
-  const turnMs = (count * 1_000) / setup.turnsPerSecond;
+  const actionMs = (count * 1_000) / setup.actionsPerSecond;
   const workers = Array.from({ length: count }, (_, index) => {
     const own = { prefix: `${prefix}${index}/`, otherPrefix: `${name}/other/${index}/` };
     return new Worker(
-      { ...own, endpoints, urls, turnMs },
+      { ...own, endpoints, urls, actionMs },
       { client, ledger, recorder, random: random.fork() },
     );
   });

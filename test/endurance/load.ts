@@ -18,8 +18,8 @@ export interface LoadOptions {
   readonly processes: number;
   /** Each does one thing at a time. */
   readonly workersPerProcess: number;
-  /** For all workers together. A turn is one request, sometimes a few. */
-  readonly turnsPerSecond: number;
+  /** For all workers together. An action is one request, sometimes a few. */
+  readonly actionsPerSecond: number;
 }
 
 /**
@@ -42,7 +42,7 @@ export class Load {
         endpoints: cluster.addresses(),
         urls: cluster.urls(),
         workers,
-        turnsPerSecond: options.turnsPerSecond / processes,
+        actionsPerSecond: options.actionsPerSecond / processes,
       };
       return fork(PROGRAM, [JSON.stringify(setup)], { stdio: ["ignore", "inherit", "inherit", "ipc"] });
     });

@@ -26,7 +26,7 @@ export async function statusOf(
 }
 
 /**
- * Compares all nodes of a cluster at rest: the slots that they have applied, the digests of these, and every record in
+ * Compares all nodes of an idle cluster: the slots that they have applied, the digests of these, and every record in
  * each node's own replica. It retries, because keys may expire meanwhile. Returns a difference that persists, if any.
  */
 export async function differenceOfReplicas(cluster: DevCluster): Promise<string | undefined> {

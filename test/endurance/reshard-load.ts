@@ -61,13 +61,13 @@ export class ReshardLoad {
     const { keys, rate } = this.#options;
     const own = Math.floor(keys / WRITERS);
     while (!this.#isStopping) {
-      const turn = sleep(random.below(1 + Math.round((2_000 * WRITERS) / rate)));
+      const paced = sleep(random.below(1 + Math.round((2_000 * WRITERS) / rate)));
       const key = this.#keyAt(
         writer + WRITERS * random.below(random.isLucky(0.5) ? own : Math.min(own, HOT_KEYS)),
       );
       const kind = random.pick(KINDS);
       await this.recorder.timed(kind, () => this.#request(kind, key)).catch(() => this.#ledger.doubt(key));
-      await turn;
+      await paced;
     }
   }
 

@@ -12,7 +12,7 @@ import { upgradeFrom } from "./upgrade.ts";
 const USAGE = `npm run check -- rolling [--rounds 10] [--rate 200] [--seed S]
 npm run check -- rolling --from DIR [--rate 200]
 
-Three real nodes run under a mixed load of RATE turns a second, from clients that retry. First every node is
+Three real nodes run under a mixed load of RATE actions a second, from clients that retry. First every node is
 restarted ROUNDS times, one after the other; the leader comes last, after an operator has made it hand over.
 Then every node is upgraded ROUNDS times: it gets SIGTERM, so that a leader hands over by itself, and
 starts from another copy of this build that reports a different version.
@@ -66,7 +66,7 @@ async function restartAndUpgrade(directory: string, { rounds, rate, seed }: Sett
   const cluster = await DevCluster.up({ dir: nodes, nodes: 3 });
   let load: Load | undefined;
   try {
-    load = await Load.start(cluster, { seed, processes: 2, workersPerProcess: 8, turnsPerSecond: rate });
+    load = await Load.start(cluster, { seed, processes: 2, workersPerProcess: 8, actionsPerSecond: rate });
     console.log(
       `${cpus().length} cores of ${cpus()[0]?.model ?? "unknown"}, Node ${process.version}; seed ${seed}\n`,
     );

@@ -5,7 +5,7 @@ import { type SoakResult, soak } from "./soak.ts";
 
 const USAGE = `npm run check -- soak [--minutes 60] [--seed S] [--rate 300] [--file FILE]
 
-Three real nodes under a mixed load of RATE turns a second: puts, gets, deletes, counters, transactions,
+Three real nodes under a mixed load of RATE actions a second: puts, gets, deletes, counters, transactions,
 ranges, histories, keys and leases that end, locks, watches, HTTP, and clients that come and go. History, log
 and snapshots are kept short, so that all of them go round many times. Every ten seconds the use of memory,
 files and descriptors of each node goes into FILE (JSON lines; soak-SEED.jsonl by default). At the end the

@@ -15,7 +15,7 @@ const LINES_EVERY = 6;
 export interface SoakOptions {
   readonly minutes: number;
   readonly seed: number;
-  /** Turns of the clients a second; most are one request, some a few. */
+  /** Actions of the clients a second; most are one request, some a few. */
   readonly rate: number;
   /** The file that the samples are appended to, one JSON object a line. */
   readonly file: string;
@@ -50,7 +50,7 @@ export async function soak(cluster: DevCluster, options: SoakOptions): Promise<S
     seed: options.seed,
     processes: PROCESSES,
     workersPerProcess: WORKERS,
-    turnsPerSecond: options.rate,
+    actionsPerSecond: options.rate,
   });
   const samples = new Samples();
   try {

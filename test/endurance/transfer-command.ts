@@ -20,7 +20,7 @@ import {
 const USAGE = `npm run check -- transfer [--keys 1000000] [--bytes 256] [--kills 20] [--rate 150] [--seed S]
 
 One of three real nodes is killed. The others store KEYS keys and trim their logs. Then, under a mixed load of
-RATE turns a second, the node starts and receives a snapshot: once undisturbed, for the figures, and once
+RATE actions a second, the node starts and receives a snapshot: once undisturbed, for the figures, and once
 while it and the senders are killed KILLS times. At the end all replicas must hold the same records.`;
 
 const START_ARGUMENTS = [
@@ -69,7 +69,7 @@ async function run(cluster: DevCluster, settings: Settings): Promise<Faults> {
       seed: settings.seed,
       processes: 1,
       workersPerProcess: 16,
-      turnsPerSecond: settings.rate,
+      actionsPerSecond: settings.rate,
     });
     await settled(transfer);
     const before = await during(load, () => sleep(BEFORE_MS));

@@ -24,8 +24,8 @@ export interface WorkerSetup {
   readonly endpoints: readonly Address[];
   /** The nodes' HTTP interfaces. */
   readonly urls: readonly string[];
-  /** The time from the beginning of one turn to that of the next. */
-  readonly turnMs: number;
+  /** The time from the beginning of one action to that of the next. */
+  readonly actionMs: number;
 }
 
 export interface WorkerDeps {
@@ -45,7 +45,7 @@ export class Worker {
   readonly #ledger: Ledger;
   readonly #recorder: Recorder;
   readonly #random: SeededRandom;
-  readonly #turns: readonly (() => Promise<void>)[];
+  readonly #actions: readonly (() => Promise<void>)[];
   #tags = 0;
   #isStopping = false;
 
@@ -70,7 +70,7 @@ export class Worker {
       [1, () => this.#http()],
       [1, () => this.#otherClient()],
     ];
-    this.#turns = weighted.flatMap(([weight, turn]) => Array.from({ length: weight }, () => turn));
+    this.#actions = weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action));
   }
 
   stop(): void {
@@ -78,16 +78,16 @@ export class Worker {
   }
 
   async run(): Promise<void> {
-    let dueMs = performance.now() + this.#random.fraction() * this.#setup.turnMs;
+    let dueMs = performance.now() + this.#random.fraction() * this.#setup.actionMs;
     while (!this.#isStopping) {
       await sleep(Math.max(0, dueMs - performance.now()));
       try {
-        await this.#random.pick(this.#turns)();
+        await this.#random.pick(this.#actions)();
       } catch (error) {
         // The recorder has noted the failure, and `#change` the keys whose content is in doubt.
         if (!(error instanceof KvdError)) throw error;
       }
-      dueMs = Math.max(dueMs + this.#setup.turnMs, performance.now());
+      dueMs = Math.max(dueMs + this.#setup.actionMs, performance.now());
     }
   }
 

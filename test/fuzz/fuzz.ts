@@ -10,7 +10,7 @@ export interface FuzzResult {
 }
 
 /**
- * Feeds each target in turn with mutations of its samples, all derived from the seed. Calls `onProgress` every 100,000
+ * Feeds the targets round-robin with mutations of their samples, all derived from the seed. Calls `onProgress` every 100,000
  * inputs.
  */
 export function fuzz(

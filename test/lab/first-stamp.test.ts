@@ -6,7 +6,7 @@ const HOUR_MS = 3_600_000;
 const NEAR_MS = 2000;
 
 // Until something is stamped, clients take any node's wall clock for cluster time: a first change expired
-// before its turn when that clock was behind.
+// before it was applied when that clock was behind.
 t.test("a new cluster agrees on the time before its first request", async (t) => {
   const world = new SmallWorld(3);
   for (const [index, { host }] of world.members.entries()) host.jumpWallClock(index * HOUR_MS);

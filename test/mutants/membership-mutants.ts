@@ -104,7 +104,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "forgetful-disk-admitted",
+    name: "forgetful-disk-accepted",
     breaks: "members let in a disk that was wiped, or an old copy of one",
     invariants: [],
     detectors: [SWARM, testFile("node/runtime/members/peer-links")],

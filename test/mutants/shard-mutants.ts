@@ -83,7 +83,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
     apply: () => rewriteSteps((step) => (step.kind === "cancel" ? { ...step, kind: "reclaim" } : step)),
   },
   {
-    name: "lost-group-not-fenced",
+    name: "lost-group-without-grace",
     breaks: "the shards of a lost group are served elsewhere while its members may still serve them",
     detectors: [testFile("node/runtime/groups/lost-groups")],
     apply: () => override(Groups.prototype, "isGraceOver", () => () => true),

@@ -195,7 +195,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "turn-unbounded",
+    name: "iteration-unbounded",
     breaks: "a read of the past does all of its work in one iteration",
     invariants: [43],
     detectors: [testFile("core/kv/history/past-range")],

@@ -57,7 +57,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "half-slice-kept",
+    name: "half-flush-kept",
     breaks: "a start removes the undo rows without restoring them",
     invariants: [18],
     detectors: [SWARM],
@@ -171,7 +171,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "half-slice-read-offline",
+    name: "half-flush-read-offline",
     breaks: "an offline reader ignores the undo rows",
     invariants: [18],
     detectors: [STORAGE_TRIAL, testFile("node/storage/state/undo-rows")],
@@ -180,7 +180,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "half-slice-read",
+    name: "half-flush-read",
     breaks: "readers see each piece of a flush as soon as it is written",
     invariants: [18],
     detectors: [SWARM],

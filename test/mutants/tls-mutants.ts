@@ -59,8 +59,8 @@ export const TLS_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "tls-root-admits",
-    breaks: "the root above an intermediate authority admits clients",
+    name: "tls-root-accepts",
+    breaks: "the root above an intermediate authority accepts clients",
     invariants: [],
     detectors: [HTTPS],
     apply() {

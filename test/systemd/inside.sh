@@ -205,7 +205,7 @@ systemctl daemon-reload
 check "$unit restarts with a shorter watchdog" systemctl restart "$unit"
 restarts=$(property "$unit" NRestarts)
 sleep 15
-check "a node that turns outlives its watchdog" has_property "$unit" NRestarts "^$restarts$"
+check "a node whose loop runs outlives its watchdog" has_property "$unit" NRestarts "^$restarts$"
 check "it leads again" kvadm failover --to "${unit#kvd@}"
 kill -STOP "$(property "$unit" MainPID)"
 check "one that stands still is killed and started again" until_true 90 has_property "$unit" NRestarts "^$((restarts + 1))$"

@@ -11,7 +11,7 @@ export function sizeBreaches(file: SourceFile): readonly string[] {
   const lines = file.text.replace(/\n$/, "").split("\n");
   const breaches: string[] = [];
   lines.forEach((line, index) => {
-    // The formatter never cuts a string or a comment: those get room to end their sentence.
+    // The formatter never cuts a string or a comment: those may run on to end their sentence.
     const columnsMax = /["'`]|^\s*(?:\/\/|\/?\*)|\/[/*]/.test(line) ? TEXT_COLUMNS_MAX : LINE_COLUMNS_MAX;
     if (line.length > columnsMax) {
       breaches.push(`${file.path}:${index + 1} has ${line.length} columns, ${columnsMax} is the limit`);

@@ -60,8 +60,8 @@ export class DoorWatcher {
   }
 
   async #run(urls: readonly string[], first: number): Promise<void> {
-    for (let turn = first; !this.#stop.signal.aborted; turn++) {
-      const door = new GrpcClient(urls[turn % urls.length] as string);
+    for (let attempt = first; !this.#stop.signal.aborted; attempt++) {
+      const door = new GrpcClient(urls[attempt % urls.length] as string);
       await this.#watch(door).catch((error) => {
         if (!(error instanceof EtcdError && ["Unavailable", "Canceled"].includes(error.code)))
           this.#fault ??= `${error}`;

@@ -17,8 +17,8 @@ import { SystemRandom } from "../../src/system/io/system-random.ts";
 import { openUdpNetwork } from "../../src/system/io/udp-network.ts";
 
 const PAYLOAD_TYPE_MAX = 128;
-/** How many messages are sent per turn. More would only wait in the link's queue. */
-const PER_TURN = 20;
+/** How many messages are sent in one round. More would only wait in the link's queue. */
+const PER_ROUND = 20;
 const UP_MS_MAX = 5_000;
 
 /**
@@ -64,7 +64,7 @@ export async function sendGarbled(node: Address, count: number, random: SeededRa
       encodeHello({ kind: "client", clusterId: new Uint8Array(0) }),
       clock.nowMs(),
     );
-    for (let turn = 0; isUp && turn < PER_TURN && taken < count; turn++) {
+    for (let tried = 0; isUp && tried < PER_ROUND && taken < count; tried++) {
       if (endpoint.sendMessage(link, garbled(random))) taken += 1;
     }
     endpoint.tick(clock.nowMs());

@@ -118,9 +118,9 @@ function kept(recorded: readonly Uint8Array[], datagram: Uint8Array): readonly U
 }
 
 function sealed(packet: Uint8Array): Uint8Array {
-  const room = new Uint8Array(packet.length + TAG_BYTES);
-  room.set(packet);
-  return new ChecksumProtection(new SystemCrypto()).seal(room, packet.length);
+  const buffer = new Uint8Array(packet.length + TAG_BYTES);
+  buffer.set(packet);
+  return new ChecksumProtection(new SystemCrypto()).seal(buffer, packet.length);
 }
 
 function hostileDatagram(kind: HostileKind, recorder: Recorder, random: SeededRandom): Uint8Array {

@@ -62,14 +62,15 @@ export async function fireAtLeader(
   const client = await openClient(cluster.access);
   let isOver = false;
   try {
-    for (let turn = 0; turn < 50; turn++) await victim.speak(turn, TIMEOUT_MS);
+    for (let serial = 0; serial < 50; serial++) await victim.speak(serial, TIMEOUT_MS);
     const before = (await client.status(address)).counters;
     let writes = 0;
     const load = (async (): Promise<void> => {
       for (; !isOver; writes++) await client.put("under/fire", `${writes}`, { timeoutMs: TIMEOUT_MS });
     })();
     const talk = (async (): Promise<void> => {
-      for (let turn = 0; !isOver; turn++) await victim.speak(turn, VICTIM_TIMEOUT_MS).catch(() => undefined);
+      for (let serial = 0; !isOver; serial++)
+        await victim.speak(serial, VICTIM_TIMEOUT_MS).catch(() => undefined);
     })();
     const fire = async (at: Address): Promise<BarrageResult & { readonly perSecond: number }> => {
       const sinceMs = performance.now();
@@ -128,7 +129,7 @@ export async function fireAtLeader(
 
 /** A real link to one node, whose datagrams are the basis of forged ones. */
 interface Victim {
-  speak(turn: number, timeoutMs: number): Promise<void>;
+  speak(serial: number, timeoutMs: number): Promise<void>;
   close(): void;
 }
 
@@ -136,11 +137,11 @@ async function openVictim(cluster: DevCluster, address: Address): Promise<Victim
   const { keyFile } = cluster;
   if (keyFile === undefined) {
     const caller = await NodeCaller.open(address);
-    return { speak: (turn, timeoutMs) => speak(caller, turn, timeoutMs), close: () => caller.close() };
+    return { speak: (serial, timeoutMs) => speak(caller, serial, timeoutMs), close: () => caller.close() };
   }
   const client = await openClient({ endpoints: [address], keyFile });
   return {
-    speak: async (_turn, timeoutMs) => {
+    speak: async (_serial, timeoutMs) => {
       await client.status(address, { timeoutMs });
     },
     close: () => client.close(),
@@ -162,10 +163,10 @@ function faultsOf(cluster: DevCluster): readonly string[] {
   });
 }
 
-/** Sends requests of all kinds in turn. Forged ones are made from them later. */
-async function speak(caller: NodeCaller, turn: number, timeoutMs: number): Promise<void> {
+/** Sends requests of all kinds, round-robin. Forged ones are made from them later. */
+async function speak(caller: NodeCaller, serial: number, timeoutMs: number): Promise<void> {
   const key = new TextEncoder().encode("fuzz/material");
-  switch (turn % 4) {
+  switch (serial % 4) {
     case 0:
       await caller.ask((id) => ({ kind: "status", id }), timeoutMs);
       return;
@@ -174,7 +175,7 @@ async function speak(caller: NodeCaller, turn: number, timeoutMs: number): Promi
       const identity = { client: randomBytes(16), sequence: 1, deadlineMs };
       await caller.mutate(
         identity,
-        { kind: "put", key, value: randomBytes(turn % 100), previous: false },
+        { kind: "put", key, value: randomBytes(serial % 100), previous: false },
         timeoutMs,
       );
       return;

@@ -18,7 +18,7 @@ export interface WorkloadOptions {
   readonly thinkMsMax: number;
 }
 
-/** Clients that never rest. Their puts, gets and deletes are all recorded in one history. */
+/** Clients that never pause. Their puts, gets and deletes are all recorded in one history. */
 export class Workload {
   readonly keys: KeyRing;
   readonly #workers: readonly Worker[];

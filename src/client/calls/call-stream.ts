@@ -228,7 +228,7 @@ export class CallStream {
     this.#reopen(call);
     if (maps === undefined && (code === "moved" || code === "cross_shard"))
       return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
-    if (options.canAskAnew?.(refusal)) return this.#send(call);
+    if (options.renewAfter?.(refusal)) return this.#send(call);
     if (code === "moved") maps?.fetch(this.#clock.nowMs());
     if (code === "moved" && typeof options.target.group === "function")
       return void this.#timers.after(MOVED_RETRY_MS, () => call.id > 0 && this.#send(call));

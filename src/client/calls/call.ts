@@ -62,8 +62,8 @@ export interface CallOptions {
   readonly operation?: Operation;
   /** The request of one attempt; every attempt of a write carries the same command. */
   request(id: number, timeoutMs: number): Request;
-  /** Whether the next attempt will carry a new request, to which this refusal does not apply. */
-  canAskAnew?(refusal: Failure): boolean;
+  /** Gives the next attempt a new request, if that escapes this refusal. Returns whether it has. */
+  renewAfter?(refusal: Failure): boolean;
   settle(reply: Reply): void;
   fail(failure: Failure): void;
 }

@@ -221,7 +221,7 @@ export class Directory {
     }
   }
 
-  /** A node without a link whose turn it is to get one, or undefined. */
+  /** A node without a link that is due to get one, or undefined. */
   nextToOpen(nowMs: number): KnownNode | undefined {
     for (const node of this.#nodes.values()) {
       if (node.phase.kind === "closed" && node.phase.notBeforeMs <= nowMs) return node;

@@ -342,7 +342,7 @@ export class Dispatcher implements Calls, LinksHandler {
     if (this.#isOnlyUnsharded && (isMoved || refusal.code === "cross_shard"))
       return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
     const nowMs = this.#system.clock.nowMs();
-    if (call.options.canAskAnew?.(refusal)) return this.#dispatch(call, nowMs);
+    if (call.options.renewAfter?.(refusal)) return this.#dispatch(call, nowMs);
     if (isMoved) this.#maps.fetch(nowMs);
     if (
       !refusal.retryable ||
@@ -428,9 +428,9 @@ export class Dispatcher implements Calls, LinksHandler {
     const sweptMs = this.#lastSweepMs;
     if (this.#unsettled === 0) return sweptMs + (this.links.count > 0 ? IDLE_SWEEP_MS : UNLINKED_SWEEP_MS);
     const mayWait = this.#parked.length === 0 || this.links.isQueueing;
-    const patientUntilMs = mayWait ? this.links.patientUntilMs(nowMs) : undefined;
-    if (patientUntilMs === undefined) return sweptMs + SWEEP_MS;
-    const waitUntilMs = Math.max(sweptMs + BUSY_SWEEP_MS, Math.min(sweptMs + IDLE_SWEEP_MS, patientUntilMs));
+    const probeDueMs = mayWait ? this.links.probeDueMs(nowMs) : undefined;
+    if (probeDueMs === undefined) return sweptMs + SWEEP_MS;
+    const waitUntilMs = Math.max(sweptMs + BUSY_SWEEP_MS, Math.min(sweptMs + IDLE_SWEEP_MS, probeDueMs));
     return Math.max(sweptMs + SWEEP_MS, Math.min(this.#giveUpMs, waitUntilMs));
   }
 

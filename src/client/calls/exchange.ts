@@ -22,7 +22,7 @@ export interface AskOptions extends RequestOptions, Pick<CallOptions, "takesPart
 export interface ExchangeContext {
   readonly calls: Calls;
   readonly writer: Writer;
-  /** The principal for which a restricted view writes. A node accepts this only from its own HTTP gateway. */
+  /** The principal for which a restricted view writes. A node accepts this only from its own front. */
   readonly principal: string | undefined;
   /** For a client of a front: its principal, which the node counts reads for, and its address. */
   readonly reader: string | undefined;
@@ -210,8 +210,8 @@ export class Change extends Exchange<Result & Answered> {
     this.end(answer);
   }
 
-  canAskAnew(refusal: Failure): boolean {
-    return this.context.writer.canReadAnew(this.#mutation, refusal);
+  renewAfter(refusal: Failure): boolean {
+    return this.context.writer.renewLostRead(this.#mutation, refusal);
   }
 
   fail(final: Failure): void {

@@ -243,7 +243,7 @@ export class Links implements LinkHandler {
   }
 
   /** When the next probe is due, if each node that owes an answer is known to be busy. */
-  patientUntilMs(nowMs: number): number | undefined {
+  probeDueMs(nowMs: number): number | undefined {
     let untilMs: number | undefined;
     for (const { outstanding, timeouts, quietSinceMs } of this.#byLink.values()) {
       if (outstanding === 0) continue;

@@ -78,7 +78,7 @@ export class Writer {
    * Returns true if the large answer of a transaction that only reads was lost, and the next attempt gets a new id. The
    * cluster has not kept that answer, but a second execution does no harm.
    */
-  canReadAnew(mutation: Mutation, refusal: Failure): boolean {
+  renewLostRead(mutation: Mutation, refusal: Failure): boolean {
     const { operation, sequence } = mutation;
     if (refusal.code !== "result_too_large" || sequence === undefined) return false;
     if (operation.kind !== "txn" || changedByChoice(operation) > 0) return false;

@@ -52,7 +52,7 @@ export class NodeTrace {
   readonly onStep = (step: Step): void => {
     const at = this.#options.clock.nowMs();
     const { view, nowMs } = step;
-    // The protocol's clock stops while the group rests, so convert to the node's clock. Rounding removes the time that
+    // The protocol's clock stops in quiescence, so convert to the node's clock. Rounding removes the time that
     // the step itself took.
     const leaseUntilMs =
       view.leaseUntilMs && view.leaseUntilMs + Math.round((at - nowMs) / TICK_MS) * TICK_MS;

@@ -10,7 +10,7 @@ import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.
 const WORKER = new URL("./state-worker.js", import.meta.url);
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };
 
-/** One thread serves the states of all groups in turn, because each thread would cost a heap of its own. */
+/** One thread serves the states of all groups, because each thread would cost a heap of its own. */
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
 /** One number, shared with the thread: 1 from when it is given a job until it has left LMDB again. */

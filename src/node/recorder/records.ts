@@ -11,7 +11,7 @@ interface OfGroup {
 }
 
 interface Inputs extends OfGroup {
-  /** The replica's time, if it has a clock of its own, which stands still while its group rests. */
+  /** The replica's time, if it has a clock of its own, which stands still while its group is quiescent. */
   readonly replicaMs: number | undefined;
   readonly input: Input;
   /** The random numbers, checksums and log entries that the replica asked for during the step, in order. */

@@ -13,7 +13,7 @@ t.test("requests for the leader go straight to it", async (t) => {
   a.phase = { kind: "up", link };
   b.phase = { kind: "up", link };
   directory.leader = b;
-  for (let turn = 0; turn < 5; turn++)
+  for (let round = 0; round < 5; round++)
     t.match(directory.choose(LEADER, undefined, 0), { kind: "send", node: b });
 });
 

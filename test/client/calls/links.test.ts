@@ -96,7 +96,7 @@ t.test("a silent leader keeps its link for a second", async (t) => {
   client.close();
 });
 
-t.test("leaders that fail in turns are each given up as quickly as the first", async (t) => {
+t.test("leaders that fail one after the other are each given up as quickly as the first", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();
   const outagesMs: number[] = [];
@@ -211,7 +211,7 @@ t.test("of others a node tells what the members say", async (t) => {
   client.close();
 });
 
-t.test("a long burst begins to leave within its turn, and a short one does not", async (t) => {
+t.test("a long burst begins to leave within its pass, and a short one does not", async (t) => {
   const { world } = threeNodes();
   const open = world.network.bind(world);
   let sent = 0;

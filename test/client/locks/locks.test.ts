@@ -15,7 +15,7 @@ async function failureOf(promise: Promise<unknown>): Promise<string> {
 }
 
 /** Ten contenders for one lock, and the order in which they got it. */
-async function crowd(bench: LockBench): Promise<{ readonly order: number[]; readonly got: Lock[] }> {
+async function queueUp(bench: LockBench): Promise<{ readonly order: number[]; readonly got: Lock[] }> {
   const order: number[] = [];
   const got: Lock[] = [];
   for (let who = 0; who < 10; who++) {
@@ -33,7 +33,7 @@ async function crowd(bench: LockBench): Promise<{ readonly order: number[]; read
 
 t.test("the lock goes round in the order in which it was asked for, and the tokens rise", async (t) => {
   const bench = new LockBench();
-  const { order, got } = await crowd(bench);
+  const { order, got } = await queueUp(bench);
   for (let standing = 0; standing < 10; standing++) {
     t.equal(got.length, standing + 1, "one at a time");
     await got[standing]?.release();
@@ -50,7 +50,7 @@ t.test("the lock goes round in the order in which it was asked for, and the toke
 
 t.test("a release wakes only the next waiter", async (t) => {
   const bench = new LockBench();
-  const { got } = await crowd(bench);
+  const { got } = await queueUp(bench);
   const [own, ...others] = bench.watched;
   t.equal(new Set(others).size, 9, "each watches another key");
   t.equal(others[0], own, "and the holder its own");

@@ -117,7 +117,7 @@ t.test("a light sender's few small requests start although the window is full", 
   t.equal(bench.underWay.length, WINDOW_COST_MIN / (16 * KIB) + LIGHT.openMax);
 });
 
-t.test("a sender that fills the queue leaves room for another", async (t) => {
+t.test("a sender that fills the queue leaves capacity for another", async (t) => {
   const byCost = new Bench();
   t.equal(byCost.add(1000, { cost: WAITING_COST_MAX / 256 }), 130);
   t.equal(byCost.add(10, { sender: "b" }), 10);
@@ -126,13 +126,13 @@ t.test("a sender that fills the queue leaves room for another", async (t) => {
   t.equal(byCount.add(10, { connection: 2 }, 200), 10);
 });
 
-t.test("once the rate is known, a job whose turn would come too late is refused at once", async (t) => {
+t.test("once the rate is known, a job that would begin too late is refused at once", async (t) => {
   const bench = new Bench();
   bench.add(500);
   bench.serve(150);
   const deadlineMs = bench.nowMs + 2000;
   t.equal(bench.add(1, { deadlineMs }), 0);
-  t.equal(bench.add(1, { deadlineMs, connection: 2 }), 1, "another connection's turn comes sooner");
+  t.equal(bench.add(1, { deadlineMs, connection: 2 }), 1, "another connection's job begins sooner");
   t.equal(
     bench.add(10, { deadlineMs, bytes: 1024 * KIB }),
     8,
@@ -145,7 +145,7 @@ t.test(
   async (t) => {
     const bench = new Bench();
     bench.add(1000, { cost: WINDOW_COST_MIN });
-    for (let turn = 0; turn < 20; turn++) {
+    for (let round = 0; round < 20; round++) {
       bench.pass(0);
       for (const job of bench.underWay.splice(0)) bench.end(job);
       bench.nowMs += 100;
@@ -183,7 +183,7 @@ t.test("jobs that never end do not block the others for long", async (t) => {
   t.equal(bench.underWay.length, 20);
 });
 
-t.test("urgent jobs start at once beside a full window, and take no room in it", async (t) => {
+t.test("urgent jobs start at once beside a full window, and do not count in it", async (t) => {
   const bench = new Bench();
   bench.add(URGENT_MAX, { isUrgent: true });
   bench.add(100);

@@ -24,6 +24,6 @@ t.test("a leader that is well is heard thrice within the shortest election time-
   t.equal(limits.ELECTION_TIMEOUT_MS_MIN % limits.TICK_MS, 0);
 });
 
-t.test("the jam guard leaves room for more jumps than a cluster lives to see", async (t) => {
+t.test("the jam guard allows more jumps than a cluster lives to see", async (t) => {
   t.ok(2 ** 43 / limits.ROUND_JUMP_MAX >= 2 ** 20);
 });

@@ -95,8 +95,8 @@ t.test(
       const cluster = lostGroup(random);
       for (const survivors of minorities(cluster.nodes)) {
         for (const { image } of survivors) {
-          const room = image.learned - image.firstKept + 1;
-          const watermark = slot(image.firstKept + random.below(room));
+          const choices = image.learned - image.firstKept + 1;
+          const watermark = slot(image.firstKept + random.below(choices));
           try {
             judge(cluster, survivors, watermark, counts);
           } catch (error) {

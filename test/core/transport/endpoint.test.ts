@@ -97,7 +97,7 @@ t.test("a repeated or replayed hello gets the same reply and makes no second lin
   const hello = hellos[0] as Uint8Array;
   for (let count = 0; count < 5; count++) b.endpoint.receive(hello, a.address, world.nowMs);
   world.run(100);
-  t.equal(b.admitted, 1);
+  t.equal(b.accepted, 1);
   t.equal(b.ups.length, 1);
   t.ok(replies.length >= 6);
   for (const reply of replies) {
@@ -120,7 +120,7 @@ t.test("in flight stays below what a stock receive buffer holds", async (t) => {
     return true;
   };
   for (let index = 0; index < 40; index++) a.endpoint.sendMessage(a.link, numbered(index, 50_000));
-  for (let turn = 0; turn < 2000 && b.payloads.length < 40; turn++) {
+  for (let round = 0; round < 2000 && b.payloads.length < 40; round++) {
     unread = 0;
     world.run(1);
   }

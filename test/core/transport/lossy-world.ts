@@ -65,7 +65,7 @@ export class Host implements LinkHandler {
     replaces: [],
   });
   onMessage: ((link: LinkId, payload: Uint8Array) => void) | undefined = undefined;
-  admitted = 0;
+  accepted = 0;
 
   constructor(world: LossyWorld, port: number, options: Partial<EndpointOptions>) {
     this.address = { host: "10.0.0.1", port };
@@ -88,7 +88,7 @@ export class Host implements LinkHandler {
   }
 
   judge(hello: Uint8Array): HelloVerdict {
-    this.admitted++;
+    this.accepted++;
     return this.verdict(hello);
   }
 

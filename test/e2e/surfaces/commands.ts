@@ -46,7 +46,7 @@ class Commands {
     noLease: undefined,
   });
   readonly #revisions = this.#json.revisions;
-  #turn = 0;
+  #callCount = 0;
 
   constructor(endpoints: readonly string[]) {
     this.#endpoints = endpoints;
@@ -69,7 +69,7 @@ class Commands {
   }
 
   async #run([verb = "", ...words]: readonly string[], more: readonly string[] = []): Promise<Answer> {
-    const endpoint = this.#endpoints[this.#turn++ % this.#endpoints.length] ?? "";
+    const endpoint = this.#endpoints[this.#callCount++ % this.#endpoints.length] ?? "";
     const terminal = new FakeTerminal();
     const form = ["-o", verb === "range" ? "jsonl" : "json"];
     // Options go after a sub-verb and before `--`.

@@ -42,7 +42,7 @@ class Http {
     noLease: null,
   });
   readonly #revisions = this.#json.revisions;
-  #turn = 0;
+  #callCount = 0;
 
   constructor(urls: readonly string[], root: Root) {
     this.#root = root;
@@ -68,7 +68,7 @@ class Http {
   }
 
   async #send({ method = "GET", path, query = {}, headers = {}, body }: HttpRequest): Promise<Answer> {
-    const url = this.#urls[this.#turn++ % this.#urls.length] ?? "";
+    const url = this.#urls[this.#callCount++ % this.#urls.length] ?? "";
     const isText = typeof body === "string";
     const type = isText || body === undefined ? {} : { "content-type": "application/json" };
     const send = () =>

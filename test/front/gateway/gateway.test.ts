@@ -65,8 +65,8 @@ t.test(
 t.test("a principal is asked about every key that a request touches", async (t) => {
   const rights = { id: "p", role: "read-write", prefix: Buffer.from("a") } as const;
   const principal = { id: "p", rights, whenRevoked: () => undefined };
-  const admitted: Authentication = { kind: "accepted", principal };
-  const { ask, world } = simulatedGateway(t, async () => admitted);
+  const accepted: Authentication = { kind: "accepted", principal };
+  const { ask, world } = simulatedGateway(t, async () => accepted);
   t.match(await ask("POST /kv/set-multi", { body: '{"a":"1","b":"2"}' }), {
     status: 403,
     json: { code: "forbidden", detail: /only keys that start with 'a'/ },

@@ -110,7 +110,7 @@ t.test("a long chain of causes is cut, and says so", async (t) => {
 
 t.test("a row shows whole effects, and counts those that do not fit", async (t) => {
   t.strictSame(
-    [30, 20, 10].map((room) => summaryOf(["chosen #1", "write 2: #2"], room)),
+    [30, 20, 10].map((width) => summaryOf(["chosen #1", "write 2: #2"], width)),
     ["chosen #1 · write 2: #2", "chosen #1 · +1 more", "+2 more"],
   );
 });

@@ -13,13 +13,13 @@ const SCRIPT = `
   const registry = new FinalizationRegistry(() => (isCollected = true));
   paceCollections();
   for (const _ of [1, 2]) check();
-  console.log("at rest: trims " + trims);
+  console.log("idle: trims " + trims);
   let garbage = Buffer.alloc(8_000_000);
   registry.register(garbage, 0);
   for (const _ of [1, 2]) gc();
   garbage = undefined;
   check();
-  for (let turn = 0; turn < 2000 && !isCollected; turn++) await sleep(10);
+  for (let round = 0; round < 2000 && !isCollected; round++) await sleep(10);
   check();
   console.log("after growth: trims " + trims + ", collected " + isCollected);
   registry.unregister(check);`;
@@ -27,7 +27,7 @@ const SCRIPT = `
 t.test("old garbage far below the heap's limit is collected, and its pages are returned", async (t) => {
   const flags = ["--expose-gc", "--no-memory-reducer", "--input-type=module", "--eval", SCRIPT];
   const printed = execFileSync(process.execPath, flags, { encoding: "utf8" });
-  t.equal(printed, "at rest: trims 0\nafter growth: trims 1, collected true\n");
+  t.equal(printed, "idle: trims 0\nafter growth: trims 1, collected true\n");
 });
 
 /** Keeps objects alive for a while, as requests do, and prints the MiB to which the young generation has grown. */

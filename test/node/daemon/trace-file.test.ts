@@ -60,7 +60,7 @@ t.test("lines that do not fit the buffer are dropped and counted, without blocki
     lines.filter(({ type }) => type === "dropped"),
     [{ type: "dropped", at: 7, count: 51 - kept }],
   );
-  t.equal(lines.at(-1)?.at, 50, "it goes on once there is room");
+  t.equal(lines.at(-1)?.at, 50, "it goes on once there is capacity");
 });
 
 t.test("last words are on their way when the call returns", async (t) => {

@@ -76,5 +76,5 @@ t.test("a tape keeps the latest records without a gap, in the same few buffers",
         .every((nowMs, age) => nowMs === 5000 - age),
   );
   for (let count = 0; count < 260; count++) add(60_000 * count);
-  t.equal(tape.blocks.length, 2, "old blocks go although there is room");
+  t.equal(tape.blocks.length, 2, "old blocks go although they would fit");
 });

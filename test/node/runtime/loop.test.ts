@@ -36,11 +36,11 @@ t.test("a few requests end their iteration in the same pass", async (t) => {
   t.same(iterationsOf([1, BURST_DATAGRAMS - 1, 0, BURST_DATAGRAMS - 1]), [1, 2, 4]);
 });
 
-t.test("a crowd shares one iteration, which ends even if nothing more comes", async (t) => {
+t.test("a burst shares one iteration, which ends even if nothing more comes", async (t) => {
   t.same(iterationsOf([32, 32, 3, BURST_DATAGRAMS, 0]), [3, 5]);
 });
 
-t.test("an endless crowd cannot keep an iteration from ending", async (t) => {
+t.test("an endless burst cannot keep an iteration from ending", async (t) => {
   t.same(iterationsOf(new Array(2 * PASSES_MAX).fill(32)), [PASSES_MAX, 2 * PASSES_MAX]);
 });
 

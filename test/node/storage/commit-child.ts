@@ -22,8 +22,8 @@ import { afterEachPiece, threadDeps } from "./disk-machine.ts";
 
 /**
  * A process of its own that commits one slot after another and prints each number once it is durable:
- * `commit-child.js DIRECTORY COUNT [nosync] [large|slices [pieces]]`. With `large` its commits are too large for the
- * journal. With `slices` it writes large flushes of the state instead, each in one commit or in `pieces`. It is there
+ * `commit-child.js DIRECTORY COUNT [nosync] [large|flushes [pieces]]`. With `large` its commits are too large for the
+ * journal. With `flushes` it writes large flushes of the state instead, each in one commit or in `pieces`. It is there
  * to be killed and traced.
  */
 const [directory = "", count = "1", ...modes] = process.argv.slice(2);
@@ -69,7 +69,7 @@ async function flushBatches(last: number): Promise<void> {
   await storage.close();
 }
 
-if (modes.includes("slices")) await flushBatches(Number(count));
+if (modes.includes("flushes")) await flushBatches(Number(count));
 else {
   process.stdout.write("ready\n");
   next(end, end + Number(count) - 1);

@@ -75,7 +75,7 @@ t.test("init makes a private directory that can be opened", async (t) => {
   await storage.close();
 });
 
-t.test("a joining node stores the members that admitted it, apart from the genesis", async (t) => {
+t.test("a joining node stores the members that added it, apart from the genesis", async (t) => {
   const path = scratch(t);
   const joined = withLearner(IDENTITY.genesis, joining(9), "joining");
   await initDataDirectory(path, { ...IDENTITY, joined }, crypto);

@@ -32,7 +32,7 @@ export function put(key: number, bytes: number, seed = key): Operation {
   return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
 }
 
-/** For a storage with a thread. Its rests between pieces end at once, and no other timer fires. */
+/** For a storage with a thread. Its pauses between pieces end at once, and no other timer fires. */
 export function threadDeps(open = openStateThread) {
   const after: Timers["after"] = (delayMs, action) => {
     if (delayMs === PAUSE_MS) setImmediate(action);

@@ -66,7 +66,7 @@ async function wholeFlush(t: Test, directory: string): Promise<number> {
 
 t.test("after kill -9 a large flush of the state is there whole or not at all", async (t) => {
   const directory = await initialised(t);
-  const acknowledged = await commitAndKill(directory, 3, ["30", "slices", "pieces"]);
+  const acknowledged = await commitAndKill(directory, 3, ["30", "flushes", "pieces"]);
   t.ok(acknowledged >= 3 && (await wholeFlush(t, directory)) >= acknowledged);
 });
 
@@ -175,12 +175,12 @@ t.test(
   "the thread for large flushes syncs as the log does, and its failure ends the process",
   { skip: hasStrace ? false : "strace is not installed" },
   async (t) => {
-    t.ok(isSynced(traceCommits(await initialised(t), ["slices"], "state-1/data.mdb")));
+    t.ok(isSynced(traceCommits(await initialised(t), ["flushes"], "state-1/data.mdb")));
     const failFrom = async (sync: number, ...modes: string[]) => {
       const directory = await initialised(t);
       const only = ["-P", join(directory, "state-1", "data.mdb"), "-e", "trace=fdatasync"];
       const args = ["-f", "-o", "/dev/null", ...only, "-e", `inject=fdatasync:error=EIO:when=${sync}+`];
-      const child = [process.execPath, CHILD, directory, "9", "slices", ...modes];
+      const child = [process.execPath, CHILD, directory, "9", "flushes", ...modes];
       const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
       t.match(run.stderr, /state: a commit failed: Input\/output error/);
       return [run.status, run.stdout, await wholeFlush(t, directory)];

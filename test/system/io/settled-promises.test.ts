@@ -17,7 +17,7 @@ t.test("whatever promises lead to is done when it returns", async (t) => {
   t.pass("600 rounds");
 });
 
-t.test("timers get their turn, too", async (t) => {
+t.test("timers still fire", async (t) => {
   let hasFired = false;
   setTimeout(() => {
     hasFired = true;

@@ -28,9 +28,9 @@ t.test("soon runs after this iteration", async (t) => {
       resolve();
     });
   });
-  order.push("turn");
+  order.push("caller");
   await done;
-  t.same(order, ["turn", "soon"]);
+  t.same(order, ["caller", "soon"]);
 });
 
 t.test("the monotonic clock does not run back, and randomness stays in its range", async (t) => {

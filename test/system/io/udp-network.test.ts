@@ -114,12 +114,12 @@ for (const [listen, host] of [
   );
 
   t.test(
-    `${host} to ${listen}: a sender with a reserved buffer passes a crowd that overflows the socket`,
+    `${host} to ${listen}: a sender with a reserved buffer passes a burst that overflows the socket`,
     { skip: process.platform !== "linux" && "only Linux reserves buffers" },
     async (t) => {
       const node = await openUdpNetwork({ host: listen, port: 0 });
       t.teardown(() => node.close());
-      const [member, crowd] = (await pairOf(t, host)) as [UdpNetwork, UdpNetwork];
+      const [member, burster] = (await pairOf(t, host)) as [UdpNetwork, UdpNetwork];
       const to = { host, port: node.local.port };
       const senders: Address[] = [];
       node.onDatagram((_bytes, from) => senders.push(from));
@@ -131,7 +131,7 @@ for (const [listen, host] of [
       const release = node.connectTo(member.local, () => undefined);
       const datagram = new Uint8Array(4000);
       for (let bytes = 0; bytes <= node.receiveBufferBytes; bytes += datagram.length)
-        crowd.send(to, datagram);
+        burster.send(to, datagram);
       member.send(to, datagram);
       const place = await heard();
       t.ok(place <= 32, `${place} datagrams came first`);
@@ -176,7 +176,7 @@ t.test("a datagram that the kernel does not take at once leaves as it was", asyn
     );
     const earlier = socket.kept.splice(0);
     network.send(network.local, buffer);
-    t.equal(earlier[0]?.[0], 1, "not even when the socket has room again");
+    t.equal(earlier[0]?.[0], 1, "not even when the socket has capacity again");
     socket.kept.length = 0;
   }
 });

@@ -52,7 +52,7 @@ t.test(
   },
 );
 
-t.test("a client that is admitted reaches each node, and is answered, by the relay's ports", async (t) => {
+t.test("a client that is accepted reaches each node, and is answered, by the relay's ports", async (t) => {
   const relay = await UdpRelay.open(["a"]);
   t.teardown(() => relay.close());
   const [node, client, other] = (await Promise.all(

@@ -29,7 +29,7 @@ class FakeStore {
   ): Promise<PutReply> => {
     this.waitingMax = Math.max(this.waitingMax, ++this.#waiting);
     // A large value takes longer.
-    for (let turn = 0; turn <= value.length / 1_000; turn++)
+    for (let pass = 0; pass <= value.length / 1_000; pass++)
       await new Promise((resolve) => setImmediate(resolve));
     this.#waiting--;
     const name = String(Buffer.from(key));

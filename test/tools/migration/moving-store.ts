@@ -21,7 +21,7 @@ export interface Security {
   readonly tls: ConstructorParameters<typeof GrpcClient>[1];
 }
 
-/** One member of etcd and one node of kvd, which take turns with the same data. It begins on an empty etcd. */
+/** One member of etcd and one node of kvd, which hand the same data back and forth. It begins on an empty etcd. */
 export class MovingStore {
   readonly etcd: EtcdCluster;
   readonly kvd: DevCluster;

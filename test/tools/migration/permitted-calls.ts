@@ -13,7 +13,7 @@ const OPTIONS = { timeoutMs: 60_000 };
 const KEYS = ["0", "aa", "ac", "b", "b/1", "c", "d"].map((text) => Buffer.from(text));
 const OWN_LEASE = 99n;
 /** A server gives these only to a caller that it has let in. */
-const ADMITTED = ["futureRevision", "userExists", "roleExists", "roleNotFound"] as const;
+const AFTER_PERMISSION = ["futureRevision", "userExists", "roleExists", "roleNotFound"] as const;
 
 /** The keys of each lease. They lie in the ranges of the roles, and no put of `permittedCalls` touches them. */
 export type Leases = ReadonlyMap<bigint, readonly string[]>;
@@ -176,6 +176,6 @@ async function isPermitted<Name extends MethodName>(
     return isYes;
   } catch (error) {
     if (!(error instanceof EtcdError) || error.code === "DeadlineExceeded") throw error;
-    return ADMITTED.some((known) => isEtcdError(error, known));
+    return AFTER_PERMISSION.some((known) => isEtcdError(error, known));
   }
 }

@@ -60,7 +60,7 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
       { severity: "critical", evidence: /50000.* 8.* 7$/ },
     ],
     [
-      "a fenced member",
+      "a quarantined member",
       members({}, { alarms: ["fenced: its hash is 7"] }),
       { severity: "critical", subject: "n2", evidence: /^fenced/, remedy: /kvadm refetch n2$/ },
     ],

@@ -30,10 +30,10 @@ t.test("an old snapshot is no finding while the next one waits on purpose", asyn
 });
 
 t.test("a healthy node has no finding, nor has one without measurements", async (t) => {
-  const roomy = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
+  const ample = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
   const even = { receive_buffer_bytes: 4, receive_buffer_wanted_bytes: 4 };
   const status = { chosen: slot(60_000), firstKept: slot(40_000), stateDurable: slot(59_000) };
-  t.same(found({ ...figures({ ...roomy, ...even }), ...commits(1_000, 9, 200) }, status), []);
+  t.same(found({ ...figures({ ...ample, ...even }), ...commits(1_000, 9, 200) }, status), []);
   t.same(found(commits(0, 19, 200)), [], "nineteen commits tell little");
   t.same(
     polled([{}]).map(({ status, ...rest }) => {

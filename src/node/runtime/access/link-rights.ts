@@ -80,7 +80,7 @@ export class LinkRights {
 
   /**
    * The `senderName` of a write; undefined: none. Only a link with all rights, which is a member's or the
-   * gateway's, may name one.
+   * front's, may name one.
    */
   senderOf(link: Rights | undefined, named: string | undefined): string | undefined {
     if (link !== undefined) return senderName(link);

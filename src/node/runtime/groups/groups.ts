@@ -100,7 +100,7 @@ export class Groups {
     return this.#awake.size > 0;
   }
 
-  /** Whether no group needs anything before the next heartbeat of a rest. A leader's lease needs a running clock. */
+  /** Whether no group needs anything before the next quiescent heartbeat. A leader's lease needs a running clock. */
   get mayQuiesce(): boolean {
     const { isSettled, queries, snapshots, state } = this.home;
     if (!isSettled || queries.isWaiting || snapshots.isWriting || this.isAwake) return false;

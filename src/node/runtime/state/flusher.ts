@@ -1,3 +1,9 @@
+// The flush. A write is durable once it is in the log, so the state on disk may lag: after a crash the node applies the
+// log again from the state's watermark. Applied effects therefore gather in memory, where a row that is overwritten costs
+// nothing more, until their batch is full or old. The batch is then sealed and written, while the next one grows. A batch
+// has whole slots, one is written at a time, and none reaches past what the log holds as chosen on disk. So the state on
+// disk is always that of some slot, and the log continues it.
+
 import { assert } from "../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { OVERLAY_BYTES_MAX } from "../../../core/base/limits.ts";
@@ -23,13 +29,7 @@ export function flushRank(members: readonly { readonly id: NodeId }[], self: Nod
   return before / Math.max(1, before, members.length - 1);
 }
 
-/**
- * Decides when the memtable is flushed. A write is durable once it is in the log, so the state on disk may lag: after a
- * crash the node applies the log again from the state's watermark. Applied effects therefore gather in memory, where a
- * row that is overwritten costs nothing more, until their batch is full or old. The batch is then sealed and written,
- * while the next one grows. A batch has whole slots, one is written at a time, and none reaches past what the log holds
- * as chosen on disk. So the state on disk is always that of some slot, and the log continues it.
- */
+/** Decides when the memtable is flushed. */
 export class Flusher {
   readonly #overlay: Overlay;
   #isFlushing = false;

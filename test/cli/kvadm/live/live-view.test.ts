@@ -26,19 +26,19 @@ function looked(look: (looks: number) => Promise<void> = async () => undefined, 
   const atFirst = heard();
   const running = showLive(terminal, subject);
   const rows = (): readonly string[] => shownScreen(terminal.stdout, terminal.size);
-  const turn = async (): Promise<void> => {
+  const nextPass = async (): Promise<void> => {
     for (let step = 0; step < 20; step++) await Promise.resolve();
   };
   /** The state of the terminal after the view has ended. */
   const left = () => ({ isRaw: terminal.isRaw, heard: heard() - atFirst, screen: rows().join("") });
-  return { terminal, running, rows, turn, left, looks: () => looks };
+  return { terminal, running, rows, nextPass, left, looks: () => looks };
 }
 
 const GONE = { isRaw: false, heard: 0, screen: "" };
 
 t.test("a sample is shown at once, with the key help below it, until q", async (t) => {
-  const { terminal, running, rows, turn, left } = looked();
-  await turn();
+  const { terminal, running, rows, nextPass, left } = looked();
+  await nextPass();
   t.same(rows().slice(0, 3), ["look 1 at 80 columns", "q quit  p pause  x cross", ""]);
   t.ok(terminal.isRaw);
   terminal.press("x");
@@ -49,9 +49,9 @@ t.test("a sample is shown at once, with the key help below it, until q", async (
 });
 
 t.test("without a keyboard it is shown all the same, and ends with a signal", async (t) => {
-  const { terminal, running, rows, turn } = looked();
+  const { terminal, running, rows, nextPass } = looked();
   terminal.isInputTty = false;
-  await turn();
+  await nextPass();
   t.notOk(terminal.isRaw);
   t.same(rows().slice(0, 2), ["look 1 at 80 columns", "Ctrl-C ends it"]);
   process.emit("SIGTERM", "SIGTERM");
@@ -59,9 +59,9 @@ t.test("without a keyboard it is shown all the same, and ends with a signal", as
 });
 
 t.test("it is looked at again and again, but not in a pause", async (t) => {
-  const { terminal, running, rows, turn, looks } = looked(undefined, 1);
+  const { terminal, running, rows, nextPass, looks } = looked(undefined, 1);
   while (looks() < 3) await new Promise((resolve) => setTimeout(resolve, 1));
-  await turn();
+  await nextPass();
   terminal.press("p");
   const inPause = looks();
   t.match(rows()[1], /^PAUSED {2}q quit/);
@@ -86,7 +86,7 @@ t.test("quitting does not wait for a pending sample", async (t) => {
 
 t.test("Ctrl-C and signals end it with their status, and leave the terminal as it was", async (t) => {
   const pressed = looked();
-  await pressed.turn();
+  await pressed.nextPass();
   pressed.terminal.press("ctrl-c");
   t.equal(await pressed.running, 130);
   t.same(pressed.left(), GONE);
@@ -94,8 +94,8 @@ t.test("Ctrl-C and signals end it with their status, and leave the terminal as i
     ["SIGTERM", 143],
     ["SIGHUP", 129],
   ] as const) {
-    const { running, turn, left } = looked();
-    await turn();
+    const { running, nextPass, left } = looked();
+    await nextPass();
     process.emit(signal, signal);
     t.equal(await running, status);
     t.same(left(), GONE);
@@ -128,8 +128,8 @@ t.test("an unexpected error also restores the terminal", async (t) => {
 });
 
 t.test("a resized screen is repainted", async (t) => {
-  const { terminal, running, rows, turn } = looked();
-  await turn();
+  const { terminal, running, rows, nextPass } = looked();
+  await nextPass();
   terminal.size = { columns: 12, rows: 6 };
   terminal.stdout = "";
   process.emit("SIGWINCH", "SIGWINCH");

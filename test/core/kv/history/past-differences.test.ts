@@ -15,7 +15,7 @@ import { put, putAll, text } from "../test-state.ts";
 
 const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };
 
-/** Reads all pages, in turns of little budget; `between` is what happens meanwhile. */
+/** Reads all pages, incrementally and with a small budget; `between` is what happens meanwhile. */
 function allPages(
   recorded: Recorded,
   query: DifferencesQuery,

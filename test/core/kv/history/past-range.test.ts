@@ -111,6 +111,6 @@ t.test(
     }
     t.equal(found.kind === "page" && found.items.length, 10_000);
     t.ok(total < 150_000, `${total} in all`);
-    t.ok(most < 25_000, `${most} in a turn: a revision is looked at as a whole`);
+    t.ok(most < 25_000, `${most} in one iteration: a revision is looked at as a whole`);
   },
 );

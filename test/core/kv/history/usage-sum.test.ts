@@ -35,6 +35,6 @@ t.test("a revision of many changes is summed in short iterations, from any curso
       longest = Math.max(longest, budget.spent);
     }
     t.match(step, { sums: [{ historyValues: KEYS + 10 - skip }], next: undefined });
-    t.ok(longest < 100, `the longest turn has spent ${longest}`);
+    t.ok(longest < 100, `the longest iteration has spent ${longest}`);
   }
 });

@@ -7,7 +7,7 @@ import { text } from "../test-state.ts";
 
 const HASHES = {
   "spread keys": keyHash,
-  "crowded keys": (key: Uint8Array) => keyHash(key) & 63,
+  "colliding keys": (key: Uint8Array) => keyHash(key) & 63,
   "keys with one hash": () => -1,
 };
 

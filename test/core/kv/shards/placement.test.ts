@@ -44,9 +44,9 @@ t.test("after nodes have joined or one has left, all hold equally many groups", 
 });
 
 t.test("groups stay while a node is only down, and pinned ones until a member leaves", async (t) => {
-  const crowded = [nodesUpTo(3), nodesUpTo(3)];
-  t.same(placementPlan(mapOf(crowded), { members: nodesUpTo(5), available: nodesUpTo(5).slice(1) }), []);
-  t.same(placed(mapOf(crowded, true), nodesUpTo(5)), mapOf(crowded, true));
+  const uneven = [nodesUpTo(3), nodesUpTo(3)];
+  t.same(placementPlan(mapOf(uneven), { members: nodesUpTo(5), available: nodesUpTo(5).slice(1) }), []);
+  t.same(placed(mapOf(uneven, true), nodesUpTo(5)), mapOf(uneven, true));
   t.match(placed(mapOf([[1, 2, 4]], true), nodesUpTo(3)).groups, [{ members: [1, 2, 3], isPinned: true }]);
 });
 

@@ -7,7 +7,7 @@ import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
 // Whole nodes and a client. All times are virtual.
 
 /** How long a cluster has been without requests. */
-const IDLE_MS = { busy: 0, idle: 500, resting: 3500 };
+const IDLE_MS = { busy: 0, idle: 500, quiescent: 3500 };
 
 async function serving(seed: number, { members = 3, timeoutsMs = [] as number[] } = {}) {
   const world = virtualCluster(members, seed, CALM, timeoutsMs);

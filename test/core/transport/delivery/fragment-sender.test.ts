@@ -123,7 +123,7 @@ t.test("a message withdrawn before its first fragment is dropped silently", asyn
   t.equal(bench.released.length, 4);
 });
 
-t.test("background messages leave room for others, and get their share", async (t) => {
+t.test("background messages leave capacity for others, and get their share", async (t) => {
   const bench = new Bench();
   const chunk = 4 * MEDIUM_BYTES_MAX + 100;
   for (let count = 0; count < 30; count++) bench.submit(chunk, 0, "background");

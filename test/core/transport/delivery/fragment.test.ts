@@ -45,12 +45,12 @@ t.test("half-open messages are bounded in number and bytes", async (t) => {
   reassembler.drop(0);
   t.equal(reassembler.heldBytes, (open - 1) * 3000);
 
-  const roomy = new Reassembler(2 ** 22, new MemoryBudget(2 ** 30));
+  const ample = new Reassembler(2 ** 22, new MemoryBudget(2 ** 30));
   const kinds = [0, 1, 2, 3, 4].map(
-    (id) => roomy.add({ id, index: 0, count: 4096 }, new Uint8Array(1024)).kind,
+    (id) => ample.add({ id, index: 0, count: 4096 }, new Uint8Array(1024)).kind,
   );
   t.same(kinds, ["partial", "partial", "partial", "partial", "refused"]);
-  t.equal(roomy.heldBytes, reassemblyBytesMax(2 ** 22));
+  t.equal(ample.heldBytes, reassemblyBytesMax(2 ** 22));
 });
 
 t.test("a message above the limit is refused as soon as a piece shows that", async (t) => {

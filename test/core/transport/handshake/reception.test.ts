@@ -53,7 +53,7 @@ for (const { says, credentials, initiator, responder, isResponderPlain } of REFU
     world.run(10);
     t.match(a.downs, [{ reason: "hint" }]);
     t.match(hintText(a.downs[0]?.detail ?? NOTHING), says);
-    t.equal(b.admitted, 0);
+    t.equal(b.accepted, 0);
     world.run(5000);
     t.equal(a.downs.length, 1, "and it is the end of this attempt, once");
   });
@@ -185,7 +185,7 @@ t.test("a client that got a cookie knows that the node is busy, and sends no ech
   t.same({ causes, probes }, { causes: ["busy"], probes: 0 });
   t.ok(
     world.runUntil(() => client.downs.length > 0, 2100),
-    "but it does not wait as for a crowded one",
+    "but it does not wait as for an overloaded one",
   );
 });
 

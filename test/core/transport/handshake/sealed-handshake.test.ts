@@ -85,7 +85,7 @@ t.test("a hello gets no link if any key is missing", async (t) => {
     const { a, b } = hosts(world({ ...KEYRING, ...changes }, KEYRING));
     a.endpoint.connect(b.address, new Uint8Array(0), 1000, credentials);
     b.world.run(4000);
-    t.equal(b.admitted, 0, reason);
+    t.equal(b.accepted, 0, reason);
     t.ok((b.endpoint.drops().get(reason) ?? 0) > 0, reason);
     t.same([...a.ups, ...b.ups], []);
   }

@@ -17,7 +17,7 @@ t.test("a slow path gets ten datagrams at once, then what the time allows", asyn
   pace.advance(15, 100, 1000);
   t.equal(burst(pace), 1);
   pace.advance(10_000, 100, 1000);
-  t.equal(burst(pace), 10, "rest is not saved up");
+  t.equal(burst(pace), 10, "idle time is not saved up");
 });
 
 t.test("a fast path gets in one burst what it takes until the next tick", async (t) => {

@@ -25,12 +25,12 @@ t.test("invalid events are refused", async (t) => {
 });
 
 t.test("a page of more events than a page may hold is refused before it costs memory", async (t) => {
-  const crowd = Array.from({ length: EVENTS_PAGE_MAX + 10 }, () => EVENT);
-  t.match(decoded(crowd), /more than \d+ fields/);
-  const history = { ...HEAD, more: false, events: crowd };
+  const tooMany = Array.from({ length: EVENTS_PAGE_MAX + 10 }, () => EVENT);
+  t.match(decoded(tooMany), /more than \d+ fields/);
+  const history = { ...HEAD, more: false, events: tooMany };
   t.match(
     decodeReply(encodePayload(MESSAGE_TYPE.historyReply, kvd.HistoryReply, history)),
     /more than \d+ fields/,
   );
-  t.match(decoded(crowd.slice(0, EVENTS_PAGE_MAX)), { body: { kind: "events" } });
+  t.match(decoded(tooMany.slice(0, EVENTS_PAGE_MAX)), { body: { kind: "events" } });
 });

@@ -101,13 +101,13 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
   for (const [bytes, reason] of unknown) t.match(decode(bytes), reason);
 });
 
-t.test("a crowd of empty fields is refused before it costs its memory", async (t) => {
-  const crowd = (type: number, tag: number): Uint8Array =>
+t.test("a flood of empty fields is refused before it costs its memory", async (t) => {
+  const flood = (type: number, tag: number): Uint8Array =>
     written(type, (writer) => {
       for (let count = 0; count < 1_000_000; count++) writer.uint32(tag).uint32(0);
     });
-  t.match(decode(crowd(4, 10)), /more than 40004 fields/);
-  for (const tag of [10, 18, 26]) t.match(decode(crowd(6, tag)), /more than 1001 fields/);
+  t.match(decode(flood(4, 10)), /more than 40004 fields/);
+  for (const tag of [10, 18, 26]) t.match(decode(flood(6, tag)), /more than 1001 fields/);
 });
 
 t.test("one more than the limit is still read, so that it can be explained", async (t) => {

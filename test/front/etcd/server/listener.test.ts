@@ -321,7 +321,7 @@ t.test("a pass of the event loop encodes only one large response of a stream", a
   }
   await Promise.resolve();
   t.equal(encoded, 1);
-  await until("all have had their turn", async () => encoded === streams);
+  await until("all have been served", async () => encoded === streams);
   const [quiet, ...busy] = world.calls.reverse() as OpenCall[];
   const sizes: number[] = [];
   for (const call of [...busy, quiet] as OpenCall[])
@@ -421,26 +421,26 @@ t.test(
     await t.rejects(etcd.call("KV.Put", {}), tooMany);
     t.match(await renew(), { TTL: 5 });
     others[0]?.output.emit("close");
-    await until("room for a call", async () => calls.count < CALLS_MAX);
+    await until("another call fits", async () => calls.count < CALLS_MAX);
     await t.resolves(etcd.call("KV.Put", {}));
   },
 );
 
-t.test("large requests are read in turn, and refused if theirs comes too late", async (t) => {
+t.test("large requests wait to be read, and are refused if that takes too long", async (t) => {
   const { etcd, world, calls, pending, figure, isIdle } = await openDoor(t);
   const put = (key: string, bytes: number) =>
     etcd.call("KV.Put", { key: Buffer.from(key), value: new Uint8Array(bytes) }).then(
       () => "OK",
       (error: EtcdError) => error.code,
     );
-  const room = CAPACITY_BYTES / 2 / 2 ** 20;
-  for (let count = 0; count < room; count++) void put("wait", 2 ** 20);
-  await until("the room is taken", async () => world.calls.length === room);
+  const fitting = CAPACITY_BYTES / 2 / 2 ** 20;
+  for (let count = 0; count < fitting; count++) void put("wait", 2 ** 20);
+  await until("the capacity is used", async () => world.calls.length === fitting);
   const waits = () => [...pending].filter(({ delayMs }) => delayMs === DEFAULT_TIMEOUT_MS / 2);
   const late = [put("a", 2 ** 20), put("b", 2 ** 20)];
   await until("two requests wait", async () => waits().length === 2);
   t.equal(await put("small", 100_000), "OK");
-  t.ok(figure("held_bytes")! < (room + 0.5) * 2 ** 20, "their bytes stay with the caller");
+  t.ok(figure("held_bytes")! < (fitting + 0.5) * 2 ** 20, "their bytes stay with the caller");
   waits()[0]?.action();
   (world.calls[0] as OpenCall).end(undefined);
   t.same(await Promise.all(late), ["Unavailable", "OK"]);
@@ -452,10 +452,10 @@ t.test("large requests are read in turn, and refused if theirs comes too late", 
 
 t.test("large requests in JSON wait in the same line, whether they tell their size or not", async (t) => {
   const { etcd, post, world, calls, pending, isIdle } = await openDoor(t);
-  const room = CAPACITY_BYTES / 2 / 2 ** 20;
+  const fitting = CAPACITY_BYTES / 2 / 2 ** 20;
   const value = Buffer.alloc(2 ** 20);
-  for (let count = 0; count < room; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
-  await until("the room is taken", async () => world.calls.length === room);
+  for (let count = 0; count < fitting; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
+  await until("the capacity is used", async () => world.calls.length === fitting);
   const waits = () => [...pending].filter(({ delayMs }) => delayMs === DEFAULT_TIMEOUT_MS / 2);
   const body = JSON.stringify({ value: value.toString("base64") });
   const sized = post("/v3/kv/put", body);
@@ -472,7 +472,7 @@ t.test("large requests in JSON wait in the same line, whether they tell their si
   await isIdle();
 });
 
-t.test("a crowded door soon drops the calls that stall, and keeps the others", async (t) => {
+t.test("a nearly full door soon drops the calls that stall, and keeps the others", async (t) => {
   const { etcd, world, calls, figure } = await openDoor(t);
   etcd.stream("Watch.Watch");
   const idle = await until("the idle stream", async () => world.calls[0]);
@@ -481,7 +481,7 @@ t.test("a crowded door soon drops the calls that stall, and keeps the others", a
   world.nowMs += SHORT_STALL_MS + 1;
   calls.sweep();
   await etcd.call("KV.Put", {});
-  t.equal(world.calls[1]?.signal.aborted, false, "it is patient while it has room");
+  t.equal(world.calls[1]?.signal.aborted, false, "it waits long while it has capacity");
   idle.hold(0.8 * HELD_BYTES_MAX);
   await until("the stalled stream is dropped", async () => {
     world.nowMs += SHORT_STALL_MS / 2;

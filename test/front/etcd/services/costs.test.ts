@@ -157,8 +157,8 @@ t.test("a watch gets each change once, although pages fill and a full stream ref
   const { cluster, stream, watch } = await openDoor(t);
   const events = await watch();
   const revisions: number[] = [];
-  for (let turn = 0; turn < 20; turn++) {
-    stream.other.unsentBytes = turn === 2 || turn === 12 ? UNSENT_BYTES_MAX : 0;
+  for (let round = 0; round < 20; round++) {
+    stream.other.unsentBytes = round === 2 || round === 12 ? UNSENT_BYTES_MAX : 0;
     revisions.push((await cluster.ended(cluster.admin.put("pods/large", new Uint8Array(100_000)))).revision);
     await cluster.runFor(40);
   }

@@ -299,7 +299,7 @@ t.test("watches share one poll, which ends with them, and their number is limite
   t.ok(counts.polls < 25, `${counts.polls} polls`);
   first.end();
   t.same(eventTexts(await second.next()), ["PUT a/1=v"]);
-  t.equal((await second.create(under("a"))).canceled, undefined, "the ended stream has made room");
+  t.equal((await second.create(under("a"))).canceled, undefined, "the ended stream no longer counts");
   second.end();
   await client.ping();
   t.equal(counts.open, 0);

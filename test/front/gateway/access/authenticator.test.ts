@@ -137,24 +137,27 @@ t.test("a table that may be a second old is confirmed first, or the request is r
   t.match(await ask(token), { kind: "accepted" }, "what was confirmed within the second still counts");
 });
 
-t.test("a process that reads each confirmation late still admits, but nobody who was revoked", async (t) => {
-  const { enter, ask, world, stored } = bench(async () => {
-    // Only the second confirmation brings the news.
-    if (world.confirmed === 2) stored.delete("zoe");
-    world.ageMs = 1500;
-  });
-  const [ada, zoe] = [`Bearer ${enter("ada")}`, `Bearer ${enter("zoe")}`];
-  world.ageMs = 1001;
-  const first = ask(ada);
-  const later = Promise.all([ask(ada), ask(zoe)]);
-  t.match(await first, { kind: "accepted" });
-  t.match(
-    await later,
-    [{ kind: "accepted" }, { status: 401 }],
-    "these arrived 1.5 s after the first confirmation",
-  );
-  t.equal(world.confirmed, 2);
-});
+t.test(
+  "a process that reads each confirmation late still accepts callers, but none who was revoked",
+  async (t) => {
+    const { enter, ask, world, stored } = bench(async () => {
+      // Only the second confirmation brings the news.
+      if (world.confirmed === 2) stored.delete("zoe");
+      world.ageMs = 1500;
+    });
+    const [ada, zoe] = [`Bearer ${enter("ada")}`, `Bearer ${enter("zoe")}`];
+    world.ageMs = 1001;
+    const first = ask(ada);
+    const later = Promise.all([ask(ada), ask(zoe)]);
+    t.match(await first, { kind: "accepted" });
+    t.match(
+      await later,
+      [{ kind: "accepted" }, { status: 401 }],
+      "these arrived 1.5 s after the first confirmation",
+    );
+    t.equal(world.confirmed, 2);
+  },
+);
 
 t.test("a confirmation that fails does not refuse the requests that arrived meanwhile", async (t) => {
   const { enter, ask, world } = bench();

@@ -16,8 +16,8 @@ const root = issue("authority", "root");
 const ours = issue("authority", "for kvd", root);
 const sibling = issue("authority", "for the VPN", root);
 const { pem } = issue("server", "n1", ours);
-/** The request lacks its key, so an admitted one is answered without a node. */
-const ADMITTED = /^400 /;
+/** The request lacks its key, so an accepted one is answered without a node. */
+const ACCEPTED = /^400 /;
 
 async function serve(t: Test, ca: string) {
   const { world } = threeNodes();
@@ -35,7 +35,7 @@ async function serve(t: Test, ca: string) {
       },
     }),
   });
-  const admitted: Principal[] = [];
+  const accepted: Principal[] = [];
   const address = { host: "127.0.0.1", port: 0 };
   const gateway = new Gateway(
     {
@@ -58,7 +58,7 @@ async function serve(t: Test, ca: string) {
       onFault: (error) => t.error(error),
       async authenticate(credentials) {
         const verdict = await authenticator.authenticate(credentials);
-        if (verdict.kind === "accepted") admitted.push(verdict.principal);
+        if (verdict.kind === "accepted") accepted.push(verdict.principal);
         return verdict;
       },
     },
@@ -79,13 +79,13 @@ async function serve(t: Test, ca: string) {
       return `${response.statusCode} ${await text(response)}`;
     };
   }
-  return { gateway, clock, caller, admitted, sweep: () => sweep() };
+  return { gateway, clock, caller, accepted, sweep: () => sweep() };
 }
 
-t.test("an intermediate authority admits only its own clients, with or without its root", async (t) => {
+t.test("an intermediate authority accepts only its own clients, with or without its root", async (t) => {
   for (const ca of [`${ours.certificate}`, ours.chain, pem]) {
     const { caller } = await serve(t, ca);
-    t.match(await caller(issue("client", "app", ours))(), ADMITTED);
+    t.match(await caller(issue("client", "app", ours))(), ACCEPTED);
     for (const issuer of [sibling, root, undefined])
       t.match(await caller(issue("client", "app", issuer))(), /^401 .*CN=\\"app/);
     t.match(await caller(issue("client", "db1.example.org", ours))(), /^401 .*db1\.example\.org.*unknown/);
@@ -101,11 +101,11 @@ t.test("requests and streams end when any certificate of the chain expires", asy
     [root.chain, issue("client", "app", brief)],
     [belowBrief.chain, issue("client", "app", belowBrief)],
   ] as const) {
-    const { caller, clock, admitted, sweep } = await serve(t, ca);
+    const { caller, clock, accepted, sweep } = await serve(t, ca);
     const callers = [caller(own), caller(own, false)];
-    for (const ask of [...callers, ...callers]) t.match(await ask(), ADMITTED);
+    for (const ask of [...callers, ...callers]) t.match(await ask(), ACCEPTED);
     let ends = 0;
-    admitted[0]?.whenRevoked(() => ends++, new AbortController().signal);
+    accepted[0]?.whenRevoked(() => ends++, new AbortController().signal);
     sweep();
     t.equal(ends, 0);
     clock.days = 2;
@@ -120,9 +120,9 @@ t.test(
   async (t) => {
     const { caller, gateway } = await serve(t, `${sibling.certificate}${ours.chain}`);
     const [stays, goes] = [caller(issue("client", "app", ours)), caller(issue("client", "app", sibling))];
-    for (const ask of [stays, goes]) t.match(await ask(), ADMITTED);
+    for (const ask of [stays, goes]) t.match(await ask(), ACCEPTED);
     gateway.renewTls({ cert: pem, key: pem, ca: ours.chain });
-    t.match(await stays(), ADMITTED);
+    t.match(await stays(), ACCEPTED);
     t.match(await goes(), /^401 .*no longer trusted/);
     t.match(await goes(), /^401 /);
   },
@@ -132,11 +132,11 @@ t.test("a revoked certificate loses its open connections, and opens no new one",
   const { caller, gateway } = await serve(t, root.chain);
   const [lost, kept] = [issue("client", "app", ours), issue("client", "app", ours)];
   const callers = [caller(lost), caller(issue("client", "app", sibling)), caller(kept)] as const;
-  for (const ask of callers) t.match(await ask(), ADMITTED);
+  for (const ask of callers) t.match(await ask(), ACCEPTED);
   const revoked = new Revocations([revocationList(lost, 100), revocationList(sibling)]);
   gateway.renewTls({ cert: pem, key: pem, ca: root.chain, revoked });
   for (const ask of [callers[0], callers[0], callers[1]]) t.match(await ask(), /^401 .*tls.crl revokes it/);
-  t.match(await callers[2](), ADMITTED);
+  t.match(await callers[2](), ACCEPTED);
 });
 
 t.test("neither a certificate nor half a list passes for a revocation list", async (t) => {

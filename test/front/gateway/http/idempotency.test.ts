@@ -60,8 +60,8 @@ t.test("a range that is deleted under a key is deleted once", async (t) => {
 
 t.test("two principals with the same key are two requests", async (t) => {
   let id = "ada";
-  const admitted = (): Authentication => ({ kind: "accepted", principal: { ...ANONYMOUS, id } });
-  const { ask } = simulatedGateway(t, async () => admitted());
+  const accepted = (): Authentication => ({ kind: "accepted", principal: { ...ANONYMOUS, id } });
+  const { ask } = simulatedGateway(t, async () => accepted());
   t.match((await ask("POST /kv/rmw?key=n&op=incr", { headers: key("k") })).json, { new: "1" });
   id = "bob";
   t.match((await ask("POST /kv/rmw?key=n&op=incr", { headers: key("k") })).json, { new: "2" });

@@ -48,7 +48,7 @@ t.test("an acknowledged or expired request is not executed", async (t) => {
   t.equal(resultOf(model, 4), undefined);
 });
 
-t.test("cluster time does not fall, and the model wants every slot in turn", async (t) => {
+t.test("cluster time does not fall, and the model wants every slot in order", async (t) => {
   const model = new Model();
   apply(model, 50, { sequence: 1, value: "a" });
   apply(model, 40, { sequence: 2, value: "a" });

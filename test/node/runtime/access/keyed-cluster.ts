@@ -24,7 +24,7 @@ import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 
 const crypto = new SystemCrypto();
-const ROOMY = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
+const AMPLE_SPACE = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
 const LONG = { slots: 100_000, bytes: Number.POSITIVE_INFINITY };
 
 function fail(...reasons: readonly unknown[]): never {
@@ -110,7 +110,7 @@ export class KeyedCluster {
               keys: { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
               log: (_level, event) => this.events.push(event),
               isSameHost: () => false,
-              disk: () => ROOMY,
+              disk: () => AMPLE_SPACE,
               retire: fail,
               quarantine: fail,
             });

@@ -69,17 +69,20 @@ t.test(
       await ended(Promise.all(Array.from({ length: 20 }, (_, tag) => client.put(`p/{${tag}}`, "v"))));
     node(1).kill();
     const { endIteration } = Groups.prototype;
-    const turns: number[] = [];
+    const iterations: number[] = [];
     t.capture(Groups.prototype, "endIteration", function (this: Groups) {
       const applied = () => this.all.slice(1).reduce((sum, { state }) => sum + state.applied, 0);
       const before = applied();
       const hasMore = endIteration.call(this);
-      turns.push(applied() - before);
+      iterations.push(applied() - before);
       return hasMore;
     });
     node(1).start();
     await cluster.runFor(500);
-    t.ok(turns.reduce((sum, slots) => sum + slots) > 64 + 6, "the log has more than one iteration may apply");
-    t.ok(Math.max(...turns) <= 64 + 6, `a turn applied ${Math.max(...turns)} slots`);
+    t.ok(
+      iterations.reduce((sum, slots) => sum + slots) > 64 + 6,
+      "the log has more than one iteration may apply",
+    );
+    t.ok(Math.max(...iterations) <= 64 + 6, `an iteration applied ${Math.max(...iterations)} slots`);
   },
 );

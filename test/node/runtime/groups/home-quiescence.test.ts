@@ -46,7 +46,7 @@ t.test("lost heartbeats and answers start no election", async (t) => {
   t.equal(leader().status()?.ballot, ballot);
 });
 
-t.test("a leader that dies at rest is replaced without any request", async (t) => {
+t.test("a leader that dies while quiescent is replaced without any request", async (t) => {
   const { cluster, leader } = await quiescentCluster();
   leader().kill();
   await cluster.runFor(1700);
@@ -64,7 +64,7 @@ t.test("a request at one follower wakes the other too", async (t) => {
   await ended(put);
 });
 
-t.test("a leader that is cut off at rest stops serving", async (t) => {
+t.test("a leader that is cut off while quiescent stops serving", async (t) => {
   const { cluster, leader } = await quiescentCluster();
   const old = leader();
   for (const { name } of cluster.members) cluster.network.cut(name, old.name);
@@ -72,16 +72,19 @@ t.test("a leader that is cut off at rest stops serving", async (t) => {
   t.notOk(old.isServing);
 });
 
-t.test("a member that has died at rest does not count for the majority after a removal", async (t) => {
-  const { cluster, client, ended, leader, node } = await quiescentCluster();
-  const dead = node((leader().id % 3) + 1);
-  const step = { kind: "remove", name: node((dead.id % 3) + 1).name } as const;
-  dead.kill();
-  await t.rejects(
-    ended(client.operator.changeMembers({ epoch: cluster.membership.epoch, step })),
-    /no majority/,
-  );
-});
+t.test(
+  "a member that has died while quiescent does not count for the majority after a removal",
+  async (t) => {
+    const { cluster, client, ended, leader, node } = await quiescentCluster();
+    const dead = node((leader().id % 3) + 1);
+    const step = { kind: "remove", name: node((dead.id % 3) + 1).name } as const;
+    dead.kill();
+    await t.rejects(
+      ended(client.operator.changeMembers({ epoch: cluster.membership.epoch, step })),
+      /no majority/,
+    );
+  },
+);
 
 t.test("a key expires on time", async (t) => {
   for (const members of [1, 3]) {
@@ -111,7 +114,7 @@ t.test("a missing member keeps the cluster awake until it is back", async (t) =>
   t.equal(await heartbeatRate(), 1);
 });
 
-t.test("no write is lost when nodes die or are cut off around rests", async (t) => {
+t.test("no write is lost when nodes die or are cut off as quiescence begins or ends", async (t) => {
   for (let seed = 1; seed <= 6; seed++) {
     const random = new SeededRandom(seed);
     const members = seed % 2 === 0 ? 3 : 5;

@@ -149,7 +149,7 @@ t.test("writes that are still on their way to the disk take their space at once"
 });
 
 t.test(
-  "room in the state brings writes back while the log has none, and a small snapshot fits",
+  "free space in the state brings writes back while the log has none, and a small snapshot fits",
   async (t) => {
     const { look, space, home } = watched({}, 200 * MIB);
     t.equal(look({ freeBytes: 9 * MIB }).code, "no_space");

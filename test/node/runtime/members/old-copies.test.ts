@@ -43,7 +43,7 @@ for (const [name, isPaused, heldWrites] of [
   ["as a leader with an old ballot", true, 1],
   ["from a restart with the longer log", false, 12],
 ] as const) {
-  t.test(`the holder of a lost write returns ${name}: a member is set aside, not fenced`, async (t) => {
+  t.test(`the holder of a lost write returns ${name}: a member is set aside, not quarantined`, async (t) => {
     const { cluster, client, ended, node } = virtualCluster(3);
     // The lab's checks would end the run as soon as the logs differ.
     const { scheduler } = cluster;
@@ -77,7 +77,7 @@ for (const [name, isPaused, heldWrites] of [
     await cluster.runFor(200);
     if (isPaused) holder.host.resume();
     else holder.start();
-    // The lab ends a run at the first error that a node logs, or when one is fenced.
+    // The lab ends a run at the first error that a node logs, or when one is quarantined.
     await t.rejects(cluster.runFor(6_000), /n[23]: set_aside$/);
     client.close();
   });

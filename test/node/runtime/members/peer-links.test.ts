@@ -189,7 +189,7 @@ t.test("the disk that the log names is the member's, whatever was met before", a
     code: "amnesia",
     message: /when the cluster was founded/,
   });
-  t.match(links.onUp(link, stranger, false), { kind: "refused" }, "though it was admitted before");
+  t.match(links.onUp(link, stranger, false), { kind: "refused" }, "though it was accepted before");
   t.equal(links.judge(hello()).kind, "wait", "met for the first time");
   t.match(remembered.at(-1), { incarnation: DISK, startCount: 1 });
 });

@@ -93,7 +93,7 @@ t.test("a request whose leader is gone or silent ends with an unknown outcome", 
 });
 
 t.test(
-  "without a leader, or room on the way to it, a request is refused, and is surely not applied",
+  "without a leader, or capacity on the way to it, a request is refused, and is surely not applied",
   async (t) => {
     const bench = new Bench();
     bench.hasCapacity = false;

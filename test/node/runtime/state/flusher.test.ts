@@ -69,7 +69,7 @@ function put(overlay: Overlay, revision: number, valueBytes: number): void {
   overlay.add({ slot: slot(revision), rows: [{ table: "events", revision, part: 0, events }], meta: META });
 }
 
-t.test("members take turns, and the leader is last", async (t) => {
+t.test("members flush one after the other, and the leader is last", async (t) => {
   const members = [1, 4, 7].map((id) => ({ id: nodeId(id) }));
   t.same(
     members.map(({ id }) => flushRank(members, id, nodeId(4))),

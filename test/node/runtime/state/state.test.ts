@@ -181,7 +181,7 @@ t.test("nothing is applied while memory is full of what is not on disk", async (
   const applied = order.length;
   Object.assign(disk, { flushedPart: 0.5 });
   run({ ...BATCH, commands: [command(put("more", "x".repeat(VALUE_BYTES_MAX)), { sequence: slots + 1 })] });
-  t.ok(order.length > applied, "a flush that is half written makes room");
+  t.ok(order.length > applied, "a flush that is half written frees memory");
 });
 
 t.test("a slot that pauses is applied once, and gives the same state as one that does not", async (t) => {

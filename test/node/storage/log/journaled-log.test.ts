@@ -177,7 +177,7 @@ t.test("a large commit never shows a mix of its rows and the recent ones of the 
   t.same([seen.size, [...seen].at(-1)], [2, contentOf(rig.stored)]);
 });
 
-t.test("a log at rest has everything in LMDB, and no timeout", async (t) => {
+t.test("an idle log has everything in LMDB, and no timeout", async (t) => {
   const rig = new Rig();
   rig.log.append([rowOf("entries", 0, 10)], () => undefined);
   rig.endWrite();

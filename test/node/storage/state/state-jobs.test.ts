@@ -62,9 +62,9 @@ t.test(
 );
 
 t.test(
-  "the disk rests between the pieces of a flush, unless the next flush or a snapshot waits",
+  "the disk pauses between the pieces of a flush, unless the next flush or a snapshot waits",
   async (t) => {
-    const [path, parts, rests] = [await initialised(t), [] as number[], [] as number[]];
+    const [path, parts, pauses] = [await initialised(t), [] as number[], [] as number[]];
     const sizes: number[] = [];
     const base = threadDeps(
       afterEachPiece(({ pages }) => {
@@ -73,7 +73,7 @@ t.test(
       }),
     );
     const after: Timers["after"] = (delayMs, action) => {
-      if (delayMs === PAUSE_MS) rests.push(delayMs);
+      if (delayMs === PAUSE_MS) pauses.push(delayMs);
       return base.timers.after(delayMs, action);
     };
     const storage = await openDataDirectory(path, { ...base, timers: { ...base.timers, after } });
@@ -86,12 +86,12 @@ t.test(
       return {
         seen: parts.splice(0),
         firstPages: sizes.splice(0)[0] as number,
-        rests: rests.splice(0).length,
+        pauses: pauses.splice(0).length,
       };
     };
     const calm = await write(1, false);
     t.ok(calm.seen.length > 10);
-    t.equal(calm.rests, calm.seen.length - 1);
+    t.equal(calm.pauses, calm.seen.length - 1);
     t.ok(
       calm.seen.every((part, at) => part < 1 && part > (calm.seen[at - 1] ?? -1)),
       "the progress rises",
@@ -99,11 +99,11 @@ t.test(
     t.equal(state.flushedPart, 0);
     const hurried = await write(2, true);
     t.ok(hurried.seen.length > 1 && hurried.firstPages > 3 * calm.firstPages);
-    t.equal(hurried.rests, 0);
+    t.equal(hurried.pauses, 0);
     // A real snapshot could end before the flush begins.
     const writer = { whenRedone: (action: () => void) => action(), onFlushedStream: () => undefined };
     Object.assign(state, { writer });
-    t.equal((await write(3, false)).rests, 0);
+    t.equal((await write(3, false)).pauses, 0);
     await storage.close();
   },
 );

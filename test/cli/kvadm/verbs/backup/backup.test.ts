@@ -370,11 +370,11 @@ t.test("a run that is killed at any point leaves a whole backup, and the next on
 });
 
 t.test("a run whose disk fills at any point fails, and leaves a whole backup", async (t) => {
-  for (let room = 0; ; room++) {
+  for (let allowed = 0; ; allowed++) {
     copy("main", "full");
     let calls = 0;
     const fill = (name: string): void => {
-      if ((name === "append" || name === "overwrite") && calls++ >= room)
+      if ((name === "append" || name === "overwrite") && calls++ >= allowed)
         throw Object.assign(new Error("no space"), { code: "ENOSPC" });
     };
     const ended = await withFileCalls(fill, () => backup("run --to @/full --full-every 1ms"));
@@ -383,7 +383,8 @@ t.test("a run whose disk fills at any point fails, and leaves a whole backup", a
       filesIn("full").filter((file) => file.includes(".part")),
       [],
     );
-    if (calls <= room) return void t.ok(room > 5 && ended.status === 0, `the run needs ${room} writes`);
+    if (calls <= allowed)
+      return void t.ok(allowed > 5 && ended.status === 0, `the run needs ${allowed} writes`);
     t.match(ended, { status: 9, stderr: /cannot write .*ENOSPC/ });
   }
 });

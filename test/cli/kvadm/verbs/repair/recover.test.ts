@@ -326,16 +326,16 @@ t.test("a directory that is in use, none, or of another cluster is refused", asy
   t.match(await planned(path), { status: 7, stderr: /lost its log.*nothing can be recovered/ });
 });
 
-t.test("a retired directory is taken with a warning, a fenced state is not taken", async (t) => {
+t.test("a retired directory is taken with a warning, a quarantined state is not taken", async (t) => {
   const path = await left({ node: 1, slots: puts(4), learned: 4, flushed: 3, hasSnapshot: true });
   markRetired(path, "others remember more of this node than its disk does");
   const { status, plan } = await planned(path);
   t.equal(status, 0);
   t.match(plan.directories[0].faults, [/^retired: others remember more/]);
   markQuarantined(path, "its state is wrong");
-  const fenced = await planned(path);
-  t.match(fenced.plan, { base: "the log of n1 alone" });
-  t.match(fenced.plan.directories[0].faults, [/^retired/, /fenced: its state is wrong/]);
+  const quarantined = await planned(path);
+  t.match(quarantined.plan, { base: "the log of n1 alone" });
+  t.match(quarantined.plan.directories[0].faults, [/^retired/, /fenced: its state is wrong/]);
 });
 
 t.test("logs that contradict each other are not recovered together", async (t) => {

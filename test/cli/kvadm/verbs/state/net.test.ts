@@ -108,9 +108,9 @@ function recorded(logger: "initiator" | "responder" = "responder"): { capture: U
     onSecret: logOf("initiator"),
   });
   const link: LinkId = client.connect(NODE, new Uint8Array(0), 0, { kind: "principal", ...PRINCIPAL });
-  for (let turn = 0; turn < 6; turn++) {
-    if (turn === 3) client.sendMessage(link, encodeRequest({ kind: "ping", id: 1 }));
-    if (turn === 4) {
+  for (let round = 0; round < 6; round++) {
+    if (round === 3) client.sendMessage(link, encodeRequest({ kind: "ping", id: 1 }));
+    if (round === 4) {
       const group = 7 as GroupId;
       client.sendMessage(link, routedPayload(encodeRequest({ kind: "status", id: 2 }), { group }));
       client.sendMessage(link, encodeQuiescence({ group, ballot: BALLOT_ZERO, chosen: slot(0) }));

@@ -8,7 +8,7 @@ import {
 } from "../../../../../src/node/runtime/requests/reads/past-reads.ts";
 import { text } from "../../../../core/kv/test-state.ts";
 
-/** Runs reads of known cost, and records the outcome and turn of each. */
+/** Runs reads of known cost, and records the outcome and iteration of each. */
 class Bench {
   readonly told = new Map<number, string>();
   readonly reads = new PastReads({
@@ -74,10 +74,10 @@ t.test("many long searches run a few at a time, and all finish", async (t) => {
   const bench = new Bench();
   const ids = Array.from({ length: 40 }, () => bench.add(WORK_PER_ITERATION));
   while (bench.run());
-  const turns = ids.map((id) => Number(bench.told.get(id)?.split(" ").at(-1)));
-  t.ok(Math.max(...turns) < 60, "nothing is done twice");
+  const iterations = ids.map((id) => Number(bench.told.get(id)?.split(" ").at(-1)));
+  t.ok(Math.max(...iterations) < 60, "nothing is done twice");
   t.ok(
-    Math.max(...turns.slice(0, 16)) < Math.min(...turns.slice(24)),
+    Math.max(...iterations.slice(0, 16)) < Math.min(...iterations.slice(24)),
     "later ones wait for earlier ones to end",
   );
 });
@@ -96,7 +96,7 @@ t.test("an expired search is refused, and an abandoned one dropped", async (t) =
   t.equal(bench.run(), false);
 });
 
-t.test("more searches than there is room for are refused", async (t) => {
+t.test("searches beyond the capacity are refused", async (t) => {
   const bench = new Bench();
   for (let index = 0; index < PAST_READS_MAX; index++) bench.add(1);
   t.equal(bench.told.size, 0);

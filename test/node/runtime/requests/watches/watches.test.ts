@@ -221,7 +221,7 @@ t.test("a compacted revision is refused with the oldest one, whenever it was com
   bench.log.change("a");
   bench.log.compacted = 6;
   bench.hub.run(0);
-  t.equal(bench.told(live.id), "compacted 7", "in the turn in which it happened");
+  t.equal(bench.told(live.id), "compacted 7", "in the iteration in which it happened");
   t.equal(bench.told(later.id), undefined);
 });
 
@@ -247,15 +247,15 @@ t.test("old events are read a few at a time, and every watch is served", async (
   });
   const slow = Array.from({ length: 6 }, () => bench.watch({ from: 1, ...prefix("a") }));
   const quick = bench.watch({ from: 8001 });
-  let turns = 0;
-  for (let more = true; more; turns++) {
+  let iterations = 0;
+  for (let more = true; more; iterations++) {
     const before = bench.log.looked;
     more = bench.hub.run(0);
     t.ok(bench.log.looked - before <= EVENTS_PER_ITERATION_MAX + 600, "a bounded number");
-    if (turns === 3) t.equal(bench.told(quick.id), "a@8001 >8002", "the others are not waited for");
+    if (iterations === 3) t.equal(bench.told(quick.id), "a@8001 >8002", "the others are not waited for");
   }
   for (const { id } of slow) t.equal(bench.told(id), "a@8001 >8002");
-  t.ok(turns > 10);
+  t.ok(iterations > 10);
   const due = bench.watch({ from: 1, ...prefix("none"), waitMs: 10 }, 0);
   bench.hub.run(0);
   bench.hub.expire(10);
@@ -265,7 +265,7 @@ t.test("old events are read a few at a time, and every watch is served", async (
 t.test("a change costs work only for its own watches", async (t) => {
   const bench = new Bench();
   for (let index = 0; index < 3000; index++) bench.watch(one(`key/${index}`));
-  for (let turns = 0; turns < 10; turns++) bench.hub.run(0);
+  for (let iterations = 0; iterations < 10; iterations++) bench.hub.run(0);
   bench.log.change("key/7");
   bench.log.looked = 0;
   bench.hub.run(0);

@@ -23,7 +23,7 @@ class Bench {
   readonly fetch: SnapshotFetch;
   nowMs = 0;
   needed: Slot | undefined = at(10);
-  roomBytes = Number.POSITIVE_INFINITY;
+  freeBytes = Number.POSITIVE_INFINITY;
 
   constructor(snapshots = new FakeSnapshots(), sources: readonly NodeId[] = [N2, N3]) {
     this.snapshots = snapshots;
@@ -31,7 +31,7 @@ class Bench {
       fakeContext({
         clock: { nowMs: () => this.nowMs },
         consensus: { view: { leader: NOBODY } },
-        space: { hasSpaceFor: (bytes) => bytes <= this.roomBytes },
+        space: { hasSpaceFor: (bytes) => bytes <= this.freeBytes },
         snapshotStorage: snapshots,
       }),
       { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
@@ -213,7 +213,7 @@ t.test("a draft goes on after a silence, and is given up when its sender has dro
 t.test("a draft whose estimate does not fit on the disk is fetched once it is finished", async (t) => {
   const bench = new Bench();
   const manifest = manifestAt(20, 3);
-  bench.roomBytes = 3 * manifest.bytes;
+  bench.freeBytes = 3 * manifest.bytes;
   bench.run(10);
   bench.offerDraft(N2, 1);
   t.same(bench.serve(manifest), []);
@@ -309,14 +309,14 @@ t.test("a damaged build starts again", async (t) => {
 t.test("a snapshot that does not fit on the disk is not begun, and asked for again", async (t) => {
   const bench = new Bench();
   const manifest = manifestAt(20);
-  bench.roomBytes = 3 * manifest.bytes - 1;
+  bench.freeBytes = 3 * manifest.bytes - 1;
   bench.run(10);
   bench.take();
   bench.offer(N2, manifest);
   bench.run(900);
   t.same(bench.take(), []);
   t.ok(bench.fetch.lacksSpace);
-  bench.roomBytes += 1;
+  bench.freeBytes += 1;
   bench.run(300);
   const [asked] = bench.take();
   t.match(asked?.message, { kind: "snapshot-ask" });
@@ -359,7 +359,7 @@ t.test(
     bench.run(10);
     bench.offer(N2, manifest);
     bench.take();
-    bench.roomBytes = 0;
+    bench.freeBytes = 0;
     let asked: NodeId | undefined;
     while (asked === undefined && bench.nowMs < 60_000) {
       bench.run(10);

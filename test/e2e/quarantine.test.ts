@@ -19,7 +19,7 @@ import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runAt } from "../cli/run-at.ts";
 import { until } from "../until.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kvd-fencing-test-"));
+const dir = mkdtempSync(join(tmpdir(), "kvd-quarantine-test-"));
 const crypto = new SystemCrypto();
 const cluster = await DevCluster.up({ dir, nodes: 3 });
 const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 120_000 });
