@@ -152,6 +152,8 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     apply() {
       const isSelecting = during(PhaseOne.prototype, "select");
       override(QuorumSystem.prototype, "isQuorum", (isQuorum) => (set) => isSelecting() || isQuorum(set));
+      // Otherwise the candidate would repeat phase 1 without end, and never propose.
+      override(PhaseOne.prototype, "isWhole", () => () => true);
     },
   },
   {
