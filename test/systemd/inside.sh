@@ -292,7 +292,9 @@ check "the package upgrades" install_package ./kvd-upgrade.deb
 check "the door is open again" until_true 60 door_put third
 check "it stops" systemctl stop kvd
 check "a stop is no failure" has_property kvd Result success
-check "no door is left" not pgrep -u kvd
+# The backup is the same user, and may still run.
+systemctl stop kvd-backup.timer kvd-backup
+check "no door is left" not pgrep --list-full -u kvd
 check "the package is purged" env KVD_PURGE_DATA=yes dpkg -P kvd
 unset KVD_KEY_FILE
 
