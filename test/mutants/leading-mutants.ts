@@ -184,7 +184,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leadership-to-any-disk",
     breaks: "a leader with a slow disk hands over to a node whose disk is no faster",
     invariants: [],
-    detectors: [SWARM],
+    detectors: [testFile("core/paxos/leader/slow-disk")],
     apply() {
       override(
         SlowDisk.prototype,
