@@ -48,17 +48,20 @@ export async function readTraces(
     group ??= captures[0]?.group;
   }
   const sources = [...readers, ...captureSources(captures)];
-  const headers = await Promise.all(sources.map((source) => source.open()));
-  const startMs = Math.min(...headers.map(({ at }) => at));
-  const isReal = headers.some(({ wallMs }) => wallMs !== undefined);
-  onLine(jointHeader(headers, membersOf(headers), isReal ? startMs : undefined));
-  for await (const line of mergedLines(sources)) {
-    const at = Math.round((line.at - startMs) * 1000) / 1000;
-    if (at > toMs) break;
-    if (at >= fromMs && (line.type !== "step" || line.group === (group ?? 0)))
-      onLine(restartOf({ ...line, at }));
+  try {
+    const headers = await Promise.all(sources.map((source) => source.open()));
+    const startMs = Math.min(...headers.map(({ at }) => at));
+    const isReal = headers.some(({ wallMs }) => wallMs !== undefined);
+    onLine(jointHeader(headers, membersOf(headers), isReal ? startMs : undefined));
+    for await (const line of mergedLines(sources)) {
+      const at = Math.round((line.at - startMs) * 1000) / 1000;
+      if (at > toMs) break;
+      if (at >= fromMs && (line.type !== "step" || line.group === (group ?? 0)))
+        onLine(restartOf({ ...line, at }));
+    }
+  } finally {
+    for (const reader of readers) reader.close();
   }
-  for (const reader of readers) reader.close();
   return isDamaged ? EXIT_CODES.local : EXIT_CODES.done;
 }
 

@@ -1,5 +1,4 @@
-import type { ReadStream } from "node:fs";
-import { open } from "node:fs/promises";
+import { createReadStream, type ReadStream } from "node:fs";
 import { localError, ProgramError } from "../../core/base/program-error.ts";
 import { withLeaseLeft } from "../../lab/report/lease-left.ts";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/recorder/trace-line.ts";
@@ -36,11 +35,7 @@ export class TraceReader {
 
   /** The header that opens the file. Throws a ProgramError when there is none. */
   async open(): Promise<HeaderLine> {
-    try {
-      this.#input = (await open(this.#path)).createReadStream();
-    } catch (error) {
-      throw this.#unreadable(error);
-    }
+    this.#input = createReadStream(this.#path);
     this.#lines = byteLines(this.#input, LINE_BYTES_MAX);
     const text = await this.#nextText();
     if (text === undefined) throw this.#refusal("is not a trace: it is empty");

@@ -65,8 +65,7 @@ export class WholeFile {
 
 export async function syncDirectory(path: string): Promise<void> {
   const handle = await open(path, "r");
-  await handle.sync();
-  await handle.close();
+  await handle.sync().finally(() => handle.close());
 }
 
 function partPathOf(path: string): string {
