@@ -234,7 +234,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: "direct-commit-overtaken",
     breaks: "the journal's older summary overwrites that of a direct commit",
     invariants: [8],
-    detectors: [SWARM],
+    detectors: [STORAGE_TRIAL],
     apply() {
       override(SimulatedEnvironment.prototype, "commit", (commit) => (operations) => {
         const all = [...operations];
@@ -247,7 +247,7 @@ export const JOURNAL_MUTANTS: readonly Mutant[] = [
     name: "wrapped-commit-cut",
     breaks: "a commit that passes the end of the ring is done after its first write",
     invariants: [8],
-    detectors: [SWARM],
+    detectors: [testFile("node/storage/log/journal-file")],
     apply() {
       const isFirst = during(JournalFile.prototype, "write");
       override(SimulatedDisk.prototype, "openSectors", (open) => (path, options) => {

@@ -54,7 +54,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     breaks:
       "a key's last record from before the history is dropped while the change that replaced it is retained",
     invariants: [22],
-    detectors: [SWARM],
+    detectors: [testFile("contract/storage")],
     apply() {
       override(ReplacedRecords.prototype, "writes", () => () => []);
     },
