@@ -103,7 +103,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "replay-taken",
     breaks: "an encrypted link takes a packet a second time",
     invariants: [],
-    detectors: [SWARM],
+    detectors: [testFile("core/transport/handshake/sealed-handshake")],
     apply() {
       silence("a number is added once");
       // The first window that a link asks is the one of packet numbers.

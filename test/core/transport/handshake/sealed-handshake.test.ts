@@ -107,6 +107,7 @@ t.test("replayed datagrams open no link and deliver nothing twice", async (t) =>
   }
   world.run(1000);
   t.same(b.payloads.map(indexOf).length, 20);
+  t.ok(b.endpoint.drops().has("packet_repeated"), "the link itself drops a packet that it has seen");
   t.same([a.ups.length, b.ups.length, a.downs, b.downs], [1, 1, [], []]);
 });
 
