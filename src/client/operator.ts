@@ -1,3 +1,4 @@
+import { CLUSTER_LATEST } from "../core/base/cluster-version.ts";
 import type { Slot } from "../core/base/ids.ts";
 import type { Address, Timers } from "../core/base/seams.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
@@ -116,6 +117,14 @@ export class Operator {
    */
   async resetTime(options: ChangeOptions = {}): Promise<number> {
     return (await this.#caller.change(() => ({ kind: "reset-time" }), options)).revision;
+  }
+
+  /**
+   * Lets the cluster follow the rules of this library's release. No node can go back to an earlier release afterwards.
+   * The leader refuses unless it is connected to every member, and all run that release.
+   */
+  async finishUpgrade(options: ChangeOptions = {}): Promise<void> {
+    await this.#caller.change(() => ({ kind: "finish-upgrade", version: CLUSTER_LATEST }), options);
   }
 
   /** The newest revision that the node knows to be at least `ageMs` old in cluster time, or 0. */

@@ -6,7 +6,7 @@ import { KVCLI } from "../../src/cli/kvcli.ts";
 import type { Client } from "../../src/client/client.ts";
 import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
-import { CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { CLUSTER_0_5 } from "../../src/core/base/cluster-version.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { until } from "../until.ts";
 import { at, withoutTtl, withReleasedFiles } from "./released-files.ts";
@@ -70,7 +70,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       await release.checkMore(t, { client, withKey });
       await until(
         "the cluster version rises",
-        async () => (await client.status(first)).clusterVersion === CLUSTER_LATEST,
+        async () => (await client.status(first)).clusterVersion === CLUSTER_0_5,
       );
       t.match(await admin(KVADM, "check"), { status: 0 });
     });

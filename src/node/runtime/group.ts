@@ -178,7 +178,8 @@ export class Group {
     this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
     const rank = flushRank(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
-    this.state.flush(nowMs, this.#onFlushed, rank, this.context.measures.stateCommits);
+    if (this.context.storage.raiseFormat(this.state.machine))
+      this.state.flush(nowMs, this.#onFlushed, rank, this.context.measures.stateCommits);
     this.state.trim();
   }
 

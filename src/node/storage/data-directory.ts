@@ -23,7 +23,7 @@ import { RECORD_TYPE } from "./format/record.ts";
 import {
   CERTIFICATE_FILE,
   DATA_FILE,
-  FORMAT_KEY,
+  formatOf,
   IDENTITY_KEY,
   LOG_DIRECTORY,
   LOG_DIRECTORY_UNFINISHED,
@@ -40,7 +40,7 @@ import { FIRST_POSITION } from "./log/journal-layout.ts";
 import { journalFormat, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
 import {
   countOperation,
-  encodeFormat,
+  formatOperation,
   metaOperation,
   newLogOperations,
   type OpenedLog,
@@ -151,7 +151,7 @@ async function createLog(
   const path = join(directory, LOG_DIRECTORY_UNFINISHED);
   const environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode: "create" });
   await commitNew(environment, path, [
-    metaOperation(crypto, RECORD_TYPE.format, FORMAT_KEY, encodeFormat()),
+    formatOperation(crypto, formatOf(mark.machine)),
     metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
     countOperation(crypto, RECORD_TYPE.startCount, START_COUNT_KEY, 0),
     journalOperation(crypto, NO_JOURNAL),
@@ -272,7 +272,7 @@ function recordStart(log: OpenedLog, deps: StorageDeps, { startCount }: Identity
   return commitOrFail(log, deps, [
     countOperation(deps.crypto, RECORD_TYPE.startCount, START_COUNT_KEY, startCount),
     journalOperation(deps.crypto, FIRST_POSITION),
-    // From now on there may be records that an older version cannot read, so it has to refuse the directory.
-    metaOperation(deps.crypto, RECORD_TYPE.format, FORMAT_KEY, encodeFormat()),
+    // This changes only a format that a running node cannot keep.
+    formatOperation(deps.crypto, log.format),
   ]);
 }

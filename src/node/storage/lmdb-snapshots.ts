@@ -9,6 +9,7 @@ import type {
   SnapshotReceiver,
   SnapshotSpace,
   SnapshotStorage,
+  StateMark,
 } from "./snapshot.ts";
 import { ReceivedSnapshot } from "./snapshots/received-snapshot.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
@@ -151,6 +152,11 @@ export class LmdbSnapshots implements SnapshotStorage {
   built(state: number): NewStateDirectory {
     assert(this.#received?.hasBuilt(state) === true, "I19: only the state that was built is installed");
     return present(this.#newState, "I19: a state is built before it is installed");
+  }
+
+  /** The mark of the state that `built` returns. */
+  get builtMark(): StateMark {
+    return present(this.#received?.manifest, "I19: a built state has a manifest");
   }
 
   /** Call when the install is durable. The received snapshot then counts like one that this node wrote. */

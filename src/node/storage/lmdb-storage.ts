@@ -1,6 +1,7 @@
 import { assert, present } from "../../core/base/assert.ts";
 import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { Timer } from "../../core/base/seams.ts";
+import type { MachineMeta } from "../../core/kv/state.ts";
 import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { detached } from "./deps.ts";
@@ -8,13 +9,14 @@ import { FIRST_STATE } from "./directory/directory-contents.ts";
 import type { Lock } from "./disk.ts";
 import { encodePeer } from "./format/identity-record.ts";
 import { RECORD_TYPE, type RowOperation } from "./format/record.ts";
-import { peerKey } from "./format/schema.ts";
+import { FORMAT_VERSION_WRITTEN_MIN, formatOf, peerKey } from "./format/schema.ts";
 import { GroupDirectory, groupPath, makeGroupPath, type SharedParts } from "./group-directory.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
 import type { JournalFile } from "./log/journal-file.ts";
 import { JournaledLog } from "./log/journaled-log.ts";
 import {
+  formatOperation,
   logRemovalOperations,
   metaOperation,
   newLogOperations,
@@ -58,12 +60,17 @@ export class LmdbStorage implements Storage {
   #isClosing = false;
   #writing = false;
   #isQuiet = false;
+  #format: number;
+  /** Above `#format` while its row is on the way to the disk. */
+  #plannedFormat: number;
 
   constructor(parts: LmdbStorageParts) {
     const { crypto, fatal, log } = parts;
     this.identity = parts.identity;
     this.#log = new JournaledLog({ ...parts, environment: log.environment, sizes: parts.disk.sizes });
     this.#parts = parts;
+    this.#format = Math.max(log.format, FORMAT_VERSION_WRITTEN_MIN);
+    this.#plannedFormat = this.#format;
     this.#groupParts = { log: this.#log.rows, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
 
@@ -71,6 +78,10 @@ export class LmdbStorage implements Storage {
       this.#groups.set(group, new LogGroup(this.#groupParts, group, found));
     }
     this.#watchGarbage();
+  }
+
+  get format(): number {
+    return this.#format;
   }
 
   get peers(): readonly PeerRecord[] {
@@ -115,7 +126,10 @@ export class LmdbStorage implements Storage {
         touched.push(group);
         const install = write.writes.find((one) => one.kind === "install");
         if (install === undefined) continue;
-        installs.push(this.#directory(write.group).prepareInstall(install.state));
+        const directory = this.#directory(write.group);
+        // Checkpoints keep their order, so the format is on disk before the pointer.
+        this.raiseFormat(directory.snapshots.builtMark.machine);
+        installs.push(directory.prepareInstall(install.state));
         operations.push(pointerOperation(this.#parts.crypto, write.group, install.state));
       }
     }
@@ -138,6 +152,18 @@ export class LmdbStorage implements Storage {
       );
       void detached(this.#parts, installed);
     }
+  }
+
+  raiseFormat(meta: Pick<MachineMeta, "clusterVersion">): boolean {
+    const format = formatOf(meta);
+    if (format > this.#plannedFormat) {
+      this.#plannedFormat = format;
+      const raised = this.#log.checkpoint([formatOperation(this.#parts.crypto, format)]).then(() => {
+        this.#format = format;
+      });
+      void detached(this.#parts, raised);
+    }
+    return format <= this.#format;
   }
 
   state(group: GroupId): StateStorage {

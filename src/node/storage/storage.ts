@@ -147,6 +147,8 @@ export interface StateStorage extends AppliedState {
  */
 export interface Storage {
   readonly identity: Identity;
+  /** The format on disk. Releases that do not know it refuse the directory. */
+  readonly format: number;
   readonly peers: readonly PeerRecord[];
   /** The groups on this disk besides home. The methods below take only these, and home. */
   readonly groups: readonly GroupId[];
@@ -162,6 +164,11 @@ export interface Storage {
    * a commit with an `install`.
    */
   writeLog(writes: readonly LogWrite[], done: () => void): void;
+  /**
+   * Whether the directory's format covers a state with this meta. If not, this begins to raise it, so that earlier
+   * releases refuse the directory. Such a state must not be flushed until then. An install raises the format itself.
+   */
+  raiseFormat(meta: Pick<MachineMeta, "clusterVersion">): boolean;
   /** Returns a new object once an `install` is durable. The previous one must not be used any more. */
   state(group: GroupId): StateStorage;
   snapshots(group: GroupId): SnapshotStorage;

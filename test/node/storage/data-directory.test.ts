@@ -24,7 +24,11 @@ import {
   markRetired,
 } from "../../../src/node/storage/directory/directory-contents.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../../../src/node/storage/format/record.ts";
-import { FORMAT_KEY, FORMAT_VERSION, LOG_TABLES } from "../../../src/node/storage/format/schema.ts";
+import {
+  FORMAT_KEY,
+  FORMAT_VERSION_WRITTEN_MIN,
+  LOG_TABLES,
+} from "../../../src/node/storage/format/schema.ts";
 import { commitNew } from "../../../src/node/storage/lmdb/failed-commits.ts";
 import { LmdbEnvironment, STORAGE_OPTIONS } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { SYSTEM_DISK } from "../../../src/node/storage/lmdb/system-disk.ts";
@@ -352,7 +356,7 @@ t.test("a directory of format 12 opens, and has the present format from then on"
   const storage = await open(path);
   t.equal(storage.recoverLog(HOME_GROUP).learned, 31);
   await storage.close();
-  t.equal(await setFormat(12), FORMAT_VERSION);
+  t.equal(await setFormat(12), FORMAT_VERSION_WRITTEN_MIN);
 });
 
 t.test("a lost identity, promise or start count is amnesia", async (t) => {

@@ -6,6 +6,7 @@ import { compact } from "./compact.ts";
 import { configure } from "./configure.ts";
 import { deleteKey } from "./delete.ts";
 import { deleteRange } from "./delete-range.ts";
+import { finishUpgrade } from "./finish-upgrade.ts";
 import { leaseGrant, leaseKeepAlive, leaseRevoke } from "./lease.ts";
 import { modify } from "./modify.ts";
 import { noteBackup } from "./note-backup.ts";
@@ -47,4 +48,5 @@ export const OPERATIONS = [
   limitAudit,
   noteBackup,
   resetTime,
+  finishUpgrade,
 ] as const;

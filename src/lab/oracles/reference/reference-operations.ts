@@ -101,6 +101,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "audit-note":
     case "limit-audit":
     case "note-backup":
+    case "finish-upgrade":
       return { kind: operation.kind, revision: store.revision };
     case "configure":
       store.leaderLeaseMs = operation.leaderLeaseMs;
@@ -144,6 +145,7 @@ export function keysMaxOf(operation: Operation): number {
     case "audit-note":
     case "limit-audit":
     case "note-backup":
+    case "finish-upgrade":
     case "change-access":
     case "principal-create":
     case "principal-rotate":

@@ -70,6 +70,7 @@ export class Status {
       .set("audit_limit", limit)
       .set("audit_dropped", dropped)
       .set("change_time_ms", Math.max(...groups.all.map(({ state }) => state.machine.wallMs)))
+      .set("data_format", this.#context.storage.format)
       .set("links", this.#context.sources.count);
     const { backupUntilMs } = groups.home.state.machine.sideLog;
     if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))

@@ -117,10 +117,7 @@ export class PeerDisks {
     return this.#clusterVersion();
   }
 
-  /**
-   * The latest version that every member is known to run. None goes back, since an earlier release refuses its
-   * directory.
-   */
+  /** The latest version that every member ran when it last connected. It may have gone back since, as far as the cluster version. */
   get commonVersion(): ClusterVersion {
     if (this.clusterVersion === CLUSTER_LATEST) return CLUSTER_LATEST;
     const { roster, identity } = this.#context;

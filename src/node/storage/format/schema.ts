@@ -1,9 +1,17 @@
 import { assert } from "../../../core/base/assert.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_LATEST,
+  CLUSTER_VERSIONS,
+  type ClusterVersion,
+  releaseOf,
+} from "../../../core/base/cluster-version.ts";
 import { type GroupId, HOME_GROUP, isSlot, type NodeId, type Slot } from "../../../core/base/ids.ts";
 import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layout.ts";
 
 /**
- * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
+ * The format of each cluster version. A change of tables, keys or record bodies needs a new one, and nothing may be
+ * written in it before the cluster has that version. A directory with an unknown format is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
  * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
  * principals, witnesses in the records of peers, optional fields of a change, the tables `replaced`, `audit` and
@@ -15,13 +23,32 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
  * and the row `#revision` among the principals, with a flag for it in the mark.
  * It also has long rows in the log, and snapshots whose changes hold their keys.
+ * Version 22 has the rows of 21. It keeps 0.5.0 away from a state that follows later rules.
  * Older records are read as they are.
  */
-export const FORMAT_VERSION = 21;
+const FORMATS = [18, 19, 20, 21, 22] as const;
+export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];
+/** The oldest format that a running node can keep. A start raises an older directory to it. */
+export const FORMAT_VERSION_WRITTEN_MIN = 21;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
-/** The oldest version that this kvd opens. Opening a directory gives it the present version. */
+/** The oldest version that this kvd opens. */
 export const FORMAT_VERSION_OLDEST = 12;
+
+/** The format of a state or snapshot that has this cluster version. */
+export function formatOf({
+  clusterVersion = CLUSTER_0_2,
+}: {
+  readonly clusterVersion?: ClusterVersion;
+}): number {
+  return FORMATS[clusterVersion];
+}
+
+/** The oldest release that reads a known format. */
+export function oldestReaderOf(format: number): string {
+  if (format === FORMAT_VERSION_OLDEST) return "0.1.0";
+  return releaseOf(CLUSTER_VERSIONS.find((version) => FORMATS[version] >= format) ?? CLUSTER_LATEST);
+}
 
 export function isKnownFormat(version: number): boolean {
   return version >= FORMAT_VERSION_OLDEST && version <= FORMAT_VERSION;

@@ -21,6 +21,7 @@ import {
   FORMAT_VERSION,
   FORMAT_VERSION_JOURNAL,
   FORMAT_VERSION_OLDEST,
+  FORMAT_VERSION_WRITTEN_MIN,
   groupKey,
   IDENTITY_KEY,
   isKnownFormat,
@@ -47,6 +48,8 @@ const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) 
 /** The verified content of `log/`. */
 export interface OpenedLog {
   readonly environment: Environment;
+  /** The format that the directory had when it was opened. */
+  readonly format: number;
   /** The environment with the commits that only the journal has. */
   readonly rows: RecentRows;
   /** Why the latest commits may be lost. Only a log that is salvaged can have such a reason. */
@@ -130,6 +133,7 @@ function readLog(
     const stateOf = (group: GroupId): number =>
       decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));
     return {
+      format: version,
       rows,
       loss,
       identity,
@@ -166,9 +170,16 @@ function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGrou
   return groups;
 }
 
-/** The record by which kvd recognises the format of another version. Its layout never changes. */
-export function encodeFormat(): Uint8Array {
-  return new FieldWriter().u32(FORMAT_VERSION).text(STORAGE_OPTIONS).finish();
+/**
+ * The row by which kvd recognises the format of another version. Its layout never changes. It must bypass the journal,
+ * because a start reads it first.
+ */
+export function formatOperation(crypto: Crypto, format: number): RowOperation {
+  const body = new FieldWriter()
+    .u32(Math.max(format, FORMAT_VERSION_WRITTEN_MIN))
+    .text(STORAGE_OPTIONS)
+    .finish();
+  return metaOperation(crypto, RECORD_TYPE.format, FORMAT_KEY, body);
 }
 
 /** Returns the version. */

@@ -1,7 +1,7 @@
 import { concatBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
-import { FORMAT_VERSION, FORMAT_VERSION_OLDEST, isKnownFormat } from "../format/schema.ts";
+import { FORMAT_VERSION, FORMAT_VERSION_OLDEST, formatOf, isKnownFormat } from "../format/schema.ts";
 import { CHUNK_BYTES, ChunkChain, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
@@ -11,7 +11,7 @@ import type { SnapshotManifest } from "../snapshot.ts";
  *
  *   0   "kvd-snap"
  *   8   version of this layout, u32
- *   12  version of the format of the rows, u32: that of the data directory it came from
+ *   12  version of the format of the rows, u32: that of its cluster version, so that the cluster's release reads it
  *   16  length of the manifest, u32
  *   20  CRC-32 of the manifest, u32
  *   24  wall-clock time at which the file was saved, ms since 1970, u64; layout 1 lacks it
@@ -22,6 +22,8 @@ import type { SnapshotManifest } from "../snapshot.ts";
  */
 const MAGIC = new TextEncoder().encode("kvd-snap");
 const LAYOUT_VERSION = 2;
+/** The releases of earlier formats know only layout 1. */
+const TIMED_FORMAT_MIN = 19;
 const SAVED_AT = 24;
 const HEADER_BYTES = 32;
 /** The last time that a `Date` can hold. */
@@ -58,14 +60,16 @@ export class SnapshotFileWriter {
     this.#crypto = crypto;
     this.#chain = new ChunkChain(crypto);
     this.#manifest = manifest;
-    const head = new Uint8Array(HEADER_BYTES);
+    const format = formatOf(manifest.machine);
+    const layout = format < TIMED_FORMAT_MIN ? 1 : LAYOUT_VERSION;
+    const head = new Uint8Array(layout === 1 ? SAVED_AT : HEADER_BYTES);
     head.set(MAGIC);
     const view = new DataView(head.buffer);
-    view.setUint32(8, LAYOUT_VERSION);
-    view.setUint32(12, FORMAT_VERSION);
+    view.setUint32(8, layout);
+    view.setUint32(12, format);
     view.setUint32(16, manifest.encoded.length);
     view.setUint32(20, crypto.crc32(manifest.encoded));
-    view.setBigUint64(SAVED_AT, BigInt(savedMs));
+    if (layout > 1) view.setBigUint64(SAVED_AT, BigInt(savedMs));
     this.#header = concatBytes([head, manifest.encoded]);
   }
 
@@ -91,9 +95,16 @@ export class SnapshotFileWriter {
   }
 }
 
+export interface SnapshotHead {
+  readonly manifest: SnapshotManifest;
+  readonly format: number;
+  /** The wall-clock time at which the file was saved. Formats up to 18 do not have it. */
+  readonly savedMs: number | undefined;
+}
+
 /** The items of a file, in their order. */
 export type SnapshotFileItem =
-  | { readonly kind: "manifest"; readonly manifest: SnapshotManifest; readonly savedMs: number | undefined }
+  | ({ readonly kind: "manifest" } & SnapshotHead)
   | { readonly kind: "chunk"; readonly index: number; readonly content: Uint8Array };
 
 /**
@@ -144,7 +155,8 @@ export class SnapshotFileReader {
     if (bytes.length < HEADER_BYTES) return undefined;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const layout = view.getUint32(8);
-    checkVersions(layout, view.getUint32(12));
+    const format = view.getUint32(12);
+    checkVersions(layout, format);
     const savedMs = layout === 1 ? undefined : Number(view.getBigUint64(SAVED_AT));
     if (savedMs !== undefined && savedMs > WALL_MS_MAX) throw damaged("its time is not a date");
     const start = layout === 1 ? SAVED_AT : HEADER_BYTES;
@@ -157,7 +169,7 @@ export class SnapshotFileReader {
     this.#manifest = manifest;
     this.#header = bytes.slice(0, start + length);
     this.#rest = bytes.subarray(start + length);
-    return { kind: "manifest", manifest, savedMs };
+    return { kind: "manifest", manifest, format, savedMs };
   }
 
   #decode(encoded: Uint8Array): SnapshotManifest {

@@ -2,14 +2,16 @@ import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { wholeRows } from "../format/shared-values.ts";
 import { RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
-import { damaged, SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
+import {
+  damaged,
+  SnapshotFileError,
+  type SnapshotFileItem,
+  SnapshotFileReader,
+  type SnapshotHead,
+} from "./snapshot-file.ts";
 
 /** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
-export interface SnapshotSource {
-  readonly manifest: SnapshotManifest;
-  /** The wall-clock time at which the file was saved. Files of 0.2.0 and earlier do not have it. */
-  readonly savedMs: number | undefined;
+export interface SnapshotSource extends SnapshotHead {
   /**
    * The verified rows, one chunk's at a time. A later row replaces an earlier one with the same key. Call
    * this only once. Throws SnapshotFileError.
@@ -28,8 +30,8 @@ export async function openSnapshotSource(
     // Without a manifest the reader's `end` has thrown already.
     throw new SnapshotFileError("damaged", "the snapshot has no manifest; use another copy");
   }
-  const { manifest, savedMs } = first.value;
-  return { manifest, savedMs, rows: () => rowsOf(crypto, items) };
+  const { manifest, format, savedMs } = first.value;
+  return { manifest, format, savedMs, rows: () => rowsOf(crypto, items) };
 }
 
 async function* itemsOf(

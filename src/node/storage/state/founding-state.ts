@@ -1,5 +1,5 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_AUTOMATIC_MAX, laterVersion } from "../../../core/base/cluster-version.ts";
 import { BALLOT_ZERO, HOME_GROUP, type NodeId, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -74,7 +74,8 @@ export function restoredState(source: RestoredSource, membership: Membership): F
         revision,
         compacted: revision - 1,
         stampBallot: BALLOT_ZERO,
-        clusterVersion: CLUSTER_LATEST,
+        // A restore leaves the way back open, if the snapshot's cluster had one.
+        clusterVersion: laterVersion(CLUSTER_AUTOMATIC_MAX, machine.clusterVersion),
         // A snapshot of 0.2.0 has no times. The first batch sets them.
         wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },
         mustSkip: true,

@@ -6,6 +6,7 @@ import { shownPrincipals } from "../../../../core/kv/state.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../../node/storage/directory/data-directory-problem.ts";
+import { oldestReaderOf } from "../../../../node/storage/format/schema.ts";
 import type { SnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
 import {
   type FoundingState,
@@ -206,7 +207,7 @@ function reading(run: Run, { doing, directory = tmpdir(), kvd, etcd }: Reading):
 }
 
 function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<string, number>>): Result {
-  const { manifest, savedMs } = source;
+  const { manifest, format, savedMs } = source;
   const { machine, membership } = manifest;
   const members = membership.members.map(({ id, name, role, address }) => {
     return { id: Number(id), name, role, endpoint: formatEndpoint(address) };
@@ -225,6 +226,8 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
     chunks: manifest.chunks,
     bytes: manifest.bytes,
     hash: toHex(manifest.hash),
+    format,
+    oldest_reader: oldestReaderOf(format),
     ...more,
   };
   const rows: readonly (readonly [string, string])[] = [
@@ -240,6 +243,7 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
     ["principals", `${fields.principals}`],
     ["size", `${formatBytes(fields.bytes)} in ${fields.chunks} chunks`],
     ["hash", fields.hash],
+    ["format", `${format}, which kvd ${fields.oldest_reader} and later can read`],
     ...members.map((member) => ["member", `${member.name}  ${member.endpoint}  ${member.role}`] as const),
     ...shardCommands(manifest).map((command) => ["sharded by", command] as const),
     ...Object.entries(more).map(([title, count]) => [title, `${count} verified`] as const),

@@ -1,6 +1,8 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import {
+  CLUSTER_0_2,
   CLUSTER_0_3,
+  CLUSTER_AUTOMATIC_MAX,
   CLUSTER_LATEST,
   type ClusterVersion,
   laterVersion,
@@ -93,17 +95,21 @@ export class Writes {
     const { state, time, space, replies } = this.#context;
     const { machine } = state;
     this.#iterationTimeMs ??= time.timeMs;
-    const refusal = admissionRefusal(command, {
-      commandBytes: bytes.length,
-      timeMs: this.#iterationTimeMs,
-      // A renewal counts from the time of its slot, however late that is applied.
-      isFull: this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
-      results: machine.tableSize,
-      expiries: machine.expiries.size,
-      principals: machine.principals.used,
-      clusterVersion: this.#usableVersion(),
-      noSpace: space.refusal(this.#context.group),
-    });
+    const isFinish = command.operation.kind === "finish-upgrade";
+    const refusal =
+      (isFinish ? this.#unfinishableReason() : undefined) ??
+      admissionRefusal(command, {
+        commandBytes: bytes.length,
+        timeMs: this.#iterationTimeMs,
+        // A renewal counts from the time of its slot, however late that is applied.
+        isFull:
+          this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
+        results: machine.tableSize,
+        expiries: machine.expiries.size,
+        principals: machine.principals.used,
+        clusterVersion: isFinish ? this.#context.disks.commonVersion : this.#usableVersion(),
+        noSpace: space.refusal(this.#context.group),
+      });
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
     this.#proposals.enqueue({ origin, bytes, principal, source, command });
@@ -301,9 +307,26 @@ export class Writes {
   /** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
   #usableVersion(): ClusterVersion {
     const { group, state, disks } = this.#context;
-    return group === HOME_GROUP
-      ? disks.commonVersion
-      : laterVersion(state.machine.clusterVersion, disks.clusterVersion);
+    const { clusterVersion, hasBegun } = state.machine;
+    if (group !== HOME_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
+    const { commonVersion } = disks;
+    // A restored cluster has not begun either, but it has the version of its snapshot.
+    const isNew = !hasBegun && clusterVersion === CLUSTER_0_2;
+    if (isNew || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
+    return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
+  }
+
+  /** A member without a link may have gone back since its last hello, and could then never join again. */
+  #unfinishableReason(): Failure | undefined {
+    const { group, self, roster, peers } = this.#context;
+    if (group !== HOME_GROUP) return badRequest("only home finishes an upgrade; the other groups follow it");
+    const absent = roster.members.find(({ id }) => id !== self && peers.linkTo(id) === undefined);
+    return (
+      absent &&
+      badRequest(
+        `the leader cannot reach ${absent.name}, so it does not know its release: start or remove it`,
+      )
+    );
   }
 }
 
@@ -346,7 +369,7 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return invalid;
   if (load.clusterVersion < CLUSTER_LATEST && load.clusterVersion < versionNeeded(operation))
-    return notUpgraded(versionNeeded(operation));
+    return notUpgraded(versionNeeded(operation), operation);
   // No message could carry its slot, and all later slots would wait for it.
   if (load.commandBytes > COMMAND_BYTES_MAX)
     return tooLarge("encoded request", load.commandBytes, COMMAND_BYTES_MAX, "txn_bytes_max");
@@ -369,14 +392,22 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
   return undefined;
 }
 
-function notUpgraded(needed: ClusterVersion): Failure {
+function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failure {
+  const release = `kvd ${releaseOf(needed)}`;
+  if (kind === "finish-upgrade")
+    return badRequest(`a member does not run ${release} yet; kvadm upgrade status names it`);
+  if (needed > CLUSTER_AUTOMATIC_MAX)
+    return badRequest(
+      `this request needs the rules of ${release}, and the cluster can still go back to an earlier release; ` +
+        "upgrade all members, and then run kvadm upgrade finish",
+    );
   const what =
     needed === CLUSTER_0_3
       ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else`
       : "something";
   return badRequest(
-    `this request has ${what} that is new in kvd ${releaseOf(needed)}, ` +
-      "and a member runs an earlier version or has not connected yet; finish the upgrade, which kvadm status shows",
+    `this request has ${what} that is new in ${release}, ` +
+      "and a member runs an earlier version or has not connected yet; kvadm upgrade status names it",
   );
 }
 

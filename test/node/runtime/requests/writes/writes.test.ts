@@ -111,7 +111,7 @@ t.test("what a member of 0.2.0 does not understand is refused until all are upgr
   const before: Load = { ...IDLE, clusterVersion: CLUSTER_0_2 };
   for (const operation of fresh) {
     const refusal = admissionRefusal(command(operation), before);
-    t.match(refusal, { code: "bad_request", outcome: "not_applied", message: /finish the upgrade/ });
+    t.match(refusal, { code: "bad_request", outcome: "not_applied", message: /kvadm upgrade status/ });
     t.equal(admissionRefusal(command(operation), IDLE), undefined);
   }
   const known = txnOperation({

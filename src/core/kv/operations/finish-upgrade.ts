@@ -1,0 +1,30 @@
+import { CLUSTER_0_6, CLUSTER_VERSIONS, releaseOf, sharedVersion } from "../../base/cluster-version.ts";
+import type { Failure } from "../../base/errors.ts";
+import { field } from "../arguments/fields.ts";
+import { badRequest } from "../arguments/invalid-reasons.ts";
+import { operation } from "./operation.ts";
+
+/**
+ * Ends the way back to earlier releases. The operation itself changes nothing: its batch raises the cluster version, as
+ * every batch has the version that its commands need.
+ */
+export const finishUpgrade = operation({
+  kind: "finish-upgrade",
+  type: 24,
+  // The operator agrees to one version, so a leader with a later release must not go further.
+  fields: { version: field("count", 1, "version", invalidVersionReason) },
+  result: {},
+  access: () => "admin",
+  versionNeeded: ({ version }) => sharedVersion(version),
+  acts: ({ version }) => [
+    { what: "setting", detail: `finished the upgrade to ${releaseOf(sharedVersion(version))}` },
+  ],
+  apply: (_, { revision }) => ({ kind: "result", result: { kind: "finish-upgrade", revision } }),
+});
+
+function invalidVersionReason(version: number): Failure | undefined {
+  if (version >= CLUSTER_0_6 && version < CLUSTER_VERSIONS.length) return undefined;
+  return badRequest(
+    `this node cannot finish an upgrade to cluster version ${version}: use the kvadm of its release`,
+  );
+}
