@@ -130,9 +130,9 @@ export class Outbox {
       messages: this._messages,
       messagesAfterWrites: this._messagesAfterWrites,
       chosen: this._chosen,
-      reads: this._reads,
+      reads: this._reads.length === 0 ? NOTHING : this._reads,
       proposed: this._proposed,
-      notices: this._notices,
+      notices: this._notices.length === 0 ? NOTHING : this._notices,
     };
     this._reset();
     return effects;
