@@ -2,6 +2,7 @@
 import { writeSync } from "node:fs";
 import { register } from "node:module";
 import t from "tap";
+import "./exact-arrays.mjs";
 
 register("./tap-per-file.mjs", import.meta.url);
 t.setTimeout(0);

@@ -83,7 +83,8 @@ async function explore(mutant: string, scenario: string): Promise<Pick<Hunt, "fi
 async function runTest(mutant: string, file: string): Promise<Pick<Hunt, "finding" | "effort">> {
   const lines: string[] = [];
   const program = beside(`../${file}.test.js`);
-  const end = await run(mutant, [program], (line) => void lines.push(line));
+  const exactArrays = beside("../../../scripts/test-runner/exact-arrays.mjs");
+  const end = await run(mutant, ["--import", exactArrays, program], (line) => void lines.push(line));
   const tests = lines.filter((line) => /^(?:not )?ok /.test(line)).length;
   const effort = `${tests} test${tests === 1 ? "" : "s"}`;
   return { finding: end === undefined ? undefined : findingOfTest(lines, end), effort };

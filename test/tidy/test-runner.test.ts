@@ -43,6 +43,24 @@ t.test("--merge selects only some of the long files", async (t) => {
   t.match((await start(t, files, "--merge").ended).stdout, /^1 passed, 0 failed/m);
 });
 
+t.test("an array in a pattern matches only an array of its length", async (t) => {
+  const failing = {
+    empty: "t.match([1], []);",
+    field: "t.match({ lost: [1] }, { lost: [] });",
+    short: "t.match([[1, 2]], [[1]]);",
+    object: "t.match({ lost: 1 }, []);",
+    has: "t.has([1], []);",
+    strict: "t.hasStrict([1, 2], [1]);",
+    throws: "t.throws(() => { throw new AggregateError([1]); }, { errors: [] });",
+    rejects: "await t.rejects(Promise.reject(Object.assign(new Error(), { keys: [1] })), { keys: [] });",
+  };
+  const passes =
+    't.match({ none: [], some: [{ a: 1, b: 2 }, "text"] }, { none: [], some: [{ a: 1 }, /x/] });';
+  const { stdout } = await start(t, { ...failing, passes }).ended;
+  const failed = [...stdout.matchAll(/^failed: (\w+)/gm)].map(([, name]) => name);
+  t.strictSame(failed.sort(), Object.keys(failing).sort());
+});
+
 t.test("a skipped test fails the run only with --no-skips", async (t) => {
   const files = { skips: 't.pass(); t.test("one", { skip: "no tool" }, async () => {});' };
   t.match(await start(t, files).ended, { status: 0 });

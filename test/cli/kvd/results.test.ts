@@ -18,5 +18,8 @@ t.test("kvd prints JSON for -o json, but not for the clients' KVD_OUTPUT", async
     members: [{ name: "n1", address: "127.0.0.1:7500" }],
   });
   t.match(json("key new private").public_key, /^[0-9a-f]{64}$/);
-  t.match(json("--print-config --data-dir node").settings, [{ key: String, origin: String }]);
+  t.match(json("--print-config --data-dir node").settings.slice(0, 2), [
+    { key: "name", value: null, origin: "default" },
+    { key: "data_dir", value: "node", origin: "--data-dir" },
+  ]);
 });

@@ -145,5 +145,6 @@ t.test("the report names rule, source, faults and the command, then all that is 
     "",
     "  line one",
     "",
+    "",
   ]);
 });

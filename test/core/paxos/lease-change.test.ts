@@ -39,7 +39,8 @@ t.test("a lease ends in the step in which its leader learns an entry", async (t)
   leading.settleDisk(leading.step({ kind: "read", id: 1 }));
   leading.accept(2, 2);
   t.equal(leading.view().leaseUntilMs, 0);
-  t.match(leading.step({ kind: "read", id: 2 }).reads, [], "nobody leads, so that the read waits");
+  const { reads } = leading.step({ kind: "read", id: 2 });
+  t.strictSame(reads, [{ id: 2, index: undefined }], "nobody leads, so the read gets no index");
 });
 
 t.test("the lease behind an entry takes grants to later rounds, of a quorum of the new voters", async (t) => {

@@ -73,7 +73,10 @@ t.test(
 t.test("a key's history is a path of its own, with parameters of its own", async (t) => {
   const { paths } = openApiDocument(OPTIONS) as unknown as Document;
   const namesAt = (path: string) => paths[path]?.["get"]?.parameters.map(({ name }) => name) ?? [];
-  t.match(namesAt("/v1/kv/{key}/history"), ["key", "limit", "before"]);
+  t.strictSame(namesAt("/v1/kv/{key}/history"), [
+    ...["key", "limit", "before", "at"],
+    ...["consistency", "max_staleness", "min_revision", "timeout", "Kvd-Min-Revision"],
+  ]);
   t.notOk(namesAt("/v1/kv/{key}").includes("limit"));
   const { ask } = simulatedGateway(t);
   t.match(await ask("GET /v1/kv/a?limit=1"), { status: 400, json: { detail: /'limit' is not a parameter/ } });

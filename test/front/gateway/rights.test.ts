@@ -201,8 +201,8 @@ t.test("every route is held to role and prefix, for every role", async (t) => {
           t.match(await askAs(reader, line, "app/"), { status: 403, json: { detail: /read-only/ } }, what);
         t.equal(world.revision, before, `${what}: what is refused has changed nothing`);
         for (const token of route.access === "read" ? [whole, writer, admin, reader] : [whole, writer, admin])
-          t.notMatch([401, 403], [(await askAs(token, line, "app/")).status], `${what}: inside the prefix`);
-        t.notMatch([401, 403], [(await askAs(whole, line, "other/")).status], `${what}: without a prefix`);
+          t.notMatch((await askAs(token, line, "app/")).status, /^40[13]$/, `${what}: inside the prefix`);
+        t.notMatch((await askAs(whole, line, "other/")).status, /^40[13]$/, `${what}: without a prefix`);
       }
     }
   }

@@ -105,12 +105,8 @@ const BAD: readonly (readonly [line: string, message: string])[] = [
 
 for (const [line, message] of BAD) {
   t.test(`'${line}' is refused with its place and its reason`, async (t) => {
-    t.throws(() => parseScript("x.chi", `start -n node-1\n${line}\n`), new ScriptError("", []), line);
-    try {
-      parseScript("x.chi", `start -n node-1\n${line}\n`);
-    } catch (error) {
-      t.equal((error as Error).message, `x.chi:${message}`);
-    }
+    const error = t.throws(() => parseScript("x.chi", `start -n node-1\n${line}\n`));
+    t.equal(error instanceof ScriptError && error.message, `x.chi:${message}`);
   });
 }
 

@@ -42,5 +42,5 @@ t.test("a command that starts after its lease has run out is killed", async (t) 
   guard.send({ kind: "held", untilMs: bootMs(), marginMs: 1_000 });
   await pause(300);
   t.same(await once(run("exec sleep 20"), "exit"), [null, "SIGKILL"]);
-  t.match(await report, [{ kind: "ended", isOverdue: true }]);
+  t.match((await report)[0], { kind: "ended", isOverdue: true });
 });

@@ -35,7 +35,7 @@ t.test("a state is shown by what it has applied, what it holds and the settings 
       bytes: 4096,
     },
     cluster_time: "1970-01-02T00:00:00.000Z",
-    membership: { epoch: 1, members: [{ id: 1, role: "voter" }] },
+    membership: { epoch: 1, members: [1, 2, 3].map((id) => ({ id, role: "voter" })) },
   });
   const text = stateLines(STATE).flat().join("\n");
   t.match(text, /slots below 42 applied, digest 7/);

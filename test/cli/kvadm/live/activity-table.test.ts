@@ -85,7 +85,7 @@ t.test("the cluster gets one line, and each node a row", async (t) => {
     // biome-ignore format: as a row
     ["n1", "leader", "12.3k", "1.2ms", "32ms", "7.3", "0.1ms", "2.5s", "412", "0", "51%", "1.0s", "2.0K", "5.0M", "-", "-", "90M", "2.9K", "10B", "1.0M"],
   );
-  t.match(cellsOf(rows[1]), ["n2", "follower", "0", "-", "-"]);
+  t.strictSame(cellsOf(rows[1]).slice(0, 5), ["n2", "follower", "0", "-", "-"]);
   t.match(rows[1], / 0\.4ms +1\.2% /);
   t.same(new Set(cellsOf(rows[2]).slice(2)), new Set(["-"]));
 });

@@ -89,7 +89,7 @@ t.test("a member that ignores ranges is read page by page, and a lost page is as
   const from = 1 + PAGE_SLOTS_MAX;
   t.match(asked, [{ from }, { from }]);
   const next = messagesOf(bench.receive(2, page(from, PAGE_SLOTS_MAX, FAR)), "fetch");
-  t.match(next, [{ from: from + PAGE_SLOTS_MAX }]);
+  t.match(next, [{ from: from + PAGE_SLOTS_MAX }, { from: from + PAGE_SLOTS_MAX }]);
   const again = bench.run(450).flatMap((effects) => messagesOf(effects, "fetch"));
   t.same(again, [{ kind: "fetch", from: from + PAGE_SLOTS_MAX }]);
 });

@@ -103,6 +103,7 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
   t.match(await kvadm("doctor"), { status: 7, stdout: /warning {2}n2: .*\n {2}so: .*\n {2}do: .*systemctl/ });
   t.match(JSON.parse((await kvadm("doctor", "-o", "json")).stdout).findings, [
     { subject: "n2", severity: "warning" },
+    { subject: "cluster", severity: "advice", evidence: /has never saved this cluster/ },
   ]);
   t.match(await kvadm("is-healthy"), { status: 7, stdout: "no\n" });
   t.match(await kvadm("is-ready", "n2"), { status: 1, stdout: "no\n" });
