@@ -2,6 +2,8 @@ import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { TXN_KEYS_MAX } from "../../core/base/limits.ts";
 import type { OperationOf } from "../../core/kv/command.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { parseRequestId } from "../arguments/request-id.ts";
+import type { IdOptions } from "../calls/writer.ts";
 
 /** The command that deletes a range of any size, or its first `limit` keys. */
 export function clearOperation(
@@ -15,10 +17,25 @@ export function clearOperation(
   return { kind: "clear-range", start, end, limit: Number.isFinite(limit) ? limit : 0, stepKeys, scope };
 }
 
-/** A cluster refuses that command until all of its members run 0.5.0. The caller then has to send the steps itself. */
-export function ignoreOlderCluster(error: unknown): undefined {
-  const isRefused =
-    hasCode(error, "bad_request") && error instanceof KvdError && error.failure.outcome === "not_applied";
-  if (!isRefused) throw error;
-  return undefined;
+/**
+ * A cluster refuses that command until all of its members run 0.5.0, and the caller then sends the steps itself. If an
+ * attempt of one command may have been executed, the other goes under the same id. So the cluster executes only one of
+ * them, and a repeat finds the answer of whichever it was.
+ */
+export async function clearOrStep<Cleared, Stepped>(
+  named: IdOptions,
+  clear: (id: IdOptions) => Promise<Cleared>,
+  step: (id: IdOptions) => Promise<Stepped>,
+): Promise<Cleared | Stepped> {
+  try {
+    return await clear(named);
+  } catch (error) {
+    if (hasCode(error, "sequence_reused")) return step(named);
+    if (!hasCode(error, "bad_request") || !(error instanceof KvdError)) throw error;
+    const requestId = error.failure.outcome === "unknown" ? parseRequestId(error.requestId ?? "") : undefined;
+    const id = requestId === undefined || named.identity !== undefined ? named : { requestId };
+    return step(id).catch((next: unknown) =>
+      hasCode(next, "sequence_reused") ? clear(id) : Promise.reject(next),
+    );
+  }
 }

@@ -7,9 +7,10 @@ import { intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
+import type { IdOptions } from "../calls/writer.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
 import type { DeleteRangeReply } from "../replies.ts";
-import { clearOperation, ignoreOlderCluster } from "./clear.ts";
+import { clearOperation, clearOrStep } from "./clear.ts";
 import { revisionBefore, type SpreadDelete } from "./spread-delete.ts";
 
 /** The wait for the last keys takes at most this part of the time that is left, so that the answer still comes in time. */
@@ -21,7 +22,7 @@ export interface DeleteSource {
   /** Takes over when the range spans several groups. */
   readonly spread: (options: RequestOptions) => SpreadDelete;
   /** A linearizable read. */
-  readonly get: (key: Uint8Array, options: RequestOptions) => Promise<{ readonly revision: number }>;
+  readonly get: (key: Uint8Array, options: RequestOptions) => Promise<unknown>;
 }
 
 /** Deletes a range by one command, or by one for each group. */
@@ -43,7 +44,6 @@ class RangeDelete {
   readonly #interval: KeyInterval;
   readonly #limit: number;
   readonly #endMs: number;
-  readonly #isNamed: boolean;
   /** The keys that earlier steps have deleted. */
   #count = 0;
 
@@ -53,63 +53,64 @@ class RangeDelete {
     this.#interval = intervalOf(options);
     this.#limit = limit;
     this.#endMs = source.nowMs() + (options.timeoutMs ?? source.caller.timeoutMs);
-    this.#isNamed = (options.requestId ?? options.identity) !== undefined;
   }
 
   async run(): Promise<DeleteRangeReply> {
-    const { expectedCount, stepKeys, fence } = this.#options;
+    const { expectedCount, stepKeys, fence, requestId, identity } = this.#options;
+    const named = { ...(requestId && { requestId }), ...(identity && { identity }) };
+    const isNamed = (requestId ?? identity) !== undefined;
     // A caller may retry such a delete under its request id, so every attempt by any release needs the same content.
     const isOneStep = expectedCount !== undefined || (this.#limit <= SLOT_KEYS_MAX && stepKeys === undefined);
+    const step = (id: IdOptions) => this.#step(id);
     try {
-      return (isOneStep ? undefined : await this.#clear()) ?? (await this.#inSteps());
+      const first = await (isOneStep ? step(named) : clearOrStep(named, (id) => this.#clear(id), step));
+      let last = first;
+      while (last.kind === "delete-range" && last.more && this.#count < this.#limit && !isNamed)
+        last = await step({});
+      const { count: _, kind: __, ...reply } = last;
+      return { ...reply, count: this.#count, before: revisionBefore(first) };
     } catch (error) {
       // A fence or a request id belongs to one group.
-      if (hasCode(error, "cross_shard") && !this.#isNamed && fence === undefined) return this.#spread();
+      if (hasCode(error, "cross_shard") && !isNamed && fence === undefined) return this.#spread();
       throw afterSteps(error, this.#count);
     }
   }
 
-  /** Undefined in a cluster with an earlier release. */
-  async #clear(): Promise<DeleteRangeReply | undefined> {
+  async #clear(id: IdOptions) {
     const options = this.#options;
     const operation = clearOperation(this.#interval, { limit: this.#limit, stepKeys: options.stepKeys });
-    const reply = await this.#source.caller
-      .change<"clear-range">(() => fenced(operation, options), this.#request())
-      .catch(ignoreOlderCluster);
-    if (reply === undefined) return undefined;
-    const { kind: _, lastKey, ...answer } = reply;
-    const revision = (lastKey && (await this.#awaitRemoval(lastKey))) ?? reply.revision;
-    return { ...answer, revision: this.#isNamed ? reply.revision : revision, before: revisionBefore(reply) };
+    const { lastKey, ...reply } = await this.#source.caller.change<"clear-range">(
+      () => fenced(operation, options),
+      this.#request(id),
+    );
+    this.#count = reply.count;
+    if (lastKey !== undefined) await this.#awaitRemoval(lastKey);
+    return reply;
   }
 
-  /** A read of a doomed key is answered once that key is gone. The delete has succeeded, even if this read fails. */
-  async #awaitRemoval(lastKey: Uint8Array): Promise<number | undefined> {
+  /**
+   * Spares the caller's next read of the range a long wait: a read of a doomed key is answered once that key is gone. The
+   * delete has succeeded, even if this read fails.
+   */
+  async #awaitRemoval(lastKey: Uint8Array): Promise<void> {
     const { signal } = this.#options;
     const timeoutMs = Math.max(1, Math.floor(WAIT_PART * (this.#endMs - this.#source.nowMs())));
-    const read = await this.#source
-      .get(lastKey, { timeoutMs, ...(signal && { signal }) })
-      .catch(() => undefined);
-    return read?.revision;
+    await this.#source.get(lastKey, { timeoutMs, ...(signal && { signal }) }).catch(() => undefined);
   }
 
-  /** Sends as many requests as it takes; each of them is executed once. */
-  async #inSteps(): Promise<DeleteRangeReply> {
+  /** Deletes as many of the remaining keys as one slot takes. */
+  async #step(id: IdOptions) {
     const options = this.#options;
-    let before: number | undefined;
-    for (;;) {
-      const extent: Extent =
-        options.expectedCount === undefined
-          ? { kind: "up-to", keys: Math.min(SLOT_KEYS_MAX, this.#limit - this.#count) }
-          : { kind: "exactly", keys: options.expectedCount };
-      const { kind: _, ...reply } = await this.#source.caller.change<"delete-range">(
-        () => fenced({ kind: "delete-range", ...this.#interval, extent }, options),
-        this.#request(),
-      );
-      this.#count += reply.count;
-      before ??= revisionBefore(reply);
-      if (!reply.more || this.#count >= this.#limit || this.#isNamed)
-        return { ...reply, count: this.#count, before };
-    }
+    const extent: Extent =
+      options.expectedCount === undefined
+        ? { kind: "up-to", keys: Math.min(SLOT_KEYS_MAX, this.#limit - this.#count) }
+        : { kind: "exactly", keys: options.expectedCount };
+    const reply = await this.#source.caller.change<"delete-range">(
+      () => fenced({ kind: "delete-range", ...this.#interval, extent }, options),
+      this.#request(id),
+    );
+    this.#count += reply.count;
+    return reply;
   }
 
   async #spread(): Promise<DeleteRangeReply> {
@@ -128,20 +129,19 @@ class RangeDelete {
     return { ...reply, count: this.#count + reply.count };
   }
 
-  #request(): ChangeOptions {
-    const { requester, signal, requestId, identity } = this.#options;
+  #request(id: IdOptions = {}): ChangeOptions {
+    const { requester, signal } = this.#options;
     return {
       timeoutMs: Math.max(1, this.#endMs - this.#source.nowMs()),
       // A busy client drops the requests of a requester that has gone, which would leave the range half deleted.
       requester: this.#count === 0 ? requester : undefined,
       ...(signal === undefined ? {} : { signal }),
-      ...(requestId === undefined ? {} : { requestId }),
-      ...(identity === undefined ? {} : { identity }),
+      ...id,
     };
   }
 }
 
-function limitOf({ expectedCount, limit, requestId, identity, stepKeys }: DeleteRangeOptions): number {
+function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number {
   if (stepKeys !== undefined && !(wholeNumber(stepKeys, "stepKeys") >= 1 && stepKeys <= TXN_KEYS_MAX))
     throw misuse(`stepKeys must be from 1 to ${TXN_KEYS_MAX}, not ${stepKeys}`);
   if (expectedCount !== undefined) {
@@ -149,9 +149,6 @@ function limitOf({ expectedCount, limit, requestId, identity, stepKeys }: Delete
     return wholeNumber(expectedCount, "expectedCount");
   }
   const keys = limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(limit, "limit");
-  // A request id belongs to one request, whose content is fixed.
-  if ((requestId ?? identity) !== undefined && keys > SLOT_KEYS_MAX)
-    throw misuse(`a request id needs an expectedCount, or a limit of at most ${SLOT_KEYS_MAX} keys`);
   if (keys === 0) throw misuse("a limit of 0 deletes nothing; pass at least 1");
   return keys;
 }

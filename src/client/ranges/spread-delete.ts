@@ -13,10 +13,11 @@ import type { Caller } from "../calls/caller.ts";
 import { pause } from "../calls/pause.ts";
 import type { Section, Share } from "../calls/sections.ts";
 import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { IdOptions } from "../calls/writer.ts";
 import type { RequestOptions } from "../options.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
-import { clearOperation, ignoreOlderCluster } from "./clear.ts";
+import { clearOperation, clearOrStep } from "./clear.ts";
 import type { Ranges } from "./ranges.ts";
 
 export interface SpreadDeleteSource {
@@ -70,8 +71,9 @@ export class SpreadDelete {
         servedBy,
       };
     } catch (error) {
-      throw this.#isDoubtful && error instanceof KvdError
-        ? new KvdError({ ...error.failure, outcome: "unknown" })
+      // The id of one group's command cannot repeat the whole delete, so the error has none.
+      throw error instanceof KvdError
+        ? new KvdError({ ...error.failure, ...(this.#isDoubtful && { outcome: "unknown" }) })
         : error;
     } finally {
       this.#deadline.end();
@@ -129,10 +131,15 @@ export class SpreadDelete {
   async #deleteShare(share: Share, { limit, stepKeys }: SpreadExtent): Promise<Section[]> {
     let start: Uint8Array | undefined = share.start;
     try {
-      if (this.count >= limit || (await this.#clear(share, { limit: limit - this.count, stepKeys })))
-        return [];
+      if (this.count >= limit) return [];
+      const stepLimit = (): number => Math.min(SLOT_KEYS_MAX, limit - this.count);
+      start = await clearOrStep(
+        {},
+        (id) => this.#clear(share, { limit: limit - this.count, stepKeys }, id),
+        (id) => this.#step(share, stepLimit(), id),
+      );
       while (start !== undefined && this.count < limit)
-        start = await this.#step({ ...share, start }, Math.min(SLOT_KEYS_MAX, limit - this.count));
+        start = await this.#step({ ...share, start }, stepLimit());
       return [];
     } catch (error) {
       this.#isDoubtful ||= error instanceof KvdError && error.failure.outcome === "unknown";
@@ -141,24 +148,27 @@ export class SpreadDelete {
     }
   }
 
-  /** False in a cluster with an earlier release. */
-  async #clear(share: Share, extent: Omit<SpreadExtent, "isExact">): Promise<boolean> {
+  /** Like `#step`, but it leaves nothing for a next one. */
+  async #clear(share: Share, extent: Omit<SpreadExtent, "isExact">, id: IdOptions): Promise<undefined> {
     const operation = clearOperation(share, {
       ...extent,
       scope: share.scope && encodeShape(SCOPE, share.scope),
     });
-    const reply = await this.#send(operation, share.group).catch(ignoreOlderCluster);
-    if (reply?.lastKey !== undefined) this.lastKeys.push(reply.lastKey);
-    return reply !== undefined;
+    const { lastKey } = await this.#send(operation, share.group, id);
+    if (lastKey !== undefined) this.lastKeys.push(lastKey);
   }
 
   /** Returns the key at which the next step begins. */
-  async #step({ start, end, group, scope }: Share, limit: number): Promise<Uint8Array | undefined> {
+  async #step(
+    { start, end, group, scope }: Share,
+    limit: number,
+    id: IdOptions = {},
+  ): Promise<Uint8Array | undefined> {
     const operation: OperationOf<"delete-range" | "delete-shards"> =
       scope === undefined
         ? { kind: "delete-range", start, end, extent: { kind: "up-to", keys: limit } }
         : { kind: "delete-shards", start, end, limit, scope: encodeShape(SCOPE, scope) };
-    const reply = await this.#send(operation, group);
+    const reply = await this.#send(operation, group, id);
     if (reply.kind === "delete-shards") return reply.nextKey;
     return reply.more ? start : undefined;
   }
@@ -166,10 +176,11 @@ export class SpreadDelete {
   async #send<Kind extends "clear-range" | "delete-range" | "delete-shards">(
     operation: OperationOf<Kind>,
     group: GroupId,
+    id: IdOptions,
   ) {
     const reply = await this.#source.caller
       .in(group)
-      .change<Kind>(() => operation, this.#deadline.concurrentRequest);
+      .change<Kind>(() => operation, { ...this.#deadline.concurrentRequest, ...id });
     const counted = reply as Answered & { readonly count: number };
     this.#last = counted;
     this.count += counted.count;

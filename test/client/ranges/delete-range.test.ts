@@ -1,7 +1,8 @@
 import t from "tap";
+import { formatRequestId } from "../../../src/client/arguments/request-id.ts";
 import type { ChangeOptions, DeleteRangeOptions } from "../../../src/client/options.ts";
 import { type DeleteSource, deleteRange } from "../../../src/client/ranges/delete-range.ts";
-import { failure, KvdError } from "../../../src/core/base/errors.ts";
+import { type Failure, failure, KvdError } from "../../../src/core/base/errors.ts";
 import type { OperationOf } from "../../../src/core/kv/command.ts";
 
 const REQUEST_ID = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1 };
@@ -89,11 +90,12 @@ t.test("a request id belongs to one step", async (t) => {
   const once = store(500);
   t.match(await once.run({ prefix: "", limit: 100, requestId: REQUEST_ID }), { count: 100, more: true });
   t.equal(once.asked.length, 1);
-  await t.rejects(
-    once.run({ prefix: "", requestId: REQUEST_ID }),
-    /expectedCount, or a limit of at most 10000/,
+  const large = store(25_000);
+  t.match(await large.run({ prefix: "", requestId: REQUEST_ID }), { count: 10_000, more: true });
+  t.same(
+    large.asked.map(({ options }) => options.requestId),
+    [REQUEST_ID],
   );
-  await t.rejects(once.run({ prefix: "", limit: 10_001, requestId: REQUEST_ID }), /at most 10000/);
 });
 
 t.test(
@@ -131,11 +133,18 @@ t.test("a delete is one command, and has succeeded even if the wait for its last
   const kinds: string[] = [];
   const change: Change = async (make) => {
     kinds.push(make().kind);
-    return { revision: 7, count: 500_000, more: false, lastKey: Uint8Array.of(1), servedBy: "n1" };
+    return {
+      kind: "clear-range",
+      revision: 7,
+      count: 500_000,
+      more: false,
+      lastKey: Uint8Array.of(1),
+      servedBy: "n1",
+    };
   };
   const run = (get: DeleteSource["get"]) => deleteRange({ prefix: "" }, sourceOf(change, { get }));
   const reply = { count: 500_000, before: 6, more: false, servedBy: "n1" };
-  t.strictSame(await run(async () => ({ revision: 56 })), { ...reply, revision: 56 });
+  t.strictSame(await run(async () => ({ revision: 56 })), { ...reply, revision: 7 });
   t.strictSame(await run(() => Promise.reject(new Error("timed out"))), { ...reply, revision: 7 });
   t.same(kinds, ["clear-range", "clear-range"]);
 });
@@ -149,4 +158,43 @@ t.test("a repeat under the request id of a failed delete has the content of the 
   await deleteRange({ prefix: "a", limit: 10_000 }, source);
   await deleteRange({ prefix: "a", limit: 10_000, requestId: REQUEST_ID }, source);
   t.same(sent, [sent[1], { ...sent[0], kind: "delete-range" }]);
+});
+
+/** A cluster that refuses the first commands for these reasons, and executes the next one. */
+function refusing(...reasons: readonly Failure[]) {
+  const sent: [kind: string, id: unknown][] = [];
+  const source = sourceOf(async (make, { requestId }) => {
+    const { kind } = make();
+    const reason = reasons[sent.push([kind, requestId]) - 1];
+    if (reason !== undefined) throw new KvdError(reason, formatRequestId(REQUEST_ID));
+    return { kind, revision: 7, count: 3, more: false };
+  }, {});
+  return { sent, source };
+}
+
+const REFUSED_IN_DOUBT = failure("bad_request", "unknown", "a member runs an earlier version");
+const REUSED = failure("sequence_reused", "not_applied", "the id belongs to another request");
+
+t.test(
+  "if an older cluster refuses the command after a lost attempt, the step goes under its id",
+  async (t) => {
+    const { sent, source } = refusing(REFUSED_IN_DOUBT);
+    t.match(await deleteRange({ prefix: "a" }, source), { count: 3, before: 6 });
+    t.same(sent, [
+      ["clear-range", undefined],
+      ["delete-range", REQUEST_ID],
+    ]);
+  },
+);
+
+t.test("if the lost attempt was executed after all, the delete gets its answer", async (t) => {
+  const { sent, source } = refusing(REFUSED_IN_DOUBT, REUSED);
+  t.match(await deleteRange({ prefix: "a" }, source), { count: 3, before: 6 });
+  t.same(sent.at(-1), ["clear-range", REQUEST_ID]);
+});
+
+t.test("a repeat after the upgrade gets the answer of the step that was sent before it", async (t) => {
+  const { sent, source } = refusing(REUSED);
+  t.match(await deleteRange({ prefix: "a", requestId: REQUEST_ID }, source), { count: 3, before: 6 });
+  t.same(sent.at(-1), ["delete-range", REQUEST_ID]);
 });

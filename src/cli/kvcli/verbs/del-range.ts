@@ -1,10 +1,13 @@
 import type { Options } from "yargs";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
+import type { DeleteRangeReply } from "../../../client/replies.ts";
+import { KvdError } from "../../../core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
+import { ConfirmedChangeError } from "../../shared/program/error-report.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -57,8 +60,9 @@ export async function deleteRange(run: Run): Promise<Result> {
     );
   }
   return withClient(run, async (client) => {
-    const confirmed = isGuarded ? options : await confirm(run, client, options);
-    const { count, revision, more, before } = await client.deleteRange(confirmed);
+    const { count, revision, more, before } = await (isGuarded
+      ? client.deleteRange(options)
+      : deleteConfirmed(run, client, options));
     if (count > 0) await tellUndo(run, client, before);
     return {
       kind: "del-range",
@@ -88,11 +92,8 @@ function rangeOptionsOf(args: Arguments): DeleteRangeOptions {
   const limit = args.integer("limit", 1, LIMIT_MAX);
   if (expectedCount !== undefined && limit !== undefined)
     throw usageError("--expect-count and --limit exclude each other");
-  const change = fencedOptionsOf(args);
-  if (change.requestId !== undefined && expectedCount === undefined && (limit ?? LIMIT_MAX) > SLOT_KEYS_MAX)
-    throw usageError(`--request-id needs --expect-count, or a --limit of at most ${SLOT_KEYS_MAX}`);
   return {
-    ...change,
+    ...fencedOptionsOf(args),
     ...intervalOf(args),
     ...(expectedCount === undefined ? {} : { expectedCount }),
     ...(limit === undefined ? {} : { limit }),
@@ -131,11 +132,21 @@ async function held(client: Client, options: DeleteRangeOptions): Promise<Held> 
 }
 
 /** Asks the user, and adds the confirmed count as a guard if the range fits in one request. */
-async function confirm(run: Run, client: Client, options: DeleteRangeOptions): Promise<DeleteRangeOptions> {
+async function deleteConfirmed(
+  run: Run,
+  client: Client,
+  options: DeleteRangeOptions,
+): Promise<DeleteRangeReply> {
   const found = await held(client, options);
   await demandYes(run.terminal, `delete ${describe(found)}?`, "nothing was deleted");
-  if (options.limit !== undefined || found.count > SLOT_KEYS_MAX) return options;
-  return { ...options, expectedCount: found.count };
+  // A repeat must have the content of the first attempt, whatever the range holds now.
+  const hasGuard = (options.limit ?? options.requestId) === undefined && found.count <= SLOT_KEYS_MAX;
+  const words = hasGuard ? ["--expect-count", `${found.count}`] : ["--yes"];
+  return client
+    .deleteRange(hasGuard ? { ...options, expectedCount: found.count } : options)
+    .catch((error: unknown) => {
+      throw error instanceof KvdError ? new ConfirmedChangeError(error, words) : error;
+    });
 }
 
 function dryRun(found: Held): Result {

@@ -30,6 +30,16 @@ export class Interrupted extends ProgramError {
   }
 }
 
+/** A change that depended on what the user confirmed on a terminal. A retry needs these words in place of that answer. */
+export class ConfirmedChangeError extends KvdError {
+  readonly words: readonly string[];
+
+  constructor({ failure, requestId }: KvdError, words: readonly string[]) {
+    super(failure, requestId);
+    this.words = words;
+  }
+}
+
 /** Reports the error on stderr and returns its exit status. */
 export function reportError(program: CommandTree, error: unknown, { argv, terminal }: Reported): ExitCode {
   const explained = explainError(program, error, argv);
@@ -72,12 +82,17 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
   const doubt = `outcome unknown: ${message}`;
   if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
-  const again = [program.name, ...withRequestId(argv, requestId).map(quoteWord)].join(" ");
+  const answer = error instanceof ConfirmedChangeError ? error.words : [];
+  const again = [program.name, ...withRequestId(argv, requestId, answer).map(quoteWord)].join(" ");
   return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
 }
 
 /** Sets `--request-id` in a command line. It must come before any `--`, which ends the options. */
-function withRequestId(argv: readonly string[], requestId: string): readonly string[] {
+function withRequestId(
+  argv: readonly string[],
+  requestId: string,
+  others: readonly string[],
+): readonly string[] {
   const kept: string[] = [];
   for (let index = 0; index < argv.length; index++) {
     const word = argv[index] as string;
@@ -85,7 +100,7 @@ function withRequestId(argv: readonly string[], requestId: string): readonly str
     else if (!word.startsWith("--request-id=")) kept.push(word);
   }
   const end = kept.indexOf("--");
-  kept.splice(end === -1 ? kept.length : end, 0, "--request-id", requestId);
+  kept.splice(end === -1 ? kept.length : end, 0, ...others, "--request-id", requestId);
   return kept;
 }
 

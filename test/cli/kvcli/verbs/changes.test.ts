@@ -103,6 +103,17 @@ t.test("an interactive user is asked, and only the confirmed keys are deleted", 
   t.match(await kvcliWith({ typed: "Yes" }, "del", "--prefix", "ask/"), { status: 0, stdout: /^3 keys/ });
 });
 
+t.test("a repeated range delete gets its first answer, and spares newer keys", async (t) => {
+  await fill("twice/", 3);
+  const argv = ["del", "--prefix", "twice/", "--request-id", `${"cd".repeat(16)}:1:${Date.now() + 60_000}`];
+  const { stdout } = await kvcli(...argv, "--yes");
+  t.match(stdout, /^3 keys/);
+  await kvcli("put", "twice/new", "v");
+  t.match(await kvcli(...argv, "--yes"), { status: 0, stdout });
+  t.match(await kvcliWith({ typed: "y" }, ...argv), { status: 0, stdout });
+  t.equal((await kvcli("get", "twice/new")).stdout, "v");
+});
+
 t.test("options that do not apply to a range, and a range without an end, are usage errors", async (t) => {
   for (const argv of [
     ["del"],
@@ -115,7 +126,6 @@ t.test("options that do not apply to a range, and a range without an end, are us
     ["del", "--range", "b"],
     ["del", "--prefix", "a", "--expect-count", "1", "--limit", "1"],
     ["del", "--prefix", "a", "--expect-count", "10001"],
-    ["del", "--prefix", "a", "--yes", "--request-id", `${"0".repeat(32)}:1:2`],
   ])
     t.match(await kvcli(...argv), { status: 2, stdout: "", stderr: /^kvcli: [^\n]+\n$/ }, argv.join(" "));
 });

@@ -4,6 +4,7 @@ import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import type { Run } from "../../../../src/cli/shared/program/command.ts";
+import { ConfirmedChangeError } from "../../../../src/cli/shared/program/error-report.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
@@ -170,6 +171,17 @@ t.test("an unknown outcome is status 4 and says how to repeat the command safely
   );
   const dashed = await run(program, "put", "--", "k", "--v");
   t.match(dashed.stderr, `kvcli put --request-id ${id} -- k --v`);
+});
+
+t.test("the retry of a change that the user has confirmed names what was confirmed", async (t) => {
+  const lost = new KvdError(failure("timeout", "unknown", "no answer"), "ID");
+  const program = programWith(() => {
+    throw new ConfirmedChangeError(lost, ["--expect-count", "3"]);
+  });
+  t.match(
+    (await run(program, "put", "k", "v")).stderr,
+    /: kvcli put k v --expect-count 3 --request-id ID\n$/,
+  );
 });
 
 t.test("a repetition is advised only where it can succeed", async (t) => {
