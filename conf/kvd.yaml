@@ -121,7 +121,7 @@ security: auto
   # ca: /etc/kvd/clients-ca.crt
 
   # Revoked client certificates, like etcd's --client-crl-file. A change also ends their open connections.
-  # A file in DER or PEM form; by default none.
+  # A file of up to 256 MiB in DER or PEM form; by default none.
   # crl: /etc/kvd/clients.crl
 
   # A client certificate must be valid for one of these, like etcd's --client-cert-allowed-hostname.

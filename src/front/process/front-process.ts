@@ -35,6 +35,8 @@ const system = {
   crypto: new SystemCrypto(),
 };
 const ports: Port[] = [];
+/** By subject. */
+const alarms = new Map<string, string>();
 /** Those who wait for the node's answer on each topic. They share one question. */
 const askers: { readonly [Asked in Topic]: ((answer: Answers[Asked]) => void)[] } = {
   view: [],
@@ -49,7 +51,7 @@ const log: Log = (...line) => void send({ kind: "log", line });
 
 function ask<Asked extends Topic>(topic: Asked): Promise<Answers[Asked]> {
   if (askers[topic].length === 0)
-    send({ kind: "ask", topic, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
+    send({ kind: "ask", topic, alarms, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
   return new Promise((resolve) => askers[topic].push(resolve));
 }
 
@@ -91,15 +93,21 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log("error", `${name}_fault`, { detail: detail.replaceAll("\n", " | ") });
   };
-  const port = await listen(config, paths && readTls(paths), { ...front, onFault });
+  const pair = paths && readTls(paths);
+  const port = await listen(config, pair, { ...front, onFault });
   ports.push(port);
-  if (paths === undefined) return;
+  if (paths === undefined || pair === undefined) return;
   watchTls(paths, front.timers, {
-    onPair: (pair) => {
-      port.renewTls(pair);
+    pair,
+    onPair: (renewed) => {
+      port.renewTls(renewed);
       log("info", `${name}_certificate_renewed`, { cert: paths.cert });
     },
     onProblem: (reason) => log("error", `${name}_certificate_kept`, { reason }),
+    onListProblem: (reason) => {
+      if (reason === undefined) alarms.delete("tls.crl");
+      else alarms.set("tls.crl", `tls.crl is unusable, so newly revoked clients still get in: ${reason}`);
+    },
   });
 }
 

@@ -67,6 +67,11 @@ export type ToFront =
 export type FromFront =
   | { readonly kind: "listening" }
   | { readonly kind: "failed"; readonly code: string; readonly reason: string }
-  /** `figures` are for the node's status. */
-  | { readonly kind: "ask"; readonly topic: Topic; readonly figures: ReadonlyMap<string, number> }
+  /** `figures` and `alarms` are for the node's status. The alarms are all that last, by subject. */
+  | {
+      readonly kind: "ask";
+      readonly topic: Topic;
+      readonly figures: ReadonlyMap<string, number>;
+      readonly alarms: ReadonlyMap<string, string>;
+    }
   | { readonly kind: "log"; readonly line: Parameters<Log> };

@@ -1,4 +1,5 @@
 import { statSync } from "node:fs";
+import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import type { TlsPaths } from "../../node/settings/tls-config.ts";
 import {
@@ -53,43 +54,81 @@ function authoritiesIn(path: string): string {
 }
 
 function revokedIn(path: string): Revocations {
-  const lists = revocationListsIn(path);
   try {
+    const lists = revocationListsIn(path);
     if (lists.length > 0) return new Revocations(lists);
   } catch (error) {
+    if (error instanceof ProgramError) throw error;
     throw tlsProblem(`'${path}' is not a whole revocation list; copy the file again`, error);
   }
   throw tlsProblem(`'${path}' has no revocation list in DER or PEM form; openssl ca -gencrl makes one`);
 }
 
+interface TlsWatcher {
+  /** What the port has now. */
+  readonly pair: TlsPair;
+  onPair(pair: TlsPair): void;
+  /** Why the new certificate, key or authorities are unusable. */
+  onProblem(message: string): void;
+  /** The same for the revocation list. Undefined once it is usable again. */
+  onListProblem(message: string | undefined): void;
+}
+
 /**
- * Polls the files. Once they have stopped changing, calls `onPair` with the new pair. While they are unusable it tries
- * again, because a change of their rights or of their directory may be all that they need, and calls `onProblem` once.
+ * Polls the files, and calls `onPair` after each change. The revocation list is followed by itself, so that an unusable
+ * certificate does not hold back a revocation, nor an unusable list a renewal.
  */
-export function watchTls(
-  paths: TlsPaths,
-  timers: Timers,
-  { onPair, onProblem }: { onPair: (pair: TlsPair) => void; onProblem: (message: string) => void },
-): Timer {
+export function watchTls({ crl, ...own }: TlsPaths, timers: Timers, watcher: TlsWatcher): Timer {
+  let { pair } = watcher;
+  const renew = (part: Partial<TlsPair>): void => {
+    watcher.onPair({ ...pair, ...part });
+    pair = { ...pair, ...part };
+  };
+  const looks = [follow(filesOf(own), () => renew(renewalIn(own)), watcher.onProblem)];
+  if (crl !== undefined) {
+    const load = (): void => {
+      renew({ revoked: revokedIn(crl) });
+      watcher.onListProblem(undefined);
+    };
+    looks.push(follow([crl], load, watcher.onListProblem));
+  }
+  return timers.every(LOOK_MS, () => {
+    for (const look of looks) look();
+  });
+}
+
+function renewalIn(paths: TlsPaths): TlsPair {
+  for (const path of filesOf(paths)) refuseSpecialFile(path);
+  const pair = readTls(paths);
+  const flaw = flawOf(pair);
+  if (flaw !== undefined) throw tlsProblem(`the certificate '${paths.cert}' is unusable: ${flaw}`);
+  return pair;
+}
+
+/**
+ * Returns a function that looks at the files, and calls `load` once they have stopped changing. While `load` throws it
+ * tries again, because a change of their rights or of their directory may be all that they need, and calls `onProblem` once.
+ */
+function follow(
+  paths: readonly string[],
+  load: () => void,
+  onProblem: (message: string) => void,
+): () => void {
   let taken: string | undefined = marksOf(paths);
   let seen = taken;
   let told: string | undefined;
-  return timers.every(LOOK_MS, () => {
+  return () => {
     const marks = marksOf(paths);
     const isSettled = marks === seen;
     seen = marks;
     if (marks === taken || !isSettled) return;
     try {
-      for (const path of filesOf(paths)) refuseSpecialFile(path);
-      const pair = readTls(paths);
-      const flaw = flawOf(pair);
-      if (flaw !== undefined) throw tlsProblem(`the certificate '${paths.cert}' is unusable: ${flaw}`);
-      onPair(pair);
+      load();
       [taken, told] = [marks, undefined];
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       if (message !== told) onProblem(message);
       [taken, told] = [undefined, message];
     }
-  });
+  };
 }

@@ -64,6 +64,7 @@ export class FrontSupervisor {
   #life: Life | undefined;
   /** Watches the running process, or waits to start the next one. */
   #timer: Timer | undefined;
+  #alarms: ReadonlyMap<string, string> = new Map();
   #restarts = 0;
   #restartMs = RESTART_MS_MIN;
   /** Set while `open` or `close` waits. The process is then not started again when it ends. */
@@ -180,12 +181,20 @@ export class FrontSupervisor {
         return void life.child.kill("SIGKILL");
       case "ask":
         life.figures = message.figures;
+        this.#showAlarms(message.alarms);
         return void this.#answer(life, message.topic);
       case "log":
         return this.#log(...message.line);
       default:
         return unreachable(message);
     }
+  }
+
+  #showAlarms(lasting: ReadonlyMap<string, string>): void {
+    const alarms = this.#node?.node.alarms;
+    for (const subject of this.#alarms.keys()) if (!lasting.has(subject)) alarms?.clear(subject);
+    for (const [subject, text] of lasting) alarms?.raise(subject, text);
+    this.#alarms = lasting;
   }
 
   #onEnd(how: string, lastWords = ""): void {

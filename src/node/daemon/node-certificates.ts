@@ -1,6 +1,12 @@
 import type { X509Certificate } from "node:crypto";
 import { shortCrc32 } from "../../core/base/crc32.ts";
-import { flawOf, marksOf, publicTextOf, revocationListsIn } from "../../system/certificates/files.ts";
+import {
+  filesOf,
+  flawOf,
+  marksOf,
+  publicTextOf,
+  revocationListsIn,
+} from "../../system/certificates/files.ts";
 import {
   certificatesIn,
   expiryDayOf,
@@ -17,6 +23,11 @@ import { replaceFile } from "../storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
 
 type Settings = Pick<Config, "data_dir" | "tls" | "http">;
+
+/** Longer revocation lists do not travel to a new member, because they would not fit in its file of authorities. */
+const SENT_LISTS_BYTES_MAX = 512 * 1024;
+/** Members compare only the end of a longer list, which has its signature. */
+const COMPARED_BYTES = 1024 * 1024;
 
 /** A node's certificates as operators see and renew them. The ports load the files themselves. */
 export class NodeCertificates implements CertificateFile {
@@ -53,7 +64,7 @@ export class NodeCertificates implements CertificateFile {
   /** When the first certificate and authority expire, in ms since 1970, and checksums. Files are read only after a change. */
   figures(): ReadonlyMap<string, number> {
     const all = this.#allPaths();
-    const marks = all.map(marksOf).join();
+    const marks = marksOf(all.flatMap(filesOf));
     if (marks === this.#known.marks) return this.#known.figures;
     const figures = new Map<string, number>();
     const lower = (name: string, one: X509Certificate | undefined): void => {
@@ -74,16 +85,22 @@ export class NodeCertificates implements CertificateFile {
   }
 }
 
-/** A file that is unusable counts as empty, as in `chainOf`. */
 function trustOf({ cert, ca, crl }: TlsPaths): ClientTrust {
-  const lists = (path: string) =>
-    revocationListsIn(path).map(
-      (list) => `-----BEGIN X509 CRL-----\n${list.toString("base64")}\n-----END X509 CRL-----\n`,
-    );
+  const lists = listsOf(crl);
+  const isShort = lists.reduce((bytes, list) => bytes + list.length, 0) <= SENT_LISTS_BYTES_MAX;
   return {
     ca: ca === cert ? undefined : authoritiesOf(ca).join(""),
-    crl: crl === undefined ? undefined : orNone(() => lists(crl)).join(""),
+    crl: crl && (isShort ? lists.map(pemOf).join("") : ""),
   };
+}
+
+/** A file that is unusable counts as empty, as in `chainOf`. */
+function listsOf(path: string | undefined): readonly Buffer[] {
+  return path === undefined ? [] : orNone(() => revocationListsIn(path));
+}
+
+function pemOf(list: Buffer): string {
+  return `-----BEGIN X509 CRL-----\n${list.toString("base64")}\n-----END X509 CRL-----\n`;
 }
 
 /** What members must agree on, in a form that does not depend on how their files are saved. */
@@ -91,7 +108,9 @@ function comparedTexts(paths: TlsPaths | undefined): readonly (readonly [string,
   return Object.entries({
     issuer_checksum: (paths && chainOf(paths)[0]?.issuer) ?? "",
     client_authorities_checksum: [...new Set(authoritiesOf(paths?.ca).map(String))].sort().join(""),
-    revocations_checksum: (paths && trustOf(paths).crl) ?? "",
+    revocations_checksum: listsOf(paths?.crl)
+      .map((list) => pemOf(list.subarray(-COMPARED_BYTES)))
+      .join(""),
   });
 }
 

@@ -181,6 +181,11 @@ export class KvdNode {
     return { get: (id) => principals.resolved(id), timeMs: time.timeMs, ageMs: queries.ageMs };
   }
 
+  /** For the problems that only the daemon or its front can see. */
+  get alarms(): Pick<Alarms, "raise" | "clear"> {
+    return this.#context.alarms;
+  }
+
   /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
   forDoor(): {
     readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];

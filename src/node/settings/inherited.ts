@@ -10,6 +10,8 @@ import { replaceFile } from "../storage/directory/text-files.ts";
 const SETTINGS_FILE = "inherited.yaml";
 /** The members' authorities of client certificates, and their revocation list. */
 export const TRUST_FILE = "inherited.pem";
+/** The place for a revocation list that was too long to travel. Until the operator copies it there, the node does not start. */
+export const LIST_FILE = "inherited.crl";
 const HEAD =
   "# How the other members served clients when this node was added. Each of its own settings overrides these.\n";
 
@@ -44,6 +46,7 @@ export const OWN_ADDRESS = "on for one address";
 /** The PEM texts of a node's `tls.ca` and `tls.crl`. `ca` is undefined if its own certificate's authorities serve. */
 export interface ClientTrust {
   readonly ca: string | undefined;
+  /** Empty if the node has a list that it cannot send. */
   readonly crl: string | undefined;
 }
 

@@ -4,12 +4,16 @@ import { createSecureContext } from "node:tls";
 import { localError, type ProgramError } from "../../core/base/program-error.ts";
 import { TextError, Utf8Converter } from "../../core/base/saved-text.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
+import { elementAt, TAGS } from "./der.ts";
 import type { TlsPair } from "./trust.ts";
 
 /** Far more than any chain of certificates. */
-const FILE_BYTES_MAX = 1024 * 1024;
-const DER_SEQUENCE = 0x30;
+const CERTIFICATES = { what: "certificates or a key", mibMax: 1 };
+/** Millions of entries. A port keeps the lists in memory. */
+const LISTS = { what: "revocation lists", mibMax: 256 };
 const PEM_CRL = /-----BEGIN X509 CRL-----([^-]*)/g;
+/** cfssl writes base64 without the lines around it. */
+const BARE_CRL = /^(M[^-]*)$/g;
 
 /** The paths of a port's files. */
 interface Files {
@@ -44,19 +48,28 @@ export function mismatchOf({ cert, key }: TlsPair): string | undefined {
   }
 }
 
-/** As DER. Throws a ProgramError. */
+/** As DER. Throws a ProgramError, or a RangeError if a list in DER is cut off. */
 export function revocationListsIn(path: string): readonly Buffer[] {
   refuseSpecialFile(path);
-  const bytes = bytesOf(path);
-  const isDer = bytes[0] === DER_SEQUENCE && !bytes.includes("-----BEGIN");
-  return isDer
-    ? [bytes]
-    : [...textOf(path).matchAll(PEM_CRL)].map(([, body = ""]) => Buffer.from(body, "base64"));
+  const bytes = bytesOf(path, LISTS);
+  if (bytes[0] !== TAGS.sequence || bytes.includes("-----BEGIN")) {
+    const text = textOf(path, bytes);
+    return [...text.matchAll(PEM_CRL), ...text.matchAll(BARE_CRL)].map(([, body = ""]) =>
+      Buffer.from(body, "base64"),
+    );
+  }
+  const lists: Buffer[] = [];
+  for (let rest = bytes; rest[0] === TAGS.sequence; ) {
+    const { end } = elementAt(rest, 0);
+    lists.push(rest.subarray(0, end));
+    rest = rest.subarray(end);
+  }
+  return lists;
 }
 
 /** A text that changes whenever one of the files does. */
-export function marksOf(paths: Files): string {
-  return filesOf(paths)
+export function marksOf(paths: readonly string[]): string {
+  return paths
     .map(statsOf)
     .map((stats) => (stats === undefined ? "-" : `${stats.ino} ${stats.size} ${stats.mtimeMs}`))
     .join(" ");
@@ -81,20 +94,18 @@ export function refuseSpecialFile(path: string): void {
 }
 
 /** Decodes as Latin-1: PEM blocks are ASCII, and comments around them may use any code page. */
-export function textOf(path: string): string {
+export function textOf(path: string, bytes = bytesOf(path, CERTIFICATES)): string {
   try {
     const converter = new Utf8Converter();
-    return Buffer.concat([converter.push(bytesOf(path)), converter.end()]).toString("latin1");
+    return Buffer.concat([converter.push(bytes), converter.end()]).toString("latin1");
   } catch (error) {
     throw error instanceof TextError ? tlsProblem(`${path}: ${error.message}`, error) : error;
   }
 }
 
-function bytesOf(path: string): Buffer {
-  if ((statsOf(path)?.size ?? 0) > FILE_BYTES_MAX)
-    throw tlsProblem(
-      `'${path}' is larger than 1 MiB, which is too much for certificates, a key or a revocation list`,
-    );
+function bytesOf(path: string, { what, mibMax }: typeof LISTS): Buffer {
+  if ((statsOf(path)?.size ?? 0) > mibMax * 2 ** 20)
+    throw tlsProblem(`'${path}' is larger than ${mibMax} MiB, which is too much for ${what}`);
   try {
     return readFileSync(path);
   } catch (error) {

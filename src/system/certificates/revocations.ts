@@ -1,75 +1,143 @@
-import type { X509Certificate } from "node:crypto";
+import { verify, type X509Certificate } from "node:crypto";
+import { type Element, elementAt, partsOf, TAGS } from "./der.ts";
 
-// This file walks DER itself. The ASN.1 library drops all entries of a list without `nextUpdate`, and it would hold up
-// the node for seconds on a long list.
-
-const INTEGER = 0x02;
-const SEQUENCE = 0x30;
-const LONG_LENGTH = 0x80;
+/** Null is for Ed25519, which hashes by itself. */
+const DIGESTS = ["sha256", "sha384", "sha512", "sha1", null];
+/** The DER of the extension `certificateIssuer`, by which a list speaks for other issuers than its signer. */
+const OTHER_ISSUER = Buffer.from("0603551d1d", "hex");
+/** An entry has at least a serial number and a time. */
+const ENTRY_BYTES_MIN = 20;
 
 /**
  * The certificates that revocation lists name (RFC 5280, section 5). As in etcd, a list counts even if it is out of date
  * or its signature is wrong, since it can only refuse. OpenSSL's own check would then lock every client out.
  */
 export class Revocations {
-  /** By serial number: the issuers of the lists that have it. */
-  readonly #issuers = new Map<string, readonly Buffer[]>();
+  readonly #lists: readonly RevocationList[];
 
-  /** Takes lists as DER. Throws if one is damaged. */
+  /** Takes lists as DER, and keeps the buffers. Throws a RangeError if one is damaged. */
   constructor(lists: readonly Buffer[]) {
-    for (const der of lists) {
-      const [, issuer, entries] = contentsOf(SEQUENCE, signedPart(der));
-      if (issuer === undefined) throw new RangeError("the list has no issuer");
-      for (const [tag, entry] of elementsOf(entries ?? Buffer.of())) {
-        // The third sequence of a certificate, which an operator may name by mistake, holds two times.
-        if (tag !== SEQUENCE) throw new RangeError("an entry is no sequence");
-        const serial = serialIn(entry);
-        this.#issuers.set(serial, [...(this.#issuers.get(serial) ?? []), issuer]);
-      }
-    }
+    this.#lists = lists.map((der) => new RevocationList(der));
   }
 
   /**
    * Whether a client's certificate, or an authority above it, is revoked. etcd compares only serial numbers. But two
-   * issuers may use the same serial number, so an authority counts as revoked only on a list from its own issuer.
+   * issuers may use the same serial number, so an authority counts as revoked only on a list that may be from its issuer.
    */
   hasAnyOf(chain: readonly X509Certificate[]): boolean {
-    return chain.some((one, depth) => {
-      const body = signedPart(one.raw);
-      const issuers = this.#issuers.get(serialIn(body));
-      if (issuers === undefined || depth === 0) return issuers !== undefined;
-      const [, issuer] = contentsOf(SEQUENCE, body);
-      return one.subject !== one.issuer && issuers.some((other) => issuer?.equals(other));
+    return chain.some(({ raw, subject, issuer }, depth) => {
+      const { body, issuerName } = signedParts(raw);
+      const serial = serialIn(raw, partsOf(raw, body, TAGS.integer)[0]);
+      const lists = this.#lists.filter((list) => list.has(serial));
+      if (depth === 0) return lists.length > 0;
+      return (
+        subject !== issuer &&
+        lists.some((list) => list.mayBeFrom(attributesOf(raw, issuerName), chain[depth + 1]))
+      );
     });
   }
 }
 
-/** The fields of a certificate or a list, without the signature. */
-function signedPart(der: Buffer): Buffer {
-  const [[tag, whole] = []] = elementsOf(der);
-  const [signed] = tag === SEQUENCE && whole ? contentsOf(SEQUENCE, whole) : [];
-  if (signed === undefined) throw new RangeError("nothing is signed");
-  return signed;
-}
+/** One list. It may have millions of entries, so they stay in its DER, and no object is kept for one. */
+class RevocationList {
+  readonly #der: Buffer;
+  readonly #parts: ReturnType<typeof signedParts>;
+  readonly #issuer: readonly string[];
+  readonly #isIndirect: boolean;
+  /** A hash table with linear probing. It holds the offsets of the serial numbers, and 0 in a free place. */
+  readonly #offsets: Uint32Array;
 
-function serialIn(fields: Buffer): string {
-  const [serial] = contentsOf(INTEGER, fields);
-  if (serial === undefined) throw new RangeError("a serial number is missing");
-  return serial.toString("hex").replace(/^0+/, "");
-}
-
-function contentsOf(wanted: number, der: Buffer): readonly Buffer[] {
-  return [...elementsOf(der)].flatMap(([tag, content]) => (tag === wanted ? [content] : []));
-}
-
-/** Throws a RangeError at an element that is cut off. */
-function* elementsOf(der: Buffer): Generator<readonly [tag: number, content: Buffer]> {
-  for (let at = 0; at < der.length; ) {
-    const first = der.readUInt8(at + 1);
-    const start = at + 2 + Math.max(0, first - LONG_LENGTH);
-    const end = start + (first < LONG_LENGTH ? first : der.readUIntBE(at + 2, first - LONG_LENGTH));
-    if (end > der.length) throw new RangeError("an element is cut off");
-    yield [der.readUInt8(at), der.subarray(start, end)];
-    at = end;
+  constructor(der: Buffer) {
+    this.#der = der;
+    this.#parts = signedParts(der);
+    this.#issuer = attributesOf(der, this.#parts.issuerName);
+    const { start = 0, end = 0 } = this.#parts.entries ?? {};
+    this.#isIndirect = der.subarray(start, end).includes(OTHER_ISSUER);
+    this.#offsets = new Uint32Array(2 * Math.ceil((end - start) / ENTRY_BYTES_MIN) + 1);
+    for (let at = start; at < end; ) {
+      const entry = elementAt(der, at);
+      // The third sequence of a certificate, which an operator may name by mistake, holds two times.
+      if (entry.tag !== TAGS.sequence || entry.end - at < ENTRY_BYTES_MIN - 2)
+        throw new RangeError("an entry is malformed");
+      this.#offsets[this.#placeOf(this.#serialAt(entry.start))] = entry.start;
+      at = entry.end;
+    }
   }
+
+  has(serial: Buffer): boolean {
+    return this.#offsets[this.#placeOf(serial)] !== 0;
+  }
+
+  /**
+   * Whether the list has this issuer's name, or its signature. Go's tools write a list's issuer anew, with other types of
+   * strings, in another order, and without the attributes that they do not know.
+   */
+  mayBeFrom(name: readonly string[], authority: X509Certificate | undefined): boolean {
+    if (this.#isIndirect || this.#issuer.every((attribute) => name.includes(attribute))) return true;
+    return authority !== undefined && DIGESTS.some((digest) => this.#isSignedBy(authority, digest));
+  }
+
+  #isSignedBy({ publicKey }: X509Certificate, digest: string | null): boolean {
+    const { body, signature } = this.#parts;
+    const signed = this.#der.subarray(body.at, body.end);
+    try {
+      // A string of bits begins with the count of its unused ones.
+      return verify(digest, signed, publicKey, this.#der.subarray(signature.start + 1, signature.end));
+    } catch {
+      // The key does not go with this digest.
+      return false;
+    }
+  }
+
+  /** The place that has this serial number, or else the free one for it. */
+  #placeOf(serial: Buffer): number {
+    let hash = 0;
+    for (const byte of serial) hash = Math.imul(hash ^ byte, 0x01000193);
+    for (let place = hash >>> 0; ; place++) {
+      place %= this.#offsets.length;
+      const offset = this.#offsets[place] as number;
+      if (offset === 0 || this.#serialAt(offset).equals(serial)) return place;
+    }
+  }
+
+  #serialAt(offset: number): Buffer {
+    return serialIn(this.#der, elementAt(this.#der, offset));
+  }
+}
+
+/** What certificates and lists have in common. In a certificate, `entries` is its validity. */
+function signedParts(der: Buffer) {
+  const whole = elementAt(der, 0);
+  const [body, , signature] = whole.tag === TAGS.sequence ? partsOf(der, whole) : [];
+  const [, issuerName, entries] = body === undefined ? [] : partsOf(der, body, TAGS.sequence);
+  if (body === undefined || issuerName === undefined || signature?.tag !== TAGS.bits)
+    throw new RangeError("nothing is signed");
+  return { body, issuerName, entries, signature };
+}
+
+/** Without leading zeros, which some tools add and others omit. */
+function serialIn(der: Buffer, integer: Element | undefined): Buffer {
+  if (integer?.tag !== TAGS.integer) throw new RangeError("a serial number is missing");
+  let { start } = integer;
+  while (start < integer.end && der[start] === 0) start++;
+  return der.subarray(start, integer.end);
+}
+
+/** A name's attributes as texts that ignore the type of string, the case and the spaces (RFC 5280, section 7.1). */
+function attributesOf(der: Buffer, name: Element): readonly string[] {
+  return partsOf(der, name, TAGS.set)
+    .flatMap((set) => partsOf(der, set))
+    .map((attribute) => {
+      const [type, value] = partsOf(der, attribute);
+      if (type === undefined || value === undefined) throw new RangeError("a name is malformed");
+      const text = textOf(der.subarray(value.start, value.end), value.tag).normalize("NFKC").toLowerCase();
+      return `${der.toString("hex", type.start, type.end)}=${text.replaceAll(/[\s\0]/g, "")}`;
+    });
+}
+
+/** The old types of string hold Latin-1 in practice. Among them is one with four bytes for a character, three of them zero. */
+function textOf(bytes: Buffer, tag: number): string {
+  if (tag === TAGS.wide) return Buffer.from(bytes).swap16().toString("utf16le");
+  const text = bytes.toString("utf8");
+  return text.includes("\ufffd") ? bytes.toString("latin1") : text;
 }

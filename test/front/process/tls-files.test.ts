@@ -6,7 +6,7 @@ import { ProgramError } from "../../../src/core/base/program-error.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { readTls, watchTls } from "../../../src/front/process/tls-files.ts";
 import { flawOf } from "../../../src/system/certificates/files.ts";
-import { issue } from "../../system/certificates/site.ts";
+import { issue, revocationList } from "../../system/certificates/site.ts";
 import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-tls-test-"));
@@ -43,6 +43,8 @@ t.test("a new pair is loaded once it stops changing, and a bad one is reported o
   const pairs: string[] = [];
   const problems: string[] = [];
   watchTls(paths, timers, {
+    pair: readTls(paths),
+    onListProblem: () => t.fail("there is no list"),
     onPair: ({ cert }) => pairs.push(cert),
     onProblem: (message) => problems.push(message),
   });
@@ -75,7 +77,12 @@ t.test("files that cannot be read are reported, and loaded once they can", async
   watchTls(
     paths,
     { every, after: every, soon: () => undefined },
-    { onPair: () => told.push("loaded"), onProblem: (message) => told.push(message) },
+    {
+      pair: readTls(paths),
+      onListProblem: () => t.fail("there is no list"),
+      onPair: () => told.push("loaded"),
+      onProblem: (message) => told.push(message),
+    },
   );
   const after = (change: () => void): string => {
     change();
@@ -132,3 +139,66 @@ t.test("an expired certificate does not replace the one in use", async (t) => {
   t.match(flawOf({ cert: expired, key: expired }), /^it expired on \d{4}-/);
   t.match(flawOf({ cert: good, key: expired }), /mismatch/);
 });
+
+t.test(
+  "a revocation list counts as DER, as PEM and as bare base64, also as the second of a file",
+  async (t) => {
+    write(TEST_CERT, TEST_KEY);
+    const crl = join(dir, "list");
+    const lost = issue("client", "lost");
+    const lists = [revocationList(issue("client", "other")), revocationList(lost)] as const;
+    const pem = (list: Buffer) =>
+      `-----BEGIN X509 CRL-----\n${list.toString("base64")}\n-----END X509 CRL-----\n`;
+    for (const content of [
+      Buffer.concat(lists),
+      lists.map(pem).join(""),
+      `${lists[1].toString("base64")}\n`,
+    ]) {
+      writeFileSync(crl, content);
+      t.equal(readTls({ ...paths, crl }).revoked?.hasAnyOf([lost.certificate]), true);
+    }
+    writeFileSync(crl, Buffer.concat(lists).subarray(0, -9));
+    t.throws(() => readTls({ ...paths, crl }), { message: /is not a whole revocation list/ });
+  },
+);
+
+t.test(
+  "an unusable certificate does not hold back a revocation, nor an unusable list a renewal",
+  async (t) => {
+    write(TEST_CERT, TEST_KEY);
+    const files = { ...paths, crl: join(dir, "list") };
+    const lost = issue("client", "lost");
+    writeFileSync(files.crl, revocationList(issue("client", "other")));
+    let look = (): void => undefined;
+    const every: Timers["every"] = (_ms, action) => {
+      look = action;
+      return { cancel: () => undefined };
+    };
+    let pair = readTls(files);
+    const listProblems: (string | undefined)[] = [];
+    watchTls(
+      files,
+      { every, after: every, soon: () => undefined },
+      {
+        pair,
+        onPair: (renewed) => {
+          pair = renewed;
+        },
+        onProblem: () => undefined,
+        onListProblem: (message) => listProblems.push(message),
+      },
+    );
+    const settled = (cert: string, list: Buffer | string) => {
+      write(cert, TEST_KEY);
+      writeFileSync(files.crl, list);
+      for (let count = 0; count < 4; count++) look();
+      return [pair.cert, pair.revoked?.hasAnyOf([lost.certificate]), listProblems.splice(0)];
+    };
+    t.strictSame(settled("damaged", revocationList(lost, 1)), [TEST_CERT, true, [undefined]]);
+    t.strictSame(settled(`${TEST_CERT}\n`, "damaged"), [
+      `${TEST_CERT}\n`,
+      true,
+      [`'${files.crl}' has no revocation list in DER or PEM form; openssl ca -gencrl makes one`],
+    ]);
+  },
+);

@@ -5,7 +5,7 @@ import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
-import { OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
+import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
@@ -55,13 +55,18 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
     // Named like this, the file's authorities authenticate no clients.
     ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
     ...(ca && { "tls.ca": TRUST_FILE }),
-    ...(crl !== undefined && { "tls.crl": TRUST_FILE }),
+    ...(crl !== undefined && { "tls.crl": crl === "" ? LIST_FILE : TRUST_FILE }),
   };
   const note =
     obstacle === undefined
       ? `${joiner.name} gets the etcd door and the trust of ${model.name}`
       : `${joiner.name} gets no etcd door, unlike ${model.name}, because ${obstacle}`;
-  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note };
+  const lack =
+    crl === ""
+      ? `; the revocation list of ${model.name} is too long for this file, or unusable: ` +
+        `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`
+      : "";
+  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack };
 }
 
 function doorObstacle(

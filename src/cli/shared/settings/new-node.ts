@@ -114,7 +114,8 @@ export function nodeOf(plan: NodePlan, directory: string): NewNode {
 
 const PLAN: InputKind = {
   name: "the file of a node or a cluster",
-  bytesMax: HAND_WRITTEN_BYTES_MAX,
+  // It may hold the members' authorities and their revocation list.
+  bytesMax: 8 * HAND_WRITTEN_BYTES_MAX,
   advice: "make it with kvadm cluster new",
 };
 
