@@ -74,13 +74,14 @@ interface Shortened {
 async function compact(run: Run): Promise<ExitCode> {
   const history = run.args.optionalText("history");
   const keep = run.args.integer("keep", 0, KEEP_MAX);
-  const named = history === undefined ? undefined : pastOf(history);
+  if (history !== undefined) refuseMalformed(history);
   const isReset = run.args.flag("reset-time");
   if (isReset && (history ?? keep) !== undefined)
     throw usageError("--reset-time excludes --history and --keep");
   return withClient(run, async (client) => {
     const groups = await groupsOf(run, client);
     if (isReset) return resetTime(run, groups);
+    const named = history === undefined ? undefined : pastOf(history, groups);
     // The revisions of different groups do not compare.
     if (named !== undefined) await forgetAll(run, "revision" in named ? groups.slice(0, 1) : groups, named);
     if (named !== undefined && keep === undefined) return EXIT_CODES.done;
@@ -119,13 +120,29 @@ async function resetTime(run: Run, groups: readonly AskedGroup[]): Promise<ExitC
 /** A revision, or an age in ms. */
 type Past = { readonly revision: number } | { readonly ageMs: number };
 
-function pastOf(text: string): Past {
-  if (/^\d{1,15}$/.test(text)) return { revision: Number(text) };
-  const now = new Date();
-  const ageMs = now.getTime() - (momentOf(text, now) ?? now).getTime();
+const REVISION = /^\d{1,15}$/;
+
+function refuseMalformed(text: string): void {
+  if (!REVISION.test(text) && momentOf(text, new Date()) === undefined) throw unfitPast(text);
+}
+
+/** The age of a time of day depends on the clock. The greatest one counts, so that a wrong clock discards nothing more. */
+function pastOf(text: string, groups: readonly AskedGroup[]): Past {
+  if (REVISION.test(text)) return { revision: Number(text) };
+  const clocksMs = groups.flatMap(({ members }) => leaderOf(members)?.status?.measures?.wallMs ?? []);
+  const ageMs = Math.max(
+    ...[Date.now(), ...clocksMs].map((ms) => {
+      const now = new Date(ms);
+      return now.getTime() - (momentOf(text, now) ?? now).getTime();
+    }),
+  );
   if (ageMs > 0 && ageMs <= AGE_MS_MAX) return { ageMs };
-  throw usageError(
-    `--history: '${text}' is neither a revision nor a time from 24 hours to a moment ago, such as ${MOMENT_FORMS}`,
+  throw unfitPast(text);
+}
+
+function unfitPast(text: string): Error {
+  return usageError(
+    `--history: '${text}' is neither a revision nor a time from 24 hours to a moment ago, by this machine's clock and the leader's; write a time as ${MOMENT_FORMS}`,
   );
 }
 

@@ -14,6 +14,9 @@ export const HISTORY_WINDOW: HistoryWindow = { ageMs: 3_600_000, revisions: 1_00
 const LOOK_MS = 5000;
 /** Changes are forgotten in steps of this part of the window. */
 const MARKS_PER_WINDOW = 128;
+/** An operator may name any age. Its revision is known to this part of the age, but to no less than `FINEST_MS`. */
+const MARKS_PER_AGE = 16;
+const FINEST_MS = 100;
 
 /** The revision of the store at some time. */
 export interface StoreTime {
@@ -28,7 +31,7 @@ export interface StoreTime {
  */
 export class Compaction {
   readonly #window: HistoryWindow;
-  /** Ascending, one for each step of the window, and at most one that is older than the window. */
+  /** Ascending. The older they are, the further apart, and at most one is older than the window. */
   #marks: StoreTime[];
   #lookedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -41,10 +44,26 @@ export class Compaction {
   /** A slot was applied. */
   note({ timeMs, revision }: StoreTime): void {
     const last = this.#marks.at(-1);
-    if (last !== undefined && timeMs - last.timeMs < this.#window.ageMs / MARKS_PER_WINDOW) return;
-    this.#marks.push({ timeMs, revision });
-    const firstYoung = this.#marks.findIndex((mark) => mark.timeMs > timeMs - this.#window.ageMs);
-    if (firstYoung > 1) this.#marks = this.#marks.slice(firstYoung - 1);
+    if (last?.revision === revision) return;
+    const mark = { timeMs, revision };
+    if (last !== undefined && Math.floor(last.timeMs / FINEST_MS) === Math.floor(timeMs / FINEST_MS))
+      this.#marks[this.#marks.length - 1] = mark;
+    else this.#marks = this.#thinnedBefore(mark);
+  }
+
+  /** The marks that are still needed once this one is the newest. */
+  #thinnedBefore(newest: StoreTime): StoreTime[] {
+    const { ageMs } = this.#window;
+    const kept = [newest];
+    let later = newest;
+    for (let at = this.#marks.length - 1; at >= 0 && newest.timeMs - later.timeMs < ageMs; at--) {
+      const [earlier, mark = later] = [this.#marks[at - 1], this.#marks[at]];
+      const stepMs = Math.min(ageMs / MARKS_PER_WINDOW, (newest.timeMs - later.timeMs) / MARKS_PER_AGE);
+      if (earlier !== undefined && later.timeMs - earlier.timeMs <= stepMs) continue;
+      kept.push(mark);
+      later = mark;
+    }
+    return kept.reverse();
   }
 
   /**
@@ -60,7 +79,7 @@ export class Compaction {
   ): number | undefined {
     if (nowMs - this.#lookedAtMs < LOOK_MS) return undefined;
     this.#lookedAtMs = nowMs;
-    // The last change may never be followed by another slot, in which it would be noted.
+    // The history of a state from etcd is noted here, if no slot follows.
     this.note(store);
     let tooMany = store.revision - this.#window.revisions;
     // Revisions that arriving shards have skipped are no changes.

@@ -104,7 +104,12 @@ t.test("history is forgotten up to a revision, and the log stays", async (t) => 
 t.test("an age is turned into the last revision that is surely so old", async (t) => {
   t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to be that old/ });
   const young = await kvadm("compact", "--history", "1ms", "--dry-run");
-  t.equal(young.status, 0, young.stderr);
+  t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be forgotten\n` });
+  const { now } = Date;
+  const before = new Date(now() - 3_600_000).toISOString();
+  Date.now = () => now() - 3_599_999;
+  const behind = await kvadm("compact", "--history", before, "--dry-run").finally(() => (Date.now = now));
+  t.match(behind.stdout, /up to revision 0 /, "a clock that is behind does not make the time a recent one");
   for (const wrong of ["soon", "-1", "1x", "3d"]) {
     t.match(await kvadm("compact", `--history=${wrong}`), { status: 2 });
   }

@@ -39,8 +39,7 @@ t.test("a store that is idle is forgotten whole, in the end", async (t) => {
   compaction.note(at(60_001, 6));
   t.equal(compaction.due(0, at(HOUR_MS / 2, 6), 0), undefined);
   t.equal(compaction.due(5000, at(HOUR_MS + 59_999, 6), 0), undefined);
-  t.equal(compaction.due(10_000, at(HOUR_MS + 60_000, 6), 0), 5);
-  t.equal(compaction.due(15_000, at((HOUR_MS * 3) / 2, 6), 5), 6);
+  t.equal(compaction.due(10_000, at(HOUR_MS + 60_001, 6), 0), 6);
 });
 
 t.test("after a restart the age of what is there counts from then", async (t) => {
@@ -56,4 +55,16 @@ t.test("the revision for an age is certainly that old", async (t) => {
   compaction.note(at(61_000, 9));
   t.equal(compaction.lastBefore(60_999), 5);
   t.equal(compaction.lastBefore(HOUR_MS), 9);
+});
+
+t.test("the revision for a short age is as exact as that for a long one", async (t) => {
+  const compaction = new Compaction(window, at(1000, 0));
+  for (const revision of [1, 2, 3]) compaction.note(at(1000 + revision, revision));
+  t.equal(compaction.lastBefore(26_000), 3, "changes that are 26 s old are older than a second");
+  // From here on, each revision is its own time.
+  for (let ms = 30_000; ms <= 2 * HOUR_MS; ms += 50) compaction.note(at(ms, ms));
+  for (const ageMs of [1000, 26_000, 600_000, HOUR_MS]) {
+    const errorMs = 2 * HOUR_MS - ageMs - compaction.lastBefore(2 * HOUR_MS - ageMs);
+    t.ok(errorMs >= 0 && errorMs <= Math.max(100, ageMs / 16), `${errorMs} ms at the age of ${ageMs} ms`);
+  }
 });
