@@ -283,7 +283,8 @@ export class Operator {
 
   /**
    * Applies one membership change if the epoch is still `epoch`, waits until it is settled, and returns the
-   * new membership. Safe to repeat. `dryRun` returns the same result without changing anything.
+   * new membership. An `add` may return unsettled while voters are far behind. Safe to repeat. `dryRun` returns the
+   * same result without changing anything.
    */
   async changeMembers(
     change: { readonly epoch: number; readonly step: MemberStep; readonly dryRun?: boolean },

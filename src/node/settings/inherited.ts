@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { z } from "zod";
 import { replaceFile } from "../storage/directory/text-files.ts";
 
-// A node that joins members with an etcd door takes over how they serve clients. `kvadm member add` asks one of them, the
+// A node that joins takes over the members' settings, such as their etcd door. `kvadm member add` asks one of them, the
 // node file carries the answer, and `kvd init` stores it in the data directory. There it has less weight than any own setting.
 
 const SETTINGS_FILE = "inherited.yaml";
@@ -13,7 +13,7 @@ export const TRUST_FILE = "inherited.pem";
 /** The place for a revocation list that was too long to travel. Until the operator copies it there, the node does not start. */
 export const LIST_FILE = "inherited.crl";
 const HEAD =
-  "# How the other members served clients when this node was added. Each of its own settings overrides these.\n";
+  "# The settings of the other members when this node was added. Each of its own settings overrides these.\n";
 
 export const INHERITED = z.strictObject({
   /** Paths are relative to the data directory. */

@@ -2,15 +2,18 @@ import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
 import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
+import { ELECTION_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
+import { HISTORY_WINDOW } from "../../../node/runtime/requests/writes/compaction.ts";
 import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
 import { readPrivateFile, readSavedText } from "../../../system/io/private-file.ts";
-import { type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { leaderOf, type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
@@ -21,9 +24,16 @@ export const PAIR_OPTIONS = {
 } as const;
 
 /** The members report these in the form of their settings, unlike the addresses. */
-const COPIED = /^(?:history\.|disk\.quota$|tls\.allowed_hosts$|etcd\.(?!.*listen$))/;
+const COPIED = /^(?:election_timeout$|history\.|disk\.quota$|tls\.allowed_hosts$|etcd\.(?!.*listen$))/;
+/** Without a door, a member inherits only these, and only if they were set. Most node files then keep their older format. */
+const DEFAULTS: Readonly<Record<string, string>> = {
+  election_timeout: showDuration(ELECTION_TIMEOUT_MS),
+  "history.age": showDuration(HISTORY_WINDOW.ageMs),
+  "history.revisions": `${HISTORY_WINDOW.revisions}`,
+  "disk.quota": "none",
+};
 
-/** What a new member of an encrypted cluster needs to serve clients as the others do. */
+/** What a new member needs to behave as the others do. */
 export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
   /** What it gets or lacks, for the operator. */
   readonly note: string | undefined;
@@ -31,9 +41,15 @@ export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
 
 type Joiner = Pick<Member, "name" | "address">;
 
-/** Asks a member with an etcd door, if there is one. Rejects with a ProgramError for an unusable authority or certificate. */
-export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): Promise<Inheritance> {
+/** Asks a member with an etcd door, or else the leader. Rejects with a ProgramError for an unusable authority or certificate. */
+export async function inheritanceOf(
+  run: Run,
+  client: Client,
+  joiner: Joiner,
+  isEncrypted: boolean,
+): Promise<Inheritance> {
   const others = (await pollMembers(client, timeoutOf(run))).filter(({ name }) => name !== joiner.name);
+  if (!isEncrypted) return { ...changedDefaults(others), note: undefined };
   const model = others.find(({ status }) => status?.measures?.figures.has("door_port"));
   const text = model === undefined ? "" : await client.operator.certificates(model.address);
   const [theirs] = certificatesIn(text);
@@ -42,7 +58,7 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
   if (model === undefined) {
     const note =
       "the file has no certificate, because no ca.key lies beside your key file; for TLS, run kvadm cert renew --ca DIR once the node runs";
-    return { ...own, note: tls === undefined ? note : undefined };
+    return { ...own, ...changedDefaults(others), note: tls === undefined ? note : undefined };
   }
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
@@ -67,6 +83,13 @@ export async function inheritanceOf(run: Run, client: Client, joiner: Joiner): P
         `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`
       : "";
   return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack };
+}
+
+function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inherited"> {
+  const model = leaderOf(members) ?? members.find(({ status }) => status !== undefined);
+  const reported = [...(model?.status?.measures?.settings ?? [])];
+  const changed = reported.filter(([name, value]) => (DEFAULTS[name] ?? value) !== value);
+  return changed.length === 0 ? {} : { inherited: { settings: Object.fromEntries(changed), trust: "" } };
 }
 
 function doorObstacle(

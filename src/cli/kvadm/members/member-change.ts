@@ -1,10 +1,11 @@
 import type { Client } from "../../../client/client.ts";
 import type { Operator } from "../../../client/operator.ts";
-import { KvdError } from "../../../core/base/errors.ts";
+import { failure, hasCode, KvdError } from "../../../core/base/errors.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
+import { isAsWanted } from "../../../node/runtime/members/next-membership.ts";
 import { groupsInUse, pollGroups } from "../../../tools/monitor/group-poll.ts";
-import { pollMembers } from "../../../tools/monitor/poll.ts";
+import { NODE_TIMEOUT_MS, pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
@@ -26,13 +27,27 @@ export async function changeMembers(
     try {
       return await operator.changeMembers({ ...change, epoch });
     } catch (error) {
-      const isStale = error instanceof KvdError && error.failure.code === "condition_failed";
-      if (!isStale || look === LOOKS_MAX) throw error;
+      if (hasCode(error, "timeout") && !change.dryRun) return afterTimeout(operator, change.step, error);
+      if (!hasCode(error, "condition_failed") || look === LOOKS_MAX) throw error;
       const { membership } = await operator.members();
       if (idIn(membership, name) !== idIn(first, name)) throw error;
       epoch = membership.epoch;
     }
   }
+}
+
+/** A change may have taken effect, and only wait for voters that are far behind. The time-out would blame a silent member. */
+async function afterTimeout(
+  operator: Pick<Operator, "members">,
+  step: MemberStep,
+  timeout: unknown,
+): Promise<never> {
+  const view = await operator.members({ timeoutMs: NODE_TIMEOUT_MS }).catch(() => undefined);
+  if (view === undefined || view.settled || !isAsWanted(view.membership, step)) throw timeout;
+  const message =
+    `the change of ${step.name} has taken effect, but is not settled until a majority of the voters has caught up with it: ` +
+    "leave all nodes running, and watch kvadm member ls";
+  throw new KvdError(failure("timeout", "unknown", message));
 }
 
 function idIn({ members }: Membership, name: string): number | undefined {

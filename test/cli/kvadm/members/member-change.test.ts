@@ -51,3 +51,17 @@ t.test("a name that is another node's by then is not taken for the one that was 
   await t.rejects(changeMembers(operator, { step: STEP, dryRun: false }), /changed meanwhile/);
   t.same(operator.asked, [genesis.epoch]);
 });
+
+t.test("a change that has taken effect and waits for a voter blames no silent member", async (t) => {
+  const silence = new KvdError(failure("timeout", "unknown", "no answer: the port of n2 is closed"));
+  const timingOut = (after: Membership) => {
+    const views = [viewOf(genesis), { ...viewOf(after), settled: false }];
+    const members = () => Promise.resolve(views.shift() ?? viewOf(after));
+    return changeMembers(
+      { members, changeMembers: () => Promise.reject(silence) },
+      { step: STEP, dryRun: false },
+    );
+  };
+  await t.rejects(timingOut({ ...genesis, members: genesis.members.slice(0, 2) }), /n3 has taken effect/);
+  await t.rejects(timingOut(genesis), /the port of n2/);
+});

@@ -34,10 +34,13 @@ const WAIT = {
   type: "boolean",
   describe: "wait until the new node votes; Ctrl-C cancels only the wait",
 } as const;
-const FILE = {
-  alias: "f",
-  type: "string",
-  describe: "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
+const FILE_OPTIONS = {
+  out: {
+    type: "string",
+    describe:
+      "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
+  },
+  file: { alias: "f", type: "string", describe: "the same as --out" },
 } as const;
 
 const lsCommand: Command = {
@@ -59,7 +62,7 @@ const addCommand: Command = {
   },
   options: {
     learner: { type: "boolean", describe: "add it without a vote, until kvadm member promote" },
-    file: FILE,
+    ...FILE_OPTIONS,
     ...CA_OPTION,
     ...HOST_OPTION,
     ...PAIR_OPTIONS,
@@ -107,7 +110,7 @@ const replaceCommand: Command = {
     address: { type: "string", describe: "HOST:PORT of the new one" },
   },
   options: {
-    file: FILE,
+    ...FILE_OPTIONS,
     ...CA_OPTION,
     ...HOST_OPTION,
     ...PAIR_OPTIONS,
@@ -244,12 +247,13 @@ async function addAndWriteFile(
   step: Extract<MemberStep, { kind: "add" }>,
 ): Promise<void> {
   const dryRun = run.args.flag("dry-run");
+  if (run.args.has("out") && run.args.has("file"))
+    throw usageError("--out and --file are the same; name one");
   // A client with a token is talking to an encrypted cluster.
   const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
   const key = pair && { key: pair.publicKey };
   // An unusable authority must stop the command before the membership changes.
-  const { note, ...given } =
-    pair === undefined ? { note: undefined } : await inheritanceOf(run, client, step);
+  const { note, ...given } = await inheritanceOf(run, client, step, pair !== undefined);
   const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
   warnOfUnreachable(run, view.membership.members);
   const member = memberOfView(view, step.name);
@@ -270,7 +274,8 @@ async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined)
   const member = plannedMember(plan);
   const text = formatNodeFile(plan, new SystemCrypto());
   const isSecret = plan.keys !== undefined;
-  const path = run.args.optionalText("file") ?? (isSecret ? nodeFileName(member) : `${member.name}.join`);
+  const named = run.args.optionalText("out") ?? run.args.optionalText("file");
+  const path = named ?? (isSecret ? nodeFileName(member) : `${member.name}.join`);
   if (path === "-") return print(run, text);
   try {
     // Overwriting would keep the mode of an existing file.
@@ -278,7 +283,7 @@ async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined)
     await writeFile(path, text, { mode: isSecret ? 0o600 : 0o644 });
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
-    const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another -f`;
+    const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another --out`;
     throw localError("file", message, error);
   }
   const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;

@@ -97,7 +97,9 @@ export class MemberChanges {
     if (notLeading !== undefined) return asBody(notLeading, isBegun);
     const current = roster.membership;
     if (isAsWanted(current, step) && this.#isMeant(current, request)) {
-      return roster.isSettled ? this.#viewFor(step, current) : undefined;
+      // A voter that is far behind delays the settling for long. A member without a vote need not wait for that.
+      const isDone = roster.isSettled || (step.kind === "add" && nowMs >= waiting.obstaclesUntilMs);
+      return isDone ? this.#viewFor(step, current) : undefined;
     }
     if (epoch !== 0 && current.epoch !== epoch) return asBody(changedSince(epoch, current.epoch), false);
     const next = nextMembership(current, step);
@@ -248,8 +250,12 @@ function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMem
     case "not-serving":
       return refused("no_leader", "the new leader is not ready yet; try again");
     case "busy":
-    case "unsettled":
       return refused("unavailable", "another membership change or a hand-over is under way; try again");
+    case "unsettled":
+      return refused(
+        "unavailable",
+        "another membership change is under way until a majority of the voters has caught up with it; kvadm status shows their progress",
+      );
     case "behind":
       return refused(
         "unsafe",

@@ -11,7 +11,8 @@ import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-member-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
+const startArguments = ["--election-timeout", "2500ms"];
+const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1, startArguments });
 t.teardown(async () => {
   await cluster.down();
   rmSync(dir, { recursive: true, force: true });
@@ -67,6 +68,13 @@ t.test("adding a member writes the file from which its directory is made", async
     status: 9,
     stderr: /kvadm member add/,
   });
+});
+
+t.test("--out names the file too, and the new member inherits what was set on the others", async (t) => {
+  t.match(await member("add", "n2", THERE, "--out", "-"), { status: 0, stdout: readFileSync(FILE, "utf8") });
+  t.match(await member("add", "n2", THERE, "--out", "-", "-f", FILE), { status: 2, stderr: /name one/ });
+  const inherited = readFileSync(join(dir, "n2", "inherited.yaml"), "utf8");
+  t.match(inherited, /^#.*\nelection_timeout: 2.5s\n$/);
 });
 
 t.test("an impossible change is refused with its reason", async (t) => {

@@ -196,3 +196,13 @@ t.test("a member stays while a group needs it for a live majority", async (t) =>
   ask(REMOVE);
   t.match(leader.begun, { members: { length: 4 } });
 });
+
+t.test("while a needed voter is far behind, an added member is reported before it is settled", async (t) => {
+  const { leader, answers, ask, tick } = harness();
+  ask(ADD);
+  leader.choose(false);
+  tick();
+  t.same(answers, []);
+  tick(2000);
+  t.match(answers[0], { kind: "members", view: { settled: false, membership: { epoch: 2 } } });
+});
