@@ -265,6 +265,7 @@ export class Loop {
     const hasMore = this.#groups.endIteration();
     const hasAsked = this.#mover.run();
     this.#parts.members.peers.followRoster();
+    this.#parts.members.handshakes.followRoster();
     this.#send();
     this.#iterations.onEnded();
     if (hasMore || hasAsked || admission.isReady) this.#iterations.schedule();

@@ -1,4 +1,5 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
+import type { NodeId } from "../../../core/base/ids.ts";
 import { type Silence, silenceText } from "../../../core/transport/echo.ts";
 import { hintText } from "../../../core/transport/handshake/hint.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
@@ -23,6 +24,8 @@ export class Handshakes {
   readonly #home: Pick<GroupCore, "time" | "head">;
   /** The cause that was logged for each silent member, by name. */
   readonly #silences = new Map<string, Silence>();
+  /** The names of the members about which an alarm was raised. */
+  readonly #alarmed = new Map<NodeId, string>();
 
   constructor(context: Context, peers: PeerLinks, home: Pick<GroupCore, "time" | "head">) {
     this.#context = context;
@@ -55,24 +58,33 @@ export class Handshakes {
     const node = this.#peers.onDown(link, this.#context.clock.nowMs());
     if (node === undefined) return;
     const peer = this.#context.roster.nameOf(node);
-    if (reason === "refused") this.#onRefused(peer, detail);
+    if (reason === "refused") this.#onRefused(node, detail);
     // A hint is not authenticated, so an operator is told, and nothing else follows.
-    else if (reason === "hint") this.#context.alarms.raise(peer, `${peer} ${hintText(detail)}`);
+    else if (reason === "hint") this.#onDialFailed(node, `${peer} ${hintText(detail)}`);
     // A link that was renewed has a successor.
     else if (reason !== "no_answer" && this.#peers.linkTo(node) === undefined)
       this.#context.log("info", "peer_down", { peer, reason });
   }
 
+  /** Call after a change of the roster. No link will ever clear the alarm about a removed member. */
+  followRoster(): void {
+    for (const [node, peer] of this.#alarmed) {
+      if (!this.#context.roster.isRemoved(node)) continue;
+      this.#alarmed.delete(node);
+      this.#context.alarms.clear(peer);
+    }
+  }
+
   /** A member that is merely down is no fault of this node, so only a narrow path raises an alarm. */
   onSilence(link: LinkId, cause: Silence): void {
-    const { roster, alarms, log } = this.#context;
+    const { roster, log } = this.#context;
     const node = this.#peers.memberOf(link);
     if (node === undefined || this.#peers.linkTo(node) !== undefined) return;
     const peer = roster.nameOf(node);
     if (this.#silences.get(peer) === cause) return;
     this.#silences.set(peer, cause);
     const text = `${peer} ${silenceText(cause)}`;
-    if (cause === "narrow_path") alarms.raise(peer, text);
+    if (cause === "narrow_path") this.#onDialFailed(node, text);
     else log("info", "peer_unreachable", { peer, cause, text });
   }
 
@@ -105,7 +117,7 @@ export class Handshakes {
       case "wait":
         return { kind: "ignore" };
       case "refused":
-        this.#onRefusal(this.#context.roster.nameOf(hello.node), verdict);
+        this.#onRefusal(hello.node, verdict);
         return refuse({ kind: "refused", code: verdict.code, message: verdict.message });
       case "amnesia":
         return this.#context.retire("forgotten", verdict.message);
@@ -113,9 +125,10 @@ export class Handshakes {
   }
 
   /** A removed member is expected to try once more, so that is no alarm. */
-  #onRefusal(peer: string, { code, message }: PeerRefusal & { readonly kind: "refused" }): void {
+  #onRefusal(node: NodeId, { code, message }: PeerRefusal & { readonly kind: "refused" }): void {
+    const peer = this.#context.roster.nameOf(node);
     if (code === "removed") this.#context.log("info", "removed_peer_refused", { peer });
-    else this.#context.alarms.raise(peer, `refused: ${message}`);
+    else this.#raise(node, `refused: ${message}`);
   }
 
   #onPeerUp(link: LinkId, hello: PeerHello, initiator: boolean): void {
@@ -130,16 +143,29 @@ export class Handshakes {
       return;
     }
     if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);
-    if (verdict.kind === "refused")
-      this.#context.alarms.raise(this.#context.roster.nameOf(hello.node), verdict.message);
+    if (verdict.kind === "refused") this.#raise(hello.node, verdict.message);
     this.#context.transport.close(link);
   }
 
-  #onRefused(peer: string, detail: Uint8Array): void {
+  #onRefused(node: NodeId, detail: Uint8Array): void {
     const reply = decodeHelloReply(detail);
     if (typeof reply === "string" || reply.kind !== "refused") return;
-    const text = `${peer} refused this node: ${reply.message}`;
+    const text = `${this.#context.roster.nameOf(node)} refused this node: ${reply.message}`;
     if (isFinalRefusal(reply)) this.#context.retire(reply.code === "removed" ? "removed" : "forgotten", text);
+    this.#onDialFailed(node, text);
+  }
+
+  /**
+   * A new link clears the alarm. So none is raised while a link is up: the member has dialed this node meanwhile, and the
+   * attempt was made before a change, such as that of the member's key.
+   */
+  #onDialFailed(node: NodeId, text: string): void {
+    if (this.#peers.linkTo(node) === undefined) this.#raise(node, text);
+  }
+
+  #raise(node: NodeId, text: string): void {
+    const peer = this.#context.roster.nameOf(node);
+    if (this.#context.roster.idNamed(peer) === node) this.#alarmed.set(node, peer);
     this.#context.alarms.raise(peer, text);
   }
 }

@@ -1,7 +1,15 @@
 import t from "tap";
+import { without } from "../../../../src/core/paxos/membership/membership-step.ts";
+import { HINT, hintPayload } from "../../../../src/core/transport/handshake/hint.ts";
 import { SEALED_BODY_BYTES_MAX } from "../../../../src/core/transport/handshake/sealed-handshake.ts";
+import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeHelloReply } from "../../../../src/core/wire/members/hello-codec.ts";
-import { encodeWelcome } from "../../../../src/node/runtime/members/handshakes.ts";
+import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
+import { encodeWelcome, Handshakes } from "../../../../src/node/runtime/members/handshakes.ts";
+import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
+import { Roster } from "../../../../src/node/runtime/members/roster.ts";
+import { membershipOf, n } from "../../../core/paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
 
 t.test(
   "a welcome fits one datagram, however many members there are and however long their names",
@@ -23,3 +31,26 @@ t.test(
     t.ok(typeof some === "number" && some > 2 && some < 30);
   },
 );
+
+/** n1, whose attempt to reach n3 has ended with the hint that n3 has another key. */
+function afterWrongKey(linkFromPeer: LinkId | undefined) {
+  const [alarms, roster] = [new Alarms(() => undefined), new Roster({}, membershipOf(3))];
+  const context = fakeContext({ alarms, roster });
+  const peers: Partial<PeerLinks> = { onDown: () => n(3), linkTo: () => linkFromPeer };
+  const handshakes = new Handshakes(context, peers as PeerLinks, context);
+  handshakes.onDown(1 as LinkId, "hint", hintPayload(HINT.nodeKey));
+  return { alarms, roster, handshakes };
+}
+
+t.test("an attempt with a former key raises no alarm about a member that has a link by now", async (t) => {
+  t.same(afterWrongKey(2 as LinkId).alarms.texts, []);
+});
+
+t.test("the alarm about a member ends with its removal", async (t) => {
+  const { alarms, roster, handshakes } = afterWrongKey(undefined);
+  handshakes.followRoster();
+  t.match(alarms.texts.join(), /^n3 does not have the key/);
+  roster.update(without(roster.membership, n(3)), true);
+  handshakes.followRoster();
+  t.same(alarms.texts, []);
+});
