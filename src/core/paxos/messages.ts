@@ -75,6 +75,8 @@ export interface Progress {
   readonly writeAgeMs: number;
   /** The epoch of the newest membership whose entry is below the learned watermark on the sender's disk. */
   readonly epoch: number;
+  /** The sender votes, but cannot lead until it has fetched a state. Releases before 0.6.0 do not say so. */
+  readonly lacksState?: true;
 }
 
 /** Heartbeats are never sent again. A round that a quorum has answered confirms reads. */

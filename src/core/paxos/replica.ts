@@ -581,6 +581,7 @@ export class Replica {
       stateDurable: this._truncation.stateDurable,
       writeAgeMs: this._writeAge.latelyMs(this._nowMs),
       epoch: this._configuration.durableEpoch(this._log.durableSequence),
+      ...(!this._hasState && { lacksState: true }),
     };
   }
 }

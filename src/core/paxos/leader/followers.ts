@@ -76,14 +76,19 @@ export class Followers {
     );
   }
 
-  /** The most advanced of `voters` that was heard of lately, except this node. */
+  /** Such a voter would never stand, and the group would take no writes until the hand-over has failed. */
+  lacksState(node: NodeId): boolean {
+    return this._progress.get(node)?.lacksState === true;
+  }
+
+  /** The most advanced of `voters` that was heard of lately and has a state, except this node. */
   best(voters: readonly NodeId[], nowMs: number): NodeId | undefined {
     let best: NodeId | undefined;
     let bestLearned = -1;
     for (const voter of voters) {
       const learned = this._progress.get(voter)?.learned ?? -1;
       const isHeard = this._detector.isResponsive(voter, nowMs);
-      if (voter === this._self || !isHeard || learned <= bestLearned) continue;
+      if (voter === this._self || !isHeard || this.lacksState(voter) || learned <= bestLearned) continue;
       best = voter;
       bestLearned = learned;
     }

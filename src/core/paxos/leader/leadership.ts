@@ -227,7 +227,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   beginHandOver(target: NodeId | undefined): void {
     const chosen = target ?? this._followers.best(this._deps.configuration.quorum.voters, this._nowMs);
     if (!this.isServing || chosen === undefined || chosen === this._deps.self) return;
-    if (!this._deps.quorum.isVoter(chosen) || this._change.isUnderWay) return;
+    if (!this._deps.quorum.isVoter(chosen) || this._followers.lacksState(chosen) || this._change.isUnderWay)
+      return;
     this._handOver.begin(chosen, this._nowMs);
     this._deps.slowDisk.onHandOver(this._nowMs);
     this.startRound();
@@ -310,11 +311,11 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /** Hands over to a voter whose disk keeps up when this node's does not. */
-  private _compareDisks(voter: NodeId, { learned, writeAgeMs }: Progress): void {
+  private _compareDisks(voter: NodeId, { learned, writeAgeMs, lacksState }: Progress): void {
     const { writeAge, slowDisk, outbox } = this._deps;
     const ownMs = writeAge.ageMs(this._nowMs);
     if (!slowDisk.isWorse(ownMs, writeAgeMs, this._nowMs)) return;
-    const isCaughtUp = learned + IN_FLIGHT_SLOTS_MAX >= this.chosen;
+    const isCaughtUp = !lacksState && learned + IN_FLIGHT_SLOTS_MAX >= this.chosen;
     if (!isCaughtUp || !this.isServing || this._handOver.isUnderWay || this._change.isUnderWay) return;
     outbox.notice({ kind: "slow-disk", ballot: this.ballot, target: voter, writeAgeMs: ownMs });
     this.beginHandOver(voter);

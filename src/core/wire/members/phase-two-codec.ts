@@ -114,7 +114,7 @@ function encodeHeartbeatAck(
   { state, rests }: Piggyback,
 ): Uint8Array {
   const { ballot, round, digest, granted, progress } = message;
-  const { learned, stateDurable, writeAgeMs, epoch } = progress;
+  const { learned, stateDurable, writeAgeMs, epoch, lacksState = null } = progress;
   const { stateAt, stateHash } = stateBody(state);
   const body = {
     group,
@@ -126,6 +126,7 @@ function encodeHeartbeatAck(
     stateDurable,
     writeAgeMs,
     epoch,
+    lacksState,
     stateAt,
     stateHash,
     rests,
@@ -165,11 +166,12 @@ function slotsField(slots: number[]): readonly Slot[] {
   return slots as Slot[];
 }
 
-function progressField(body: Readonly<Record<keyof Progress, number>>): Progress {
+function progressField(body: Pick<kvd.Accepted, keyof Progress>): Progress {
   return {
     learned: slotField(body.learned, "learned"),
     stateDurable: slotField(body.stateDurable, "state durable"),
     writeAgeMs: amountField(body.writeAgeMs, "write age"),
     epoch: positiveField(body.epoch, "epoch"),
+    ...(body.lacksState && { lacksState: true }),
   };
 }

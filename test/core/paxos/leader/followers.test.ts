@@ -80,3 +80,13 @@ t.test("a slot is needed until every member reports it on disk", async (t) => {
   t.equal(followers.stateDurableEverywhere([n(2)], s(9)), 7);
   t.equal(followers.stateDurableEverywhere([n(2), n(3)], s(9)), 1);
 });
+
+t.test("a voter without a state is never the best one, however much it has learned", async (t) => {
+  const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
+  followers.note(n(2), { ...at(9), lacksState: true }, 0);
+  t.equal(followers.best(THREE.voters, 1), undefined);
+  followers.note(n(3), at(8), 0);
+  t.equal(followers.best(THREE.voters, 1), n(3));
+  followers.note(n(2), at(9), 1);
+  t.equal(followers.best(THREE.voters, 1), n(2), "once it has fetched one");
+});

@@ -1,5 +1,6 @@
 import t from "tap";
-import { BALLOT_ZERO } from "../../../../src/core/base/ids.ts";
+import { present } from "../../../../src/core/base/assert.ts";
+import { BALLOT_ZERO, NOBODY } from "../../../../src/core/base/ids.ts";
 import { HandOver, TakeOver } from "../../../../src/core/paxos/leader/hand-over.ts";
 import { Bench, b, messagesOf, n, s } from "../fixtures.ts";
 
@@ -93,4 +94,26 @@ t.test("a node that is already a candidate continues unchanged", async (t) => {
   const leader = new Bench();
   leader.lead();
   t.same(leader.step({ kind: "stand" }).writes, []);
+});
+
+t.test("a voter says that it lacks a state, and gets no hand-over even by name", async (t) => {
+  const leader = new Bench();
+  const ballot = leader.lead();
+  const range = { from: s(1), next: s(1), end: s(1), learned: s(1), firstKept: s(1) };
+  leader.durable(leader.receive(2, { kind: "promise", ballot, ...range, reports: [] }).writeSequence);
+  const follower = new Bench();
+  follower.step({ kind: "state-lost" });
+  const beat = { round: 1, chosen: s(1), digest: 0, durableEverywhere: s(1), leaseMs: 0, settled: 1 };
+  const heard = follower.receive(2, { kind: "heartbeat", ballot: b(3, 2), serving: true, ...beat });
+  const ack = present(messagesOf(heard, "heartbeat-ack")[0], "a heartbeat is answered");
+  t.equal(ack.progress.lacksState, true);
+  const sound = { learned: s(2), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
+  for (const [voter, progress] of [[2, { ...sound, lacksState: true }] as const, [3, sound] as const])
+    leader.receive(voter, { kind: "accepted", ballot, slots: [s(1)], progress });
+  const targets = (to: number) =>
+    leader
+      .step({ kind: "hand-over", to: to === 0 ? NOBODY : n(to) })
+      .messages.flatMap((sent) => (sent.message.kind === "hand-over" ? sent.to : []));
+  t.same(targets(2), []);
+  t.same(targets(0), [3]);
 });

@@ -68,7 +68,13 @@ t.test(
   "the hash of a state goes with heartbeats and their acknowledgements, when there is one",
   async (t) => {
     const state = { at: at(7), hash: Number.MAX_SAFE_INTEGER };
-    const progress = { learned: at(1), stateDurable: at(1), writeAgeMs: 0, epoch: 1 };
+    const progress = {
+      learned: at(1),
+      stateDurable: at(1),
+      writeAgeMs: 0,
+      epoch: 1,
+      lacksState: true,
+    } as const;
     const ack: Message = {
       ...{ kind: "heartbeat-ack", ballot: BALLOT, round: 1, digest: 2, granted: false },
       progress,
