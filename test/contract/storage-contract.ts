@@ -131,7 +131,7 @@ function logContract(t: Test, make: MakeStorage): void {
       end: 8,
     });
     t.same(comparable(acceptedOf(second)), comparable(entries.slice(2)), "from the learned watermark on");
-    t.same(log.damaged, []);
+    t.same([...log.damaged], []);
     const reader = second.logReader(HOME_GROUP);
     for (const entry of entries)
       t.same(comparable(reader.read(entry.slot)), comparable(entry), `slot ${entry.slot}`);
@@ -363,7 +363,7 @@ function damageContract(t: Test, make: MakeStorage): void {
 
     const second = await subject.open();
     const log = second.recoverLog(HOME_GROUP);
-    t.same(log.damaged, [2, 5]);
+    t.same([...log.damaged], [2, 5]);
     t.same(slotsOf(acceptedOf(second)), [4, 6]);
     t.equal(second.logReader(HOME_GROUP).read(slot(2)), "damaged");
     t.equal(second.logReader(HOME_GROUP).read(slot(5)), "damaged");
@@ -371,18 +371,18 @@ function damageContract(t: Test, make: MakeStorage): void {
     await second.close();
 
     const third = await subject.open();
-    t.same(third.recoverLog(HOME_GROUP).damaged, [2, 5], "a restart forgets no damage");
+    t.same([...third.recoverLog(HOME_GROUP).damaged], [2, 5], "a restart forgets no damage");
     await write(third, entryWrite(7, pattern(10, 7)));
     await third.close();
     const fourth = await subject.open();
-    t.same(fourth.recoverLog(HOME_GROUP).damaged, [2, 5], "nor does a write beside it");
+    t.same([...fourth.recoverLog(HOME_GROUP).damaged], [2, 5], "nor does a write beside it");
     await write(fourth, entryWrite(2, pattern(100, 2), { chosen: true }));
     await write(fourth, entryWrite(5, pattern(8000, 5)));
     t.same(comparable(fourth.logReader(HOME_GROUP).read(slot(5))), comparable(entryAt(5, pattern(8000, 5))));
     await fourth.close();
 
     const fifth = await subject.open();
-    t.same(fifth.recoverLog(HOME_GROUP).damaged, [], "healed");
+    t.same([...fifth.recoverLog(HOME_GROUP).damaged], [], "healed");
     t.same(slotsOf(acceptedOf(fifth)), [4, 5, 6, 7]);
     const healed = entryAt(2, pattern(100, 2), { chosen: true });
     t.same(comparable(fifth.logReader(HOME_GROUP).read(slot(2))), comparable(healed));

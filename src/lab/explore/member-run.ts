@@ -12,6 +12,7 @@ import { ELECTION_TIMEOUT_MS_MIN } from "../../core/base/limits.ts";
 import type { Crypto, Random } from "../../core/base/seams.ts";
 import type { Effects, Envelope, Input, Write } from "../../core/paxos/effects.ts";
 import type { RecoveredLog } from "../../core/paxos/log/log-reader.ts";
+import { SlotSet } from "../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import type { Message, PreVoteMessage, PromiseMessage } from "../../core/paxos/messages.ts";
 import type { Replica } from "../../core/paxos/replica.ts";
@@ -446,5 +447,5 @@ function constantRandom(life: number): Random {
 
 function recovered({ summary, damaged }: LogImage, genesis: Membership): RecoveredLog {
   const membership = summary.membership ?? { since: slot(1), membership: genesis };
-  return recoveredLog({ summary, membership, damaged });
+  return recoveredLog({ summary, membership, damaged: new SlotSet(damaged) });
 }

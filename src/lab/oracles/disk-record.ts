@@ -76,7 +76,7 @@ export class DiskRecord {
       demand(
         mayBeDamaged || damaged.length === 0,
         "a crash damages nothing",
-        () => `${name} lacks slot ${damaged[0]}`,
+        () => `${name} lacks the slots ${[...damaged]}`,
       );
       this.log(group).damaged.clear();
       for (const at of damaged) this.log(group).damaged.add(at);

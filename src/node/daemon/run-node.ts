@@ -220,8 +220,8 @@ function warnOfDamage(log: Log, storage: Storage): void {
   for (const group of [HOME_GROUP, ...storage.groups]) {
     const { damaged } = storage.recoverLog(group);
     const advice = "check the disk; if no other member has these slots, see kvadm recover";
-    if (damaged[0] !== undefined)
-      log("warning", "log_damaged", { group, slots: damaged.length, first: damaged[0], advice });
+    const [first] = damaged;
+    if (first !== undefined) log("warning", "log_damaged", { group, slots: damaged.length, first, advice });
   }
 }
 

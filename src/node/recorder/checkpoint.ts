@@ -23,6 +23,7 @@ import { Learner } from "../../core/paxos/log/learner.ts";
 import { Log } from "../../core/paxos/log/log.ts";
 import { LogTail } from "../../core/paxos/log/log-tail.ts";
 import { PageWindow } from "../../core/paxos/log/page-window.ts";
+import { SlotSet } from "../../core/paxos/log/slot-set.ts";
 import { Truncation } from "../../core/paxos/log/truncation.ts";
 import { Configuration } from "../../core/paxos/membership/configuration.ts";
 import { QuorumSystem } from "../../core/paxos/membership/quorum.ts";
@@ -67,6 +68,7 @@ const CLASSES = new Map<string, { readonly prototype: object }>(
     ReadIndex,
     RemoteRead,
     Repair,
+    SlotSet,
     SlowDisk,
     Truncation,
     WriteAge,

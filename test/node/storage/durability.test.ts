@@ -40,7 +40,7 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
     const storage = await openDataDirectory(directory, deps);
     const log = storage.recoverLog(HOME_GROUP);
     t.ok(log.learned > acknowledged, `round ${round}: ${acknowledged} acknowledged, learned ${log.learned}`);
-    t.same(log.damaged, []);
+    t.same([...log.damaged], []);
     const reader = storage.logReader(HOME_GROUP);
     for (let at = 1; at < log.end; at++) {
       const same = isDeepStrictEqual(reader.read(slot(at)), entryAt(at, pattern(3000, at)));

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
+import { Log } from "../../../src/core/paxos/log/log.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { RowOperation } from "../../../src/node/storage/format/record.ts";
 import {
@@ -91,6 +92,27 @@ t.test("a lost row above the learned watermark makes every absent slot damaged, 
   t.same(await damagedOf(path), []);
 });
 
+t.test("a lost row above a gap of any length lets the node start, and the gap is damaged", async (t) => {
+  const far = 5_000_000_000;
+  const path = await written(t);
+  const before = await openDataDirectory(path, deps);
+  await write(before, entryWrite(far, pattern(50)), entryWrite(far + 1, pattern(50)));
+  t.equal(before.unlearnedEntries(HOME_GROUP), 7);
+  await before.close();
+  t.same(await damagedOf(path), [], "the gap itself is no damage");
+  await tamper(path, () => [removal(far)]);
+  const storage = await openDataDirectory(path, deps);
+  t.teardown(() => storage.close());
+  const log = new Log(storage.logReader(HOME_GROUP), storage.recoverLog(HOME_GROUP));
+  t.equal(log.damagedCount, far - 8, "slot 6, and those from 10 to the lost one");
+  t.same(
+    [6, 9, 10, far, far + 1].map((at) => log.read(slot(at)) === "damaged"),
+    [true, false, true, true, false],
+  );
+  log.install(slot(far));
+  t.same([...log.damagedSlots()], [far], "a snapshot heals the gap");
+});
+
 t.test("an older version of a row makes the whole part above the learned watermark damaged", async (t) => {
   const path = await written(t);
   let old: Uint8Array = new Uint8Array(0);
@@ -178,17 +200,3 @@ t.test("changes that come out of order are never left out silently", async (t) =
     await storage.close();
   }
 });
-
-t.test(
-  "a row that is lost above a huge gap makes the log unusable, instead of filling the memory",
-  async (t) => {
-    const path = await written(t);
-    const storage = await openDataDirectory(path, deps);
-    await write(storage, entryWrite(50_000_000, pattern(50)));
-    t.equal(storage.unlearnedEntries(HOME_GROUP), 6);
-    await storage.close();
-    t.same(await damagedOf(path), [], "the gap itself is no damage");
-    await tamper(path, () => [removal(8)]);
-    t.equal(await codeOf(t, openDataDirectory(path, deps)), "amnesia");
-  },
-);

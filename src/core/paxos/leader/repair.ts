@@ -53,7 +53,7 @@ export class Repair {
     if (this._reports?.onPromise(from, page) !== true) return;
     const { log, learner, configuration } = this._deps;
     for (const slot of log.damagedSlots()) {
-      if (slot >= log.learned) continue;
+      if (slot >= log.learned) break;
       // A quorum of the present voters need not be one of an older membership. For its slots only a value that is
       // reported as chosen counts.
       const isGoverned = slot >= configuration.since;

@@ -1,6 +1,7 @@
 import type { Ballot, Slot } from "../../base/ids.ts";
 import type { GoverningMembership } from "../membership/membership.ts";
 import type { Value } from "../value.ts";
+import type { Slots } from "./slot-set.ts";
 
 /** One row of the log as it was written. `chosen` marks a value that was fetched as chosen. */
 export interface LogEntry {
@@ -31,6 +32,6 @@ export interface RecoveredLog {
   readonly end: Slot;
   /** The membership after the slots below `learned`. */
   readonly membership: GoverningMembership;
-  /** Slots in [firstKept, end) whose record is lost or fails its checks, ascending. */
-  readonly damaged: readonly Slot[];
+  /** Slots in [firstKept, end) whose record is lost or fails its checks. */
+  readonly damaged: Slots;
 }

@@ -2,6 +2,7 @@ import { assert, present } from "../../base/assert.ts";
 import type { Slot } from "../../base/ids.ts";
 import { PAGE_BYTES_MAX, WINDOW_BYTES, WINDOW_SLOTS } from "../../base/limits.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
+import { SlotSet } from "./slot-set.ts";
 
 /**
  * Chosen and durable entries stay in memory up to this many bytes, for members that are slightly behind. A longer
@@ -31,8 +32,7 @@ export class Log {
   readonly windowSlots: number;
   private readonly _reader: LogReader;
   private readonly _held = new Map<Slot, Held>();
-  /** In the order of discovery, which is ascending after a start. */
-  private readonly _damaged: Set<Slot>;
+  private readonly _damaged: SlotSet;
   /** Repaired slots below the learned watermark. Memory holds them until they are on disk. */
   private _healing: Slot[] = [];
   private _firstKept: Slot;
@@ -53,7 +53,7 @@ export class Log {
     this._learned = recovered.learned;
     this._heldFrom = recovered.learned;
     this._end = recovered.end > recovered.learned ? recovered.end : recovered.learned;
-    this._damaged = new Set(recovered.damaged);
+    this._damaged = new SlotSet(recovered.damaged);
   }
 
   get firstKept(): Slot {
@@ -71,7 +71,7 @@ export class Log {
   }
 
   get damagedCount(): number {
-    return this._damaged.size;
+    return this._damaged.length;
   }
 
   /** All writes with a sequence up to this one are on disk. */
@@ -98,10 +98,10 @@ export class Log {
     return this._damaged.has(slot);
   }
 
-  /** A damaged slot that is known to be chosen. Any member may have its value. */
-  damagedBelowLearned(): Slot | undefined {
-    for (const slot of this._damaged) if (slot < this._learned) return slot;
-    return undefined;
+  /** The lowest damaged slot from `from` on that is known to be chosen. Any member may have its value. */
+  damagedBelowLearned(from = 0): Slot | undefined {
+    const slot = this._damaged.firstFrom(from);
+    return slot !== undefined && slot < this._learned ? slot : undefined;
   }
 
   /**
@@ -109,14 +109,12 @@ export class Log {
    * watermark.
    */
   missingFrom(from: Slot): Slot {
-    let missing = this._learned;
-    for (const slot of this._damaged) if (slot >= from && slot < missing) missing = slot;
-    return missing;
+    return this.damagedBelowLearned(from) ?? this._learned;
   }
 
-  /** A copy, because healing changes the set. */
-  damagedSlots(): readonly Slot[] {
-    return [...this._damaged];
+  /** Ascending. Slots may be healed meanwhile. */
+  damagedSlots(): Iterable<Slot> {
+    return this._damaged;
   }
 
   isInMemory(slot: Slot): boolean {
@@ -188,10 +186,8 @@ export class Log {
   truncate(below: Slot): void {
     assert(below <= this._learned, "I17: only learned slots are truncated");
     assert(below >= this._firstKept, "I16: the first kept slot never decreases");
-    for (let slot = this._firstKept; slot < below; slot = (slot + 1) as Slot) {
-      this._drop(slot);
-      this._damaged.delete(slot);
-    }
+    for (let slot = this._firstKept; slot < below; slot = (slot + 1) as Slot) this._drop(slot);
+    this._damaged.deleteBelow(below);
     this._healing = this._healing.filter((slot) => slot >= below);
     this._firstKept = below;
     if (this._heldFrom < below) this._heldFrom = below;
@@ -204,7 +200,7 @@ export class Log {
   install(watermark: Slot): void {
     assert(watermark >= this._firstKept, "I16: no gap between an installed state and the log");
     for (const slot of this._held.keys()) if (slot < watermark) this._drop(slot);
-    for (const slot of this._damaged) if (slot < watermark) this._damaged.delete(slot);
+    this._damaged.deleteBelow(watermark);
     this._healing = this._healing.filter((slot) => slot >= watermark);
     this._firstKept = watermark;
     if (this._learned < watermark) this._learned = watermark;

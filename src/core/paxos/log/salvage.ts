@@ -1,6 +1,7 @@
 import { type Ballot, offsetSlot, type Slot, slot } from "../../base/ids.ts";
 import { equalValues, type Value } from "../value.ts";
 import type { LogReader, RecoveredLog } from "./log-reader.ts";
+import { SlotSet } from "./slot-set.ts";
 
 /** The log on the disk of an acceptor that no longer runs. */
 export interface SurvivingLog {
@@ -68,11 +69,11 @@ export class UnequalValuesError extends Error {
  */
 export class Salvage {
   private readonly _logs: readonly SurvivingLog[];
-  private readonly _damaged: readonly ReadonlySet<Slot>[];
+  private readonly _damaged: readonly SlotSet[];
 
   constructor(logs: readonly SurvivingLog[]) {
     this._logs = logs;
-    this._damaged = logs.map(({ recovered }) => new Set(recovered.damaged));
+    this._damaged = logs.map(({ recovered }) => new SlotSet(recovered.damaged));
   }
 
   at(at: Slot): SalvagedSlot {

@@ -3,6 +3,7 @@ import { type GroupId, offsetSlot, type Slot } from "../../../core/base/ids.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
 import type { Write } from "../../../core/paxos/effects.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
+import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import { cutEntry, type EntryRow, joinEntry } from "../format/entry-rows.ts";
 import { membershipOperation } from "../format/membership-record.ts";
 import type { RowOperation } from "../format/record.ts";
@@ -40,9 +41,9 @@ export class LogGroup implements LogReader {
   /** Covers everything ever written at or above `learned`, including lost entries. */
   #fingerprint: Fingerprint;
   /** Slots without a sound record once the planned writes are durable. */
-  readonly #damaged: Set<Slot>;
+  readonly #damaged: SlotSet;
   /** The damaged slots as of the last durable commit. Readers go by these. */
-  #unreadable: Set<Slot>;
+  #unreadable: SlotSet;
   /** The slots whose entries are in the commit under way. */
   readonly #unwritten = new Set<Slot>();
   #durableFirstKept: Slot;
@@ -57,7 +58,7 @@ export class LogGroup implements LogReader {
     this.#held = found.held;
     this.#fingerprint = found.fingerprint;
     this.#damaged = found.damaged;
-    this.#unreadable = new Set(found.damaged);
+    this.#unreadable = new SlotSet(found.damaged);
     this.#durableFirstKept = found.summary.firstKept;
     this.#durableLearned = found.summary.learned;
     this.#garbageFrom = found.garbageFrom;
@@ -100,7 +101,7 @@ export class LogGroup implements LogReader {
     this.#durableFirstKept = this.#summary.firstKept;
     this.#durableLearned = this.#summary.learned;
     this.#unwritten.clear();
-    if (this.#unreadable.size > 0) this.#unreadable = new Set(this.#damaged);
+    if (this.#unreadable.length > 0) this.#unreadable = new SlotSet(this.#damaged);
   }
 
   read(slot: Slot): LogEntry | "damaged" | undefined {
@@ -142,7 +143,7 @@ export class LogGroup implements LogReader {
       }
       case "truncate":
         this.#summary.onTruncate(write.below);
-        for (const slot of this.#damaged) if (slot < write.below) this.#damaged.delete(slot);
+        this.#damaged.deleteBelow(write.below);
         return;
       case "install":
         this.#planInstall(write.watermark, write.digest);
@@ -198,7 +199,7 @@ export class LogGroup implements LogReader {
   /** Entries below the watermark become garbage. Entries accepted above it stay. */
   #planInstall(watermark: Slot, digest: number): void {
     this.#summary.onInstall(watermark, digest);
-    for (const slot of this.#damaged) if (slot < watermark) this.#damaged.delete(slot);
+    this.#damaged.deleteBelow(watermark);
     for (const [slot, mark] of this.#held) {
       if (slot >= watermark) continue;
       this.#fingerprint.remove(mark);
@@ -212,8 +213,8 @@ export class LogGroup implements LogReader {
    * entries held.
    */
   #settleFingerprint(): void {
-    if (this.#unreadable.size === 0) return;
-    for (const slot of this.#damaged) if (slot >= this.#summary.learned) return;
+    if (this.#unreadable.length === 0) return;
+    if (this.#damaged.firstFrom(this.#summary.learned) !== undefined) return;
     this.#fingerprint = new Fingerprint();
     for (const mark of this.#held.values()) this.#fingerprint.add(mark);
   }
@@ -257,6 +258,6 @@ export function recoveredLog(
   found: Omit<RecoveredGroup, "fingerprint" | "held" | "garbageFrom">,
 ): RecoveredLog {
   const { promised, acceptedMax, firstKept, learned, digest, end } = found.summary;
-  const damaged = [...found.damaged].sort((left, right) => left - right);
+  const damaged = new SlotSet(found.damaged);
   return { promised, acceptedMax, firstKept, learned, digest, end, membership: found.membership, damaged };
 }

@@ -1,5 +1,6 @@
 import { type GroupId, offsetSlot, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import type { GoverningMembership } from "../../../core/paxos/membership/membership.ts";
 import { type EntryRow, joinEntry } from "../format/entry-rows.ts";
 import { decodeGoverning } from "../format/membership-record.ts";
@@ -9,9 +10,6 @@ import { type EntryMark, Fingerprint } from "./fingerprint.ts";
 import type { LogSummary } from "./log-summary.ts";
 import type { RowReader } from "./recent-rows.ts";
 import { decodeSummary } from "./summary-record.ts";
-
-/** A lost entry casts doubt on every slot of a gap, and each of them takes memory and time until it is fetched. */
-const DAMAGED_SLOTS_MAX = 100_000;
 
 /** An entry above the learned watermark, reduced to what overwriting it needs. */
 export interface HeldEntry extends EntryMark {
@@ -29,7 +27,7 @@ export interface RecoveredGroup {
   /** Sound entries in [learned, end). */
   readonly held: Map<Slot, HeldEntry>;
   /** Damaged slots in [firstKept, end). */
-  readonly damaged: Set<Slot>;
+  readonly damaged: SlotSet;
   /** The lowest slot below `firstKept` that still has rows, else `firstKept`. */
   readonly garbageFrom: Slot;
 }
@@ -56,7 +54,7 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
   const { firstKept, learned, end } = summary;
 
   const held = new Map<Slot, HeldEntry>();
-  const damaged = new Set<Slot>();
+  const damaged = new SlotSet();
   const actual = new Fingerprint();
   let next = firstKept;
   for (const { slot, read } of scanSlots(log, crypto, group, firstKept)) {
@@ -65,7 +63,7 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
       throw new LogLostError(`the summary of group ${group} is older than its entry ${slot}`);
     }
     if (slot < learned) {
-      for (; next < slot; next = offsetSlot(next, 1)) damaged.add(next);
+      damaged.add(next, slot);
       next = offsetSlot(slot, 1);
     }
     if (read === undefined) damaged.add(slot);
@@ -79,7 +77,7 @@ export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): Re
       actual.add(mark);
     }
   }
-  for (; next < learned; next = offsetSlot(next, 1)) damaged.add(next);
+  damaged.add(next, learned);
   if (!actual.equals(fingerprint)) addUnknown(damaged, { summary, held, fingerprint, actual });
   const garbageFrom = findGarbage(log, group, firstKept);
   return { summary, membership, fingerprint, held, damaged, garbageFrom };
@@ -102,16 +100,16 @@ function recoverMembership(log: RowReader, crypto: Crypto, group: GroupId): Gove
  * may be any of them.
  */
 function addUnknown(
-  damaged: Set<Slot>,
+  damaged: SlotSet,
   found: Pick<RecoveredGroup, "summary" | "held" | "fingerprint"> & { readonly actual: Fingerprint },
 ): void {
   const { summary, held, fingerprint, actual } = found;
-  const missing = actual.count < fingerprint.count;
-  for (let at = summary.learned; at < summary.end; at = offsetSlot(at, 1)) {
-    if (!missing || !held.has(at)) damaged.add(at);
-    if (damaged.size > DAMAGED_SLOTS_MAX)
-      throw new LogLostError("an entry is lost, and this node is too far behind to tell which one");
+  let from = summary.learned;
+  for (const sound of actual.count < fingerprint.count ? held.keys() : []) {
+    damaged.add(from, sound);
+    from = offsetSlot(sound, 1);
   }
+  damaged.add(from, summary.end);
 }
 
 /** The slots from `from` on that have rows, ascending. */

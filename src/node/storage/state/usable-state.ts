@@ -1,6 +1,7 @@
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
 import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
+import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
@@ -63,8 +64,9 @@ async function makeState(
   deps: GroupDeps,
   { log, genesis, latest }: StateSource,
 ): Promise<boolean> {
+  const damaged = new SlotSet(log.damaged);
   const isWhole = (from: Slot): boolean =>
-    log.firstKept <= from && from <= log.learned && log.damaged.every((at) => at < from || at >= log.learned);
+    log.firstKept <= from && from <= log.learned && (damaged.firstFrom(from) ?? log.learned) >= log.learned;
   if (isWhole(slot(1))) {
     deps.onPath?.("state-from-log");
     await createStateDirectory(deps.dataDirectory, number, deps, emptyState(genesis));

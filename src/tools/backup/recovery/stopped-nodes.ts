@@ -3,6 +3,7 @@ import { equalBytes } from "../../../core/base/bytes.ts";
 import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { lowestOf } from "../../../core/paxos/log/slot-set.ts";
 import { ownMember } from "../../../node/runtime/members/roster.ts";
 import { DataDirectoryError } from "../../../node/storage/directory/data-directory-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
@@ -86,7 +87,7 @@ async function survivorOf(root: string, log: GroupLog, crypto: Crypto): Promise<
     faults.push(`it ${log.loss}, so its log may lack the last quarter of a second or more`);
   const { damaged } = log.recovered;
   if (damaged.length > 0) {
-    const slots = damaged.length > 10 ? `${damaged.slice(0, 10).join(" ")} ...` : damaged.join(" ");
+    const slots = `${lowestOf(damaged, 10).join(" ")}${damaged.length > 10 ? " ..." : ""}`;
     faults.push(`${damaged.length} records of its log are damaged or lost: slots ${slots}`);
   }
   const bases = await basesOf({ path, name, log }, crypto, faults);

@@ -65,7 +65,7 @@ t.test("a flipped bit in an entry costs its slot, as it does in LMDB", async (t)
     bytes[offset] = (bytes[offset] ?? 0) ^ 1;
     writeFileSync(journalOf(path), bytes);
     t.match(await started(path), { ...WHOLE, damaged: [at] });
-    t.same((await started(path)).damaged, [at], "the next start knows it too");
+    t.same([...(await started(path)).damaged], [at], "the next start knows it too");
   }
 });
 

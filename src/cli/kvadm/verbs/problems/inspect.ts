@@ -6,6 +6,7 @@ import { formatBallot } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { Command as LoggedCommand, Operation } from "../../../../core/kv/command.ts";
 import type { LogEntry } from "../../../../core/paxos/log/log-reader.ts";
+import { lowestOf } from "../../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../../../core/paxos/membership/membership-step.ts";
 import { decodeBatch } from "../../../../core/wire/commands/command-codec.ts";
@@ -41,6 +42,9 @@ import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { quoteBytes } from "../../../shared/words/words.ts";
 import { GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
+
+/** One lost record makes a gap of any length damaged. */
+const LISTED_SLOTS_MAX = 100_000;
 
 const SLOTS_SHOWN = 20;
 
@@ -127,7 +131,12 @@ function groupLine({ log: { group, recovered }, state }: Directory): TitledLine 
 }
 
 function groupFields({ log: { group, recovered }, state }: Directory): Json {
-  return { group, learned: recovered.learned, damaged: recovered.damaged, state: stateFields(state) };
+  return {
+    group,
+    learned: recovered.learned,
+    damaged: lowestOf(recovered.damaged, LISTED_SLOTS_MAX),
+    state: stateFields(state),
+  };
 }
 
 async function open(path: string): Promise<OfflineLog> {
@@ -204,12 +213,14 @@ function directoryResult(
     learned: recovered.learned,
     end: recovered.end,
     digest: recovered.digest,
-    damaged: recovered.damaged,
+    damaged: lowestOf(recovered.damaged, LISTED_SLOTS_MAX),
   };
   const ids = { cluster_id: toHex(clusterId), incarnation: toHex(incarnation), start_count: startCount };
   const group = { epoch: membership.epoch, members_since: since, members };
   const damage =
-    log.damaged.length === 0 ? "none" : `${log.damaged.length} slots: ${log.damaged.slice(0, 10).join(" ")}`;
+    log.damaged.length === 0
+      ? "none"
+      : `${recovered.damaged.length} slots: ${log.damaged.slice(0, 10).join(" ")}`;
   const slots = log.end > log.first_kept ? `slots ${log.first_kept} to ${log.end - 1}` : "no slots";
   const rows: readonly TitledLine[] = [
     ["node", `${name} (id ${node})`],
