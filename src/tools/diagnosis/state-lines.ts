@@ -1,6 +1,7 @@
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { shownPrincipals } from "../../core/kv/state.ts";
 import { formatStateHash } from "../../core/kv/state-hash.ts";
+import { oldestReaderOf } from "../../node/storage/format/schema.ts";
 import type { OfflineSnapshot, OfflineState } from "../../node/storage/offline/offline-state.ts";
 import type { StateMark } from "../../node/storage/snapshot.ts";
 import { formatBytes } from "../monitor/status-table.ts";
@@ -91,4 +92,13 @@ function markFields({ watermark, digest, stateHash, machine }: StateMark): Reado
 
 function timeText({ machine }: StateMark): string {
   return machine.timeMs === 0 ? "not begun" : new Date(machine.timeMs).toISOString();
+}
+
+/** The format of a data directory or snapshot. */
+export function formatLine(format: number): TitledLine {
+  return ["format", `${format}, which kvd ${oldestReaderOf(format)} and later can read`];
+}
+
+export function formatFields(format: number): { readonly format: number; readonly oldest_release: string } {
+  return { format, oldest_release: oldestReaderOf(format) };
 }

@@ -28,6 +28,7 @@ export interface GroupLog {
 
 /** Home's log, with those of the node's other groups. */
 export interface OfflineLog extends GroupLog {
+  readonly format: number;
   readonly others: readonly GroupLog[];
   close(): Promise<void>;
 }
@@ -47,6 +48,7 @@ export async function readLogOffline(
   const others = [...log.groups.keys()].filter((group) => group !== HOME_GROUP);
   return {
     ...groupLog(log, HOME_GROUP, crypto),
+    format: log.format,
     others: others.map((group) => groupLog(log, group, crypto)),
     close: () => log.environment.close(),
   };

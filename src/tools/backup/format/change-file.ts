@@ -67,7 +67,7 @@ export interface Block {
 export function encodeBlock({ changes, side }: Block): Uint8Array {
   const writer = new FieldWriter(undefined, LENGTH_BYTES);
   CHANGES.write(writer, changes);
-  SIDE_ENTRIES.write(writer, side);
+  if (side.length > 0) SIDE_ENTRIES.write(writer, side);
   const bytes = writer.finish();
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, bytes.length - LENGTH_BYTES);
   return bytes;
@@ -81,7 +81,7 @@ export async function* blocksIn(pieces: AsyncIterable<Uint8Array>): AsyncGenerat
     while (remainder.length >= LENGTH_BYTES && remainder.length >= LENGTH_BYTES + remainder.readUInt32BE()) {
       const end = LENGTH_BYTES + remainder.readUInt32BE();
       const reader = new FieldReader(remainder.subarray(LENGTH_BYTES, end));
-      // A block of format 1 ends after its changes.
+      // A block without entries of the side log may end after its changes, as in format 1.
       yield { changes: CHANGES.read(reader), side: reader.isAtEnd ? [] : SIDE_ENTRIES.read(reader) };
       remainder = remainder.subarray(end);
     }

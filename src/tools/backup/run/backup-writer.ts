@@ -106,7 +106,9 @@ export class BackupWriter {
     const [data, json] = [join(folder, dataName(file)), join(folder, recordName(file.index))];
     try {
       const filled = await this.#fill(`${data}.part`, file.recipients, fill);
-      const record = { format: BACKUP_FORMAT, ...file, ...filled, folder_bytes: bytesBefore + filled.bytes };
+      // A cluster without a side log runs a release that knows only format 1.
+      const format = filled.side === undefined ? 1 : BACKUP_FORMAT;
+      const record = { format, ...file, ...filled, folder_bytes: bytesBefore + filled.bytes };
       await this.#change(`${json}.part`, (path) => this.#disk.overwrite(path, [encodeRecord(record)]));
       for (const name of [data, json]) await this.#sync(`${name}.part`);
       for (const name of [data, json]) await this.#rename(`${name}.part`, name);

@@ -1,6 +1,8 @@
 import t from "tap";
+import { CLUSTER_LATEST, CLUSTER_VERSIONS } from "../../../../src/core/base/cluster-version.ts";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
+import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
 import {
   SnapshotFileError,
@@ -26,7 +28,11 @@ const KEYS = 2000;
 
 const storage = await openDataDirectory(IN_MEMORY, { ...deps, disk: await initialisedInMemory() });
 const rows = Array.from({ length: KEYS }, (_, at) => keyRow(bytesOf(`key-${at}`), record(pattern(300, at))));
-await flush(storage.state(HOME_GROUP), flushOf(1, 9, rows, KEYS));
+const flushed = flushOf(1, 9, rows, KEYS);
+await flush(storage.state(HOME_GROUP), {
+  ...flushed,
+  meta: { ...flushed.meta, clusterVersion: CLUSTER_LATEST },
+});
 const snapshots = storage.snapshots(HOME_GROUP);
 const manifest = await new Promise<SnapshotManifest>((resolve) => snapshots.write(resolve));
 const chunks = Array.from(
@@ -66,12 +72,28 @@ t.test("a file gives back what went into it, in pieces of any size", async (t) =
   t.ok(manifest.chunks >= 3);
   for (const pieceBytes of [1000, 4096, 65_536, file.length]) {
     const [first, ...rest] = read(file, pieceBytes);
-    t.same(comparable(first), comparable({ kind: "manifest", manifest, savedMs: SAVED_MS }));
+    t.same(comparable(first), comparable({ kind: "manifest", manifest, format: 22, savedMs: SAVED_MS }));
     t.same(
       rest.map((item) => item.kind === "chunk" && item.index),
       chunks.map((_, at) => at),
     );
   }
+});
+
+t.test("a file has the layout and the format that the release of its cluster reads", async (t) => {
+  const heads = CLUSTER_VERSIONS.map((clusterVersion) => {
+    const older = makeManifest(crypto, { ...manifest, machine: { ...manifest.machine, clusterVersion } });
+    const header = Buffer.from(new SnapshotFileWriter(crypto, older, SAVED_MS).header());
+    const [head] = new SnapshotFileReader(crypto).push(header);
+    return head?.kind === "manifest" && [header.readUInt32BE(8), head.format, head.savedMs];
+  });
+  t.strictSame(heads, [
+    [1, 18, undefined],
+    [2, 19, SAVED_MS],
+    [2, 20, SAVED_MS],
+    [2, 21, SAVED_MS],
+    [2, 22, SAVED_MS],
+  ]);
 });
 
 t.test("all rows are read from it, verified", async (t) => {

@@ -6,7 +6,6 @@ import { shownPrincipals } from "../../../../core/kv/state.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../../node/storage/directory/data-directory-problem.ts";
-import { oldestReaderOf } from "../../../../node/storage/format/schema.ts";
 import type { SnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
 import {
   type FoundingState,
@@ -19,6 +18,7 @@ import { nearestDirectory } from "../../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import { shardCommands } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import { formatFields, formatLine } from "../../../../tools/diagnosis/state-lines.ts";
 import type { EtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
@@ -226,8 +226,7 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
     chunks: manifest.chunks,
     bytes: manifest.bytes,
     hash: toHex(manifest.hash),
-    format,
-    oldest_reader: oldestReaderOf(format),
+    ...formatFields(format),
     ...more,
   };
   const rows: readonly (readonly [string, string])[] = [
@@ -243,7 +242,7 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
     ["principals", `${fields.principals}`],
     ["size", `${formatBytes(fields.bytes)} in ${fields.chunks} chunks`],
     ["hash", fields.hash],
-    ["format", `${format}, which kvd ${fields.oldest_reader} and later can read`],
+    formatLine(format),
     ...members.map((member) => ["member", `${member.name}  ${member.endpoint}  ${member.role}`] as const),
     ...shardCommands(manifest).map((command) => ["sharded by", command] as const),
     ...Object.entries(more).map(([title, count]) => [title, `${count} verified`] as const),

@@ -28,6 +28,8 @@ import {
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import {
+  formatFields,
+  formatLine,
   snapshotFields,
   snapshotLine,
   stateFields,
@@ -90,7 +92,7 @@ async function inspect(run: Run): Promise<Result> {
     const others: Directory[] = [];
     for (const other of log === home ? home.others : []) others.push(await readGroup(path, other));
     return {
-      ...directoryResult(path, { ...own, membership: membershipOf(log, home) }, others),
+      ...directoryResult(path, { ...own, membership: membershipOf(log, home), format: home.format }, others),
       status: [own, ...others].every(isWell) ? EXIT_CODES.done : EXIT_CODES.unhealthy,
     };
   } finally {
@@ -196,7 +198,8 @@ function directoryResult(
     state,
     snapshots,
     membership,
-  }: Directory & { readonly membership: Membership },
+    format,
+  }: Directory & { readonly membership: Membership; readonly format: number },
   others: readonly Directory[],
 ): Result {
   const files = filesOf(path);
@@ -224,6 +227,7 @@ function directoryResult(
   const slots = log.end > log.first_kept ? `slots ${log.first_kept} to ${log.end - 1}` : "no slots";
   const rows: readonly TitledLine[] = [
     ["node", `${name} (id ${node})`],
+    formatLine(format),
     ["cluster", ids.cluster_id],
     ["incarnation", ids.incarnation],
     ["starts", `${startCount}`],
@@ -241,7 +245,7 @@ function directoryResult(
   return {
     kind: "data_directory",
     json: {
-      ...{ node: name, id: node, ...ids, ...group, log, files },
+      ...{ node: name, id: node, ...formatFields(format), ...ids, ...group, log, files },
       state: stateFields(state),
       snapshots: snapshots.map(snapshotFields),
       ...(others.length > 0 && { groups: others.map(groupFields) }),
