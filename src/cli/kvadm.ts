@@ -21,6 +21,7 @@ import { importEtcdCommand } from "./kvadm/verbs/setup/import-etcd.ts";
 import { memberCommand } from "./kvadm/verbs/setup/member.ts";
 import { moveCommand } from "./kvadm/verbs/setup/move.ts";
 import { shardCommand } from "./kvadm/verbs/setup/shard.ts";
+import { upgradeCommand } from "./kvadm/verbs/setup/upgrade.ts";
 import {
   doctorCommand,
   healthCommand,
@@ -52,6 +53,7 @@ const TASKS = {
     clusterCommand,
     memberCommand,
     failoverCommand,
+    upgradeCommand,
     configCommand,
     shardCommand,
     groupCommand,

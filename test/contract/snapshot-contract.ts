@@ -1,4 +1,5 @@
 import type { Test } from "tap";
+import { CLUSTER_0_5, CLUSTER_0_6 } from "../../src/core/base/cluster-version.ts";
 import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
 import type { Row } from "../../src/core/kv/slot-effects.ts";
@@ -8,6 +9,7 @@ import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/node/storage/snapshot.ts";
 import { AbsentState } from "../../src/node/storage/state/absent-state.ts";
 import type { MarkedBatch, StateStorage, Storage } from "../../src/node/storage/storage.ts";
+import { until } from "../until.ts";
 import {
   acceptedOf,
   bal,
@@ -128,6 +130,30 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await target.dispose();
     await storage.close();
     await source.dispose();
+  });
+
+  t.test("a directory keeps the format of 0.5.0 until it gets a state with later rules", async (t) => {
+    const source = await make(t);
+    const storage = await source.open();
+    await learn(storage, 100);
+    t.ok(storage.raiseFormat({ clusterVersion: CLUSTER_0_5 }));
+    t.equal(storage.format, 21);
+    const flushed = flushOf(1, 50, [], 0);
+    const meta = { ...flushed.meta, clusterVersion: CLUSTER_0_6 } as const;
+    t.notOk(storage.raiseFormat(meta), "the state has to wait for the format");
+    await until("the format is on disk", async () => storage.raiseFormat(meta));
+    await flush(storage.state(HOME_GROUP), { ...flushed, meta });
+    const target = await make(t);
+    const copy = await target.open();
+    await installFrom(storage, copy, await snapshotOf(storage));
+    t.equal(copy.format, 22, "an install raises it too");
+    for (const one of [storage, copy]) await one.close();
+    for (const directory of [source, target]) {
+      const again = await directory.open();
+      t.equal(again.format, 22, "and a start keeps it");
+      await again.close();
+      await directory.dispose();
+    }
   });
 
   t.test("received chunks survive a restart, and only a named state is installed", async (t) => {

@@ -150,6 +150,11 @@ function inBlock(heading: string, number = 1): Treatment {
   return { kind: "seen", by: "test/systemd/inside.sh", as: `documented "${heading}" ${number}` };
 }
 
+/** The same for the machines that `npm run check -- hosts --from` boots. */
+function inStory(heading: string): Treatment {
+  return { kind: "seen", by: "test/hosts/story.ts", as: `documented("${heading}")` };
+}
+
 function inside(as: string): Treatment {
   return { kind: "seen", by: "test/systemd/inside.sh", as };
 }
@@ -208,13 +213,18 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Install from the package.
   "npm ci && npm run package:deb": { kind: "seen", by: "test/systemd/run.sh", as: "scripts/deb/make.mjs" },
-  "apt install ...": inside('dpkg -i "$1"'),
+  "apt install ./build/...": inside('dpkg -i "$1"'),
   "systemctl start kvd": inside("systemctl start kvd"),
   "dpkg --ignore-depends=nodejs ...": inside("dpkg --ignore-depends=nodejs -i"),
   "echo KVD_NODE=...": inside("KVD_NODE=/opt/node/bin/node"),
   "apt remove kvd": inside("dpkg -r kvd"),
   "apt purge kvd": inside("dpkg -P kvd"),
   "KVD_PURGE_DATA=yes apt purge kvd": inside("KVD_PURGE_DATA=yes dpkg -P kvd"),
+
+  // Upgrades. A new cluster has nothing to finish.
+  "apt install ./kvd_...": inStory("Upgrade"),
+  "apt install --allow-downgrades ...": inStory("Go back"),
+  "kvadm upgrade finish": { kind: "runs", shows: /finished already/ },
 
   // Under systemd.
   "systemctl enable --now kvd": inside("systemctl enable --now kvd"),

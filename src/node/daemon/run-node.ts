@@ -44,6 +44,7 @@ import type { StorageDeps } from "../storage/deps.ts";
 import { dataDirectoryProblem } from "../storage/directory/data-directory-problem.ts";
 import { markQuarantined, markRetired, openMarks } from "../storage/directory/directory-contents.ts";
 import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.ts";
+import { oldestReaderOf } from "../storage/format/schema.ts";
 import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
 import { provideBackupKey } from "./backup-key.ts";
@@ -97,15 +98,13 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const random = new SystemRandom();
   const crypto = new SystemCrypto();
   endOnBugs(records, fatal);
-  const onStateLost: StorageDeps["onStateLost"] = (reason, remedy) =>
-    log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason });
   const manager = openSdNotify(terminal.environment, process.pid);
   const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
   const keys = keysOf(config);
   const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
-  const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
+  const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, ...storageNotices(log) });
   warnOfDamage(log, storage);
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const member = memberNow(storage, moved);
@@ -216,6 +215,15 @@ function survivable<Given extends readonly unknown[], Result>(
 }
 
 /** Logs damaged records. Other members normally repair them; a single node would stall with nothing in its log. */
+function storageNotices(log: Log): Pick<StorageDeps, "onStateLost" | "onFormatRaised"> {
+  return {
+    onStateLost: (reason, remedy) =>
+      log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason }),
+    onFormatRaised: (from, to) =>
+      log("info", "format_raised", { from, to, oldest_release: oldestReaderOf(to) }),
+  };
+}
+
 function warnOfDamage(log: Log, storage: Storage): void {
   for (const group of [HOME_GROUP, ...storage.groups]) {
     const { damaged } = storage.recoverLog(group);

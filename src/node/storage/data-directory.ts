@@ -23,6 +23,7 @@ import { RECORD_TYPE } from "./format/record.ts";
 import {
   CERTIFICATE_FILE,
   DATA_FILE,
+  FORMAT_VERSION_WRITTEN_MIN,
   formatOf,
   IDENTITY_KEY,
   LOG_DIRECTORY,
@@ -206,6 +207,8 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
       const identity = { ...log.identity, startCount: log.identity.startCount + 1 };
       const journal = blankJournal(log, deps, identity);
       await recordStart(log, deps, identity);
+      if (log.format < FORMAT_VERSION_WRITTEN_MIN)
+        deps.onFormatRaised?.(log.format, FORMAT_VERSION_WRITTEN_MIN);
       return new LmdbStorage({ ...shared, lock, directories, identity, journal });
     } catch (error) {
       snapshotGuard.stop();

@@ -18,6 +18,8 @@ export interface StorageDeps {
   readonly watchDiskReads?: () => () => boolean;
   /** Called when a state is not usable. An operator should look at the disk then. */
   readonly onStateLost?: (reason: string, remedy: StateRemedy) => void;
+  /** Called when the directory has got a later format, so that the releases of the old one refuse it. */
+  readonly onFormatRaised?: (from: number, to: number) => void;
   /** Gets each promise that no caller awaits. Without it, a rejection reaches the process as an unhandled one. */
   readonly onDetached?: (work: Promise<unknown>) => void;
   /** Called whenever the storage takes one of its paths. */

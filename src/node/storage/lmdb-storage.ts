@@ -159,6 +159,7 @@ export class LmdbStorage implements Storage {
     if (format > this.#plannedFormat) {
       this.#plannedFormat = format;
       const raised = this.#log.checkpoint([formatOperation(this.#parts.crypto, format)]).then(() => {
+        this.#parts.onFormatRaised?.(this.#format, format);
         this.#format = format;
       });
       void detached(this.#parts, raised);

@@ -2,6 +2,7 @@ import { CLUSTER_0_4 } from "../../core/base/cluster-version.ts";
 import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
+import { releasesText, upgradeOf, wayBackText } from "./upgrade.ts";
 
 /** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
@@ -19,6 +20,22 @@ export function clusterFindings(answered: readonly Answered[]): readonly Finding
     ...trust(answered),
     ...elections(answered),
     ...backups(answered),
+    ...unfinishedUpgrade(answered),
+  ];
+}
+
+function unfinishedUpgrade(answered: readonly Answered[]): readonly Finding[] {
+  const upgrade = upgradeOf(answered);
+  // Members with different releases have a finding of their own.
+  if (upgrade.wayBack === undefined || upgrade.releases.size > 1) return [];
+  return [
+    {
+      severity: "advice",
+      subject: "cluster",
+      evidence: `the upgrade is not finished: ${releasesText(upgrade)}, but the cluster follows earlier rules`,
+      consequence: wayBackText(upgrade),
+      remedy: `once you trust ${upgrade.newest}: kvadm upgrade finish`,
+    },
   ];
 }
 

@@ -2,6 +2,7 @@ import { equalBytes } from "../../core/base/bytes.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
+import { upgradeOf, wayBackText } from "./upgrade.ts";
 
 /**
  * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
@@ -270,15 +271,16 @@ function partitions({ name, status }: Answered, answered: readonly Answered[]): 
 }
 
 function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
-  const versions = [...new Set(answered.map(({ status }) => status.version))].sort();
+  const upgrade = upgradeOf(answered);
+  const versions = [...upgrade.releases.keys()];
   if (versions.length < 2) return [];
   return [
     {
       severity: "warning",
       subject: "cluster",
       evidence: `members run versions ${versions.join(" and ")}`,
-      consequence: "this is fine during an upgrade, but should not be permanent",
-      remedy: "upgrade the others, one at a time",
+      consequence: `this is fine during an upgrade, but should not be permanent; ${wayBackText(upgrade)}`,
+      remedy: "upgrade the others, one at a time; kvadm upgrade status names them",
     },
   ];
 }

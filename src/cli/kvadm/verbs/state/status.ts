@@ -20,6 +20,7 @@ import {
   pollMembers,
 } from "../../../../tools/monitor/poll.ts";
 import { statusTable } from "../../../../tools/monitor/status-table.ts";
+import { jsonUpgrade, releasesText, upgradeOf, wayBackText } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
@@ -87,7 +88,10 @@ function textOf(seen: Seen, columns: number): string {
     ...(groups === undefined ? [] : [groupTable(groups, columns)]),
   ];
   const { verdict, reason } = verdictOn(seen);
-  return [...tables, wrapped(`${verdict}: ${reason}\n`, columns)].join("\n");
+  const upgrade = upgradeOf(members);
+  const note =
+    upgrade.wayBack === undefined ? "" : `upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}\n`;
+  return [...tables, wrapped(`${note}${verdict}: ${reason}\n`, columns)].join("\n");
 }
 
 /** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data or has an alarm. */
@@ -150,6 +154,7 @@ function resultOf(run: Run, seen: Seen): Result {
       verdict: verdictOn(seen).verdict,
       leader: leaderNameOf(members) ?? null,
       revision: leader?.status?.revision ?? null,
+      upgrade: jsonUpgrade(upgradeOf(members)),
       nodes: members.map(jsonMember),
       ...(groups && { groups: jsonGroups(groups) }),
     },
