@@ -28,6 +28,7 @@ jobs:
           - npm run check -- paths
           - npm run check -- soak
           - npm run check -- rolling
+          - sh -c 'git fetch --unshallow && npm run check -- rolling --from 92ba775c'
           - npm run check -- transfer
           - npm run check -- reshard
           - npm run check -- undo

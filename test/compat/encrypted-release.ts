@@ -7,9 +7,8 @@ import type { Client } from "../../src/client/client.ts";
 import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
 import { CLUSTER_0_5 } from "../../src/core/base/cluster-version.ts";
-import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { until } from "../until.ts";
-import { at, withoutTtl, withReleasedFiles } from "./released-files.ts";
+import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.ts";
 
 /**
  * What a release left of an encrypted cluster with a sharded prefix: the directories of three members that were killed,
@@ -17,8 +16,13 @@ import { at, withoutTtl, withReleasedFiles } from "./released-files.ts";
  */
 interface Release {
   readonly format: number;
+  /** The values of `after/crash` and `users/9/after`. */
+  readonly lastWrites: readonly [number, number];
+  /** Their earlier values, if the snapshot and the backup have these keys. */
+  readonly savedWrites?: readonly [number, number];
   /** The keys below `gone/` were deleted after this moment. */
   readonly beforeDelete: string;
+  readonly goneKeys: readonly string[];
   readonly leaseId: string;
   /** What the first run of this version says when it continues the backup. */
   readonly nextBackup: { readonly stdout: RegExp; readonly stderr: RegExp };
@@ -32,37 +36,36 @@ interface RunningRelease {
   readonly withKey: (name: string) => ReturnType<typeof at>;
 }
 
-const LAST_WRITES = ['{"key":"after/crash","value":"1"}', '{"key":"users/9/after","value":"2"}'];
-
 const linesOf = (text: string) => withoutTtl(text).trimEnd().split("\n");
 
+function withWrites(exported: string, writes?: readonly [number, number]): string[] {
+  const added = ["after/crash", "users/9/after"].map(
+    (key, at) => `{"key":"${key}","value":"${writes?.[at]}"}`,
+  );
+  return [...linesOf(exported), ...(writes === undefined ? [] : added)].sort();
+}
+
 export function opensWhole(t: Test, release: Release): Promise<void> {
-  // The members move to loopback addresses that no other test uses.
-  const addressOf = (index: number) => ({
-    host: `127.${release.format}.0.${index}`,
-    port: 7400 + release.format,
-  });
-  const endpointOf = (index: number) => formatEndpoint(addressOf(index));
-  const [first, endpoints] = [addressOf(1), [1, 2, 3].map(endpointOf)];
+  const endpointOf = (index: number) => formatEndpoint(addressOf(release.format, index));
+  const first = addressOf(release.format, 1);
   return withReleasedFiles(`test/compat/format-${release.format}.tar.gz`, async (files) => {
-    const moves = endpoints.map((endpoint, index) => `n${index + 1}=${endpoint}`);
-    for (const [index, endpoint] of endpoints.entries()) {
-      await runToEnd("kvd", ["move", ...moves, "--data-dir", files.path(`n${index + 1}`)]);
-      files.start(`n${index + 1}`, endpoint);
-    }
+    const endpoints = await files.startMembers(release.format);
+    const [latest, saved] = [release.lastWrites, release.savedWrites].map((writes) =>
+      withWrites(files.exported, writes),
+    );
     const withKey = (name: string) => at(endpoints, "--key-file", files.path(`secrets/${name}.key`));
     const admin = withKey("admin");
     const backup = `${files.path("backup")} --identity ${files.path("secrets/backup.identity")}`;
 
     await t.test("the data directories", async (t) => {
-      t.same(
-        linesOf((await admin(KVCLI, "export")).stdout),
-        [...linesOf(files.exported), ...LAST_WRITES].sort(),
-      );
+      t.same(linesOf((await admin(KVCLI, "export")).stdout), latest);
       t.equal((await admin(KVCLI, "history app/item-3")).stdout.match(/admin/g)?.length, 3);
       t.match((await admin(KVCLI, "lease ls")).stdout, new RegExp(`^${release.leaseId} `, "m"));
       t.match((await admin(KVADM, "audit")).stdout, /gone\//);
-      t.match(await admin(KVCLI, "incr users/9/after -o value"), { status: 0, stdout: "3\n" });
+      t.match(await admin(KVCLI, "incr users/9/after -o value"), {
+        status: 0,
+        stdout: `${release.lastWrites[1] + 1}\n`,
+      });
       const key = readFileSync(files.path("secrets/admin.key"), "utf8").trim();
       const client = await openClient({ endpoints: [first], key, timeoutMs: 60_000 });
       t.teardown(() => client.close());
@@ -77,10 +80,10 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
 
     await t.test("the snapshot and the export", async (t) => {
       const restored = await files.restore("snapshot.kvd", endpointOf(4));
-      t.equal(withoutTtl((await restored(KVCLI, "export")).stdout), files.exported);
+      t.strictSame(linesOf((await restored(KVCLI, "export")).stdout), saved);
       t.match(await restored(KVCLI, "del app/item-3"), { status: 0 });
       t.match(await restored(KVCLI, `import -f ${files.path("export.jsonl")}`), { status: 0 });
-      t.equal(withoutTtl((await restored(KVCLI, "export")).stdout), files.exported);
+      t.strictSame(linesOf((await restored(KVCLI, "export")).stdout), saved);
     });
 
     await t.test("the backup", async (t) => {
@@ -95,10 +98,13 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       const restored = await files.restore("backup.kvd", endpointOf(5));
       const lines = linesOf((await restored(KVCLI, "export")).stdout);
       const gone = lines.filter((line) => line.includes('"gone/'));
-      t.match(gone, [/gone\/a/, /gone\/b/]);
+      t.strictSame(
+        gone.map((line) => JSON.parse(line).key),
+        release.goneKeys,
+      );
       t.same(
         lines.filter((line) => !gone.includes(line)),
-        linesOf(files.exported),
+        saved,
       );
     });
 
@@ -113,7 +119,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
         ...release.nextBackup,
       });
       t.match(JSON.parse((await admin(KVADM, `backup verify ${backup} -o json`)).stdout), {
-        restored_keys: linesOf(files.exported).length + LAST_WRITES.length,
+        restored_keys: latest?.length,
         spans: { length: 1 },
       });
     });

@@ -5,6 +5,8 @@ t.test("all that 0.4.0 stored opens whole", { timeout: 300_000 }, (t) =>
   opensWhole(t, {
     format: 20,
     beforeDelete: "2026-12-29T22:19:58Z",
+    lastWrites: [1, 2],
+    goneKeys: ["gone/a", "gone/b"],
     leaseId: "361492684044137",
     nextBackup: { stdout: /may lack TTLs under a sharded prefix/, stderr: /^$/ },
     async checkMore(t, { client }) {

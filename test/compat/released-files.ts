@@ -3,11 +3,19 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import type { Program } from "../../src/cli/shared/program/program.ts";
-import { startDaemon } from "../../src/tools/dev/programs.ts";
+import { formatEndpoint } from "../../src/client/endpoint-text.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { runToEnd, startDaemon } from "../../src/tools/dev/programs.ts";
 import { runAt } from "../cli/run-at.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 
 export const withoutTtl = (lines: string) => lines.replaceAll(/"ttl_ms":\d+/g, '"ttl_ms":1');
+
+/** A loopback address that only the test with this `network` uses. */
+export const addressOf = (network: number, index: number) => ({
+  host: `127.${network}.0.${index}`,
+  port: 7400 + network,
+});
 
 /** Runs command lines against these nodes. */
 export function at(endpoints: string[], ...flags: string[]) {
@@ -18,7 +26,7 @@ export function at(endpoints: string[], ...flags: string[]) {
 /** The unpacked files that a release has written, and the nodes that run on them. */
 class ReleasedFiles {
   readonly #directory: string;
-  readonly #pids: number[] = [];
+  readonly #pids = new Map<string, number>();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -34,9 +42,19 @@ class ReleasedFiles {
 
   start(name: string, endpoint: string): void {
     const flags = `--listen ${endpoint} --security auto --http-listen off`.split(" ");
-    this.#pids.push(
-      startDaemon(["start", "--data-dir", this.path(name), ...flags], this.path(`${name}.log`)).pid,
-    );
+    const { pid } = startDaemon(["start", "--data-dir", this.path(name), ...flags], this.path(`${name}.log`));
+    this.#pids.set(name, pid);
+  }
+
+  /** Moves n1, n2 and n3 to the addresses of `network`, starts them, and returns their endpoints. */
+  async startMembers(network: number): Promise<string[]> {
+    const endpoints = [1, 2, 3].map((index) => formatEndpoint(addressOf(network, index)));
+    const moves = endpoints.map((endpoint, index) => `n${index + 1}=${endpoint}`);
+    for (const [index, endpoint] of endpoints.entries()) {
+      await runToEnd("kvd", ["move", ...moves, "--data-dir", this.path(`n${index + 1}`)]);
+      this.start(`n${index + 1}`, endpoint);
+    }
+    return endpoints;
   }
 
   /** Starts a plain cluster of one node from a snapshot. */
@@ -53,8 +71,12 @@ class ReleasedFiles {
     return run;
   }
 
-  stop(): void {
-    for (const pid of this.#pids) process.kill(pid, "SIGKILL");
+  /** Kills the named nodes, or all. */
+  stop(names = [...this.#pids.keys()]): void {
+    for (const name of names) {
+      process.kill(present(this.#pids.get(name), "the node runs"), "SIGKILL");
+      this.#pids.delete(name);
+    }
   }
 }
 

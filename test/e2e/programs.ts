@@ -13,11 +13,16 @@ export interface Ended {
 export function runProgram(
   name: "kvd" | "kvcli" | "kvadm" | "kvlab",
   args: readonly string[],
-  options: { readonly timeoutMs?: number; readonly environment?: Readonly<Record<string, string>> } = {},
+  options: {
+    readonly timeoutMs?: number;
+    readonly environment?: Readonly<Record<string, string>>;
+    /** Another built checkout than this one. */
+    readonly checkout?: string;
+  } = {},
 ): Promise<Ended> {
   const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith("KVD_"));
   const env = { ...Object.fromEntries(inherited), ...options.environment };
-  const child = spawn(process.execPath, [join(REPOSITORY, "bin", name), ...args], {
+  const child = spawn(process.execPath, [join(options.checkout ?? REPOSITORY, "bin", name), ...args], {
     env,
     stdio: ["ignore", "pipe", "pipe"],
   });

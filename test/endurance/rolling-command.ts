@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
+import { builtCheckout } from "../../bench/systems/checkout.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { type Faults, inScratchDirectory, runCheck, TEXT, whole } from "../long-check.ts";
 import { clusterOf, copyBuild } from "./copies.ts";
@@ -10,7 +11,7 @@ import { type Round, type RoundPlan, restartAll } from "./rolling.ts";
 import { upgradeFrom } from "./upgrade.ts";
 
 const USAGE = `npm run check -- rolling [--rounds 10] [--rate 200] [--seed S]
-npm run check -- rolling --from DIR [--rate 200]
+npm run check -- rolling --from RELEASE [--rate 200]
 
 Three real nodes run under a mixed load of RATE actions a second, from clients that retry. First every node is
 restarted ROUNDS times, one after the other; the leader comes last, after an operator has made it hand over.
@@ -20,10 +21,12 @@ starts from another copy of this build that reports a different version.
 No request may fail or take longer than two seconds, and no write may be lost. A lock needs several requests,
 so its time is shown apart and has no limit.
 
-With --from, DIR is a built checkout of an earlier release. An encrypted, sharded cluster of that release is
-upgraded to this build, one node after the other, while shards move. Clients of both versions, and HTTP,
-repeat every write under its id on every mix of versions.
-Each write must run exactly once, and the replicas must be equal.`;
+With --from, RELEASE is the commit of an earlier release, or a built checkout of one. An encrypted, sharded
+cluster of that release is upgraded to this build, one node after the other, while shards move. From 0.5.0
+on it first goes up and down again, with writes of every kind, snapshot transfers and backups. At the end
+the upgrade is finished, and the old release must be refused. Clients of both versions, and HTTP, repeat
+every write under its id on every mix of versions. Each write must run exactly once, and the replicas must
+be equal.`;
 
 const SLOWEST_MS_MAX = 2_000;
 const VERSIONS = ["0.1.0-old", "0.1.0-new"] as const;
@@ -100,7 +103,9 @@ async function restartAndUpgrade(directory: string, { rounds, rate, seed }: Sett
 
 async function upgradeRelease(directory: string, from: string, rate: number): Promise<Faults> {
   const nodes = join(directory, "nodes");
-  const faults = await upgradeFrom(from, nodes, rate).catch((error: unknown) => [String(error)]);
+  const faults = await upgradeFrom(await builtCheckout(from), nodes, rate).catch((error: unknown) => [
+    String(error),
+  ]);
   if (existsSync(nodes)) await DevCluster.open({ dir: nodes }).down();
   return faults;
 }

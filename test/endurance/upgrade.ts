@@ -1,121 +1,36 @@
-import { randomBytes, randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { moduleOf } from "../../bench/systems/checkout.ts";
 import type { Client } from "../../src/client/client.ts";
-import { type KvdError, openClient, parseRequestId } from "../../src/client/open.ts";
+import { type KvdError, openClient } from "../../src/client/open.ts";
 import {
-  CLUSTER_0_2,
   CLUSTER_0_3,
   CLUSTER_0_4,
-  CLUSTER_LATEST,
-  CLUSTER_VERSIONS,
+  CLUSTER_AUTOMATIC_MAX,
   type ClusterVersion,
-  releaseOf,
 } from "../../src/core/base/cluster-version.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
-import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { faultOfCheck } from "./replicas.ts";
+import { CHANGE_KINDS, ChangeDraw } from "../../src/lab/workload/drawn-change.ts";
+import { HotKeys } from "../../src/lab/workload/hot-keys.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import {
+  byIdempotencyKey,
+  byIdentity,
+  byRequestId,
+  Counter,
+  countOf,
+  INCR,
+  REPEATABLE_MS,
+  TIMEOUT_MS,
+} from "./repeated-counters.ts";
+import { TwoReleases } from "./two-releases.ts";
 
 const SHARDED = "counts/";
 /** Two shards' keys, and one that stays in home. */
 const PLACES = [`${SHARDED}a/`, `${SHARDED}b/`, "home/"];
-const INCR = { op: "incr", argument: 1 } as const;
-const TIMEOUT_MS = 60_000;
-const REPEATABLE_MS = 10 * 60_000;
 /** How long the load runs on each mix of versions. */
 const STAGE_MS = 2_000;
-
-/** Sends one increment under its id, and returns the count that it gave. */
-type Repeat = () => Promise<string>;
-/** Begins an increment of this key. */
-type Way = (key: string) => Promise<Repeat>;
-
-/** Increments one key again and again. The n-th increment must answer n, whenever it is repeated. */
-class Counter {
-  readonly key: string;
-  readonly #way: Way;
-  readonly #repeats: Repeat[] = [];
-  readonly #faults: string[];
-
-  constructor(key: string, way: Way, faults: string[]) {
-    this.key = key;
-    this.#way = way;
-    this.#faults = faults;
-  }
-
-  get count(): number {
-    return this.#repeats.length;
-  }
-
-  async run(pauseMs: number, stop: AbortSignal): Promise<void> {
-    while (!stop.aborted) {
-      await this.check(this.#repeats.push(await this.#way(this.key)));
-      await sleep(pauseMs);
-    }
-  }
-
-  async check(count: number): Promise<void> {
-    const endMs = performance.now() + TIMEOUT_MS;
-    let answer: string | undefined;
-    while (answer === undefined)
-      answer = await this.#repeats[count - 1]?.().catch(async (error: unknown) => {
-        if ((error as Partial<KvdError>).failure?.retryable === false || performance.now() > endMs)
-          return `${error}`;
-        await sleep(100);
-        return undefined;
-      });
-    if (answer !== `${count}`) this.#faults.push(`increment ${count} of ${this.key} answered ${answer}`);
-  }
-
-  /** Repeats every increment so far. */
-  async checkAll(): Promise<void> {
-    await Promise.all(this.#repeats.map((_, index) => this.check(index + 1)));
-  }
-}
-
-/** The caller gives up on a call that is under way, and repeats it with the error's request id. */
-function byRequestId(client: Client): Way {
-  return async (key) => {
-    for (;;) {
-      const aborting = new AbortController();
-      const first = client.modify(key, INCR, { signal: aborting.signal });
-      aborting.abort();
-      const { requestId: text = "" } = (await first.catch((error: unknown) => error)) as KvdError;
-      const requestId = parseRequestId(text);
-      if (requestId !== undefined) return async () => countOf(await client.modify(key, INCR, { requestId }));
-      // Nothing was sent, for lack of a link. This write waits for one.
-      await client.put(`${key}-linked`, "").catch(() => undefined);
-    }
-  };
-}
-
-function byIdentity(client: Client): Way {
-  return async (key) => {
-    const identity = { client: randomBytes(16), sequence: 1, repeatableMs: REPEATABLE_MS };
-    return async () => countOf(await client.modify(key, INCR, { identity }));
-  };
-}
-
-/** Each attempt goes to the next node. */
-function byIdempotencyKey(urls: readonly string[], token: string): Way {
-  let attempts = 0;
-  return async (key) => {
-    const headers = { Authorization: `Bearer ${token}`, "Idempotency-Key": randomUUID() };
-    return async () => {
-      const url = `${urls[attempts++ % urls.length]}/kv/rmw?key=${key}&op=incr`;
-      const response = await fetch(url, { method: "POST", headers });
-      const text = await response.text();
-      if (response.status >= 500) throw new Error(text);
-      return response.ok ? (JSON.parse(text) as { new: string }).new : text;
-    };
-  };
-}
-
-function countOf({ value }: Awaited<ReturnType<Client["modify"]>>): string {
-  return Buffer.from(value ?? []).toString();
-}
+const NAMES = ["n1", "n2", "n3"];
 
 /** After the upgrade, two principals that use one id have two requests. */
 async function sharedIdFaults(clients: readonly Client[]): Promise<readonly string[]> {
@@ -157,23 +72,64 @@ async function newFormFaults(client: Client, oldest: ClusterVersion): Promise<re
 }
 
 /**
+ * Sends every kind of write that the lab draws, and returns how often each kind succeeded. A write may be refused for
+ * what it asks, but the cluster must always answer. Members that execute one differently fail `kvadm check`.
+ */
+async function writeEveryKind(
+  client: Client,
+  faults: string[],
+  stop: AbortSignal,
+): Promise<ReadonlyMap<string, number>> {
+  const [random, hot] = [new SeededRandom(1), new HotKeys()];
+  const draw = new ChangeDraw(random, hot, () => `v${random.below(1000)}`);
+  // A compaction would cut a gap into the backup, so it comes at the end.
+  const kinds = CHANGE_KINDS.filter((kind) => kind !== "compact");
+  const counts = new Map(kinds.map((kind) => [kind, 0]));
+  while (!stop.aborted) {
+    const kind = random.pick(kinds);
+    try {
+      const reply = await draw.draw(kind).ask(client, {});
+      if ("leaseId" in reply && typeof reply.leaseId === "number" && reply.leaseId > 0)
+        hot.granted(reply.leaseId);
+      counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    } catch (error) {
+      if ((error as Partial<KvdError>).failure?.retryable !== false) faults.push(`${kind}: ${error}`);
+    }
+    await sleep(20);
+  }
+  return counts;
+}
+
+/** Does a step, lets the load run, and checks all answers so far. */
+type Stage = (what: string, step: () => Promise<void>) => Promise<void>;
+
+/** Every node goes up and down again, and snapshots travel in both directions. */
+async function upAndDown(nodes: TwoReleases, stage: Stage): Promise<void> {
+  await stage("n1 upgraded", () => nodes.restart("n1", "new"));
+  await stage("n1 leads", () => nodes.lead("n1"));
+  await stage("n1 gone back", () => nodes.restart("n1", "old"));
+  await stage("n1 upgraded by a snapshot of the old release", () => nodes.restartFarBehind("n1", "new"));
+  for (const name of NAMES.slice(1)) await stage(`${name} upgraded`, () => nodes.restart(name, "new"));
+  await stage("backed up by the new kvadm, restored by the old one", () => nodes.backUp("new", "old"));
+  await stage("n1 gone back by a snapshot of the new release", () => nodes.restartFarBehind("n1", "old"));
+  await stage("n2 killed, and gone back", () => nodes.restart("n2", "old", "kill"));
+  await stage("n3 gone back", () => nodes.restart("n3", "old"));
+  await stage("the old kvadm goes on with that backup", () => nodes.backUp("old", "new"));
+}
+
+/**
  * Upgrades an encrypted, sharded cluster from the build in `from` to this one, a node at a time, while clients of both
- * versions repeat their writes. Returns the faults.
+ * versions repeat their writes. If that release has a way back, the cluster takes it first. Returns the faults.
  */
 export async function upgradeFrom(from: string, dir: string, rate: number): Promise<readonly string[]> {
-  const oldDev = await moduleOf<typeof import("../../src/tools/dev/cluster.ts")>(
-    from,
-    "tools/dev/cluster.js",
-  );
   const oldLibrary = await moduleOf<typeof import("../../src/client/open.ts")>(from, "client/open.js");
   const oldTokens = await moduleOf<typeof import("../../src/system/io/principal-token.ts")>(
     from,
     "system/io/principal-token.js",
   );
-  const release: unknown = JSON.parse(readFileSync(join(from, "package.json"), "utf8")).version;
-  const oldVersion = CLUSTER_VERSIONS.find((version) => releaseOf(version) === release) ?? CLUSTER_0_2;
-  await oldDev.DevCluster.up({ dir, nodes: 3, isEncrypted: true });
-  const cluster = DevCluster.open({ dir });
+  const nodes = await TwoReleases.up(from, dir);
+  const { cluster, oldVersion } = nodes;
+  const hasWayBack = oldVersion >= CLUSTER_AUTOMATIC_MAX;
   const token = oldTokens.newToken("app");
   const key = oldTokens.formatToken(token);
   const timing = { timeoutMs: TIMEOUT_MS, repeatableMs: REPEATABLE_MS };
@@ -201,34 +157,42 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
     const running = Promise.all(
       counters.map((one) => one.run((1_000 * counters.length) / rate, stop.signal)),
     );
-    const stage = async (what: string, step: () => Promise<void>): Promise<void> => {
+    const writing = hasWayBack ? writeEveryKind(admin, faults, stop.signal) : [];
+    const stage: Stage = async (what, step) => {
       await step();
       await sleep(STAGE_MS);
       const total = counters.reduce((sum, { count }) => sum + count, 0);
       for (const counter of counters) await counter.checkAll();
+      await nodes.check();
       console.log(`${what}: ${total} increments so far, each repeated under its id; ${faults.length} faults`);
     };
     await stage("before the upgrade", async () => undefined);
-    for (const [index, { id }] of cluster.list().entries()) {
-      await stage(`${id} upgraded`, () => cluster.restart(id));
-      if (index === 0) await stage("shards moved between versions", () => spread(3));
+    if (hasWayBack) await upAndDown(nodes, stage);
+    for (const name of NAMES) {
+      await stage(`${name} upgraded`, () => nodes.restart(name, "new"));
+      if (name === NAMES[0]) await stage("shards moved between versions", () => spread(3));
       faults.push(
-        ...(await newFormFaults(admin, index === cluster.list().length - 1 ? CLUSTER_LATEST : oldVersion)),
+        ...(await newFormFaults(admin, name === NAMES.at(-1) ? CLUSTER_AUTOMATIC_MAX : oldVersion)),
       );
-      const difference = await faultOfCheck(cluster);
-      if (difference !== undefined) faults.push(`after ${id}: ${difference}`);
     }
+    await stage(
+      "history compacted",
+      async () => void (await admin.compact((await admin.get("any")).revision)),
+    );
+    await stage("upgrade finished", () => nodes.finish());
+    await stage("the old release is refused", () => nodes.expectRefusal("n1"));
     await stage("shards moved", () => spread(2));
     if (!LARGE.value.equals((await app.get(LARGE.key)).record?.value ?? Buffer.of()))
       faults.push("the old client did not read the large value");
     stop.abort();
     await running;
+    for (const [kind, count] of await writing) if (count === 0) faults.push(`no ${kind} has succeeded`);
     for (const { key, count } of counters) {
       const stored = Buffer.from((await admin.get(key)).record?.value ?? []).toString();
       if (stored !== `${count}`) faults.push(`${key} holds ${stored} after ${count} increments`);
     }
-    const difference = await faultOfCheck(cluster);
-    return [...faults, ...(await sharedIdFaults(clients)), ...(difference === undefined ? [] : [difference])];
+    await nodes.check();
+    return [...faults, ...(await sharedIdFaults(clients))];
   } finally {
     stop.abort();
     for (const client of clients) client.close();

@@ -1,17 +1,21 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { builtCheckout } from "../../bench/systems/checkout.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../bench/systems/host-network.ts";
-import { CannotRunError, type Faults, runCheck } from "../long-check.ts";
+import { CannotRunError, type Faults, runCheck, TEXT } from "../long-check.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { NO_CAPTURE } from "./capture.ts";
 import { Story } from "./story.ts";
 
-const USAGE = `npm run check -- hosts
+const USAGE = `npm run check -- hosts [--from RELEASE]
 
 As root: boots Debian systems with a systemd each, on a bridge of their own, installs the package there
 and does what operators of three machines do. What crosses the bridge is captured, and must hold no key,
-value or secret. Ten minutes on two busy cores.`;
+value or secret. Ten minutes on two busy cores.
+
+With --from, the machines begin with the package of the last release, a commit or a built checkout. They
+follow the manual's steps to this package, back, and up again.`;
 
 /** Control groups remain after their processes have exited. */
 function removeGroups(directory: string): void {
@@ -25,14 +29,17 @@ function noBootReason(): string | false {
   return isMissing && "systemd-nspawn is missing: apt-get install systemd-container";
 }
 
-async function main(): Promise<Faults> {
+async function main({ from }: { readonly from: string | undefined }): Promise<Faults> {
   const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE || noBootReason() : "this check needs root";
   if (reason !== false) throw new CannotRunError(reason);
   const startedMs = performance.now();
-  const printed = (program: string, ...args: readonly string[]): string =>
-    execFileSync(program, args, { cwd: REPOSITORY, encoding: "utf8" }).trim();
-  const base = printed("test/systemd/base.sh", "trixie");
-  const deb = join(REPOSITORY, printed("node", "scripts/deb/make.mjs", "--compression", "none"));
+  const printed = (cwd: string, program: string, ...args: readonly string[]): string =>
+    execFileSync(program, args, { cwd, encoding: "utf8" }).trim();
+  const packageOf = (checkout: string): string =>
+    join(checkout, printed(checkout, "node", "scripts/deb/make.mjs", "--compression", "none"));
+  const base = printed(REPOSITORY, "test/systemd/base.sh", "trixie");
+  const deb = packageOf(REPOSITORY);
+  const oldDeb = from === undefined ? undefined : packageOf(await builtCheckout(from));
   const directory = mkdtempSync(join(dirname(base), "hosts."));
   const network = await HostNetwork.open();
   const interrupted = new Promise<Faults>((resolve) => {
@@ -41,7 +48,7 @@ async function main(): Promise<Faults> {
   });
   try {
     return await Promise.race([
-      new Story(network, { directory, base, deb }).tell().then(() => []),
+      new Story(network, { directory, base, deb, oldDeb }).tell().then(() => []),
       interrupted,
     ]);
   } catch (error) {
@@ -58,6 +65,6 @@ async function main(): Promise<Faults> {
   }
 }
 
-await runCheck({ usage: USAGE, options: {} }, main);
+await runCheck({ usage: USAGE, options: { from: TEXT } }, main);
 // After an interruption the story is still waiting for its machines.
 process.exit();

@@ -79,6 +79,12 @@ export class Machine {
     throw new Error(`${this.name}: ${words.join(" ")}: status ${status}: ${stderr}${stdout}`);
   }
 
+  /** Types a command line at a terminal, in the directory with the packages, and answers yes if it asks. */
+  type(line: string | undefined): Promise<string> {
+    const typing = 'cd /mnt && echo y | script --quiet --return --command "$1" /dev/null';
+    return this.run("bash", "-c", typing, "bash", present(line, "the manual has the command"));
+  }
+
   /** Shuts the machine down cleanly, and keeps its files. */
   async powerOff(): Promise<void> {
     const ended = once(present(this.#nspawn, `${this.name} is on`), "exit");

@@ -1,8 +1,10 @@
-import { copyFileSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { strict as assert } from "node:assert";
+import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HostNetwork } from "../../bench/systems/host-network.ts";
 import { present } from "../../src/core/base/assert.ts";
+import { statementsOf } from "../runbook/statements.ts";
 import { until } from "../until.ts";
 import { Capture } from "./capture.ts";
 import { Machine } from "./machine.ts";
@@ -18,12 +20,21 @@ until [ -e /tmp/enough ]; do echo "incr steady"; sleep 1; done | kvcli --timeout
 
 const step = (what: string): void => console.log(`== ${what}`);
 
+/** The commands of the blocks under a heading of the manual, as they stand there. */
+function documented(heading: string): readonly string[] {
+  const [, section = ""] =
+    new RegExp(`^#+ ${heading}\n(.*?)^#+ `, "ms").exec(readFileSync("docs/OPERATIONS.md", "utf8")) ?? [];
+  return statementsOf(section).flatMap(({ kind, text }) => (kind === "block" ? [text] : []));
+}
+
 export interface StoryOptions {
   readonly directory: string;
   /** The Debian root that all machines begin with. */
   readonly base: string;
   /** The package, a file. */
   readonly deb: string;
+  /** That of the last release. With it, the story begins with an upgrade. */
+  readonly oldDeb: string | undefined;
 }
 
 /** Years of operating three machines, step by step as in docs/OPERATIONS.md. */
@@ -34,10 +45,13 @@ export class Story {
   readonly #desk: Machine;
   /** Bytes that must not cross the bridge unencrypted. */
   readonly #hidden = new Set<Buffer>([Buffer.from(KEY), Buffer.from(VALUE)]);
+  /** The package that a new machine gets. */
+  #deb: string;
 
   constructor(network: HostNetwork, options: StoryOptions) {
     this.#network = network;
     this.#options = options;
+    this.#deb = options.oldDeb ?? options.deb;
     this.#desk = this.#plug("desk", "10.77.0.9");
   }
 
@@ -69,8 +83,57 @@ export class Story {
     for (const name of FOUNDERS) await this.#isReady(name);
   }
 
+  async #upgrade(): Promise<void> {
+    const [save, install, status] = documented("Upgrade");
+    const [downgrade] = documented("Go back");
+    const [finish] = documented("Finish");
+    const installOn = async (names: readonly string[], command: string | undefined): Promise<void> => {
+      for (const name of names) {
+        await this.#machine(name).type(command);
+        await this.#isReady(name);
+      }
+      await this.#kvadm("check");
+    };
+
+    step("one machine is upgraded, and goes back");
+    await this.#desk.type(save);
+    await installOn(["n1"], install);
+    await installOn(["n1"], downgrade);
+
+    step("all are upgraded, and go back, one of them by a snapshot");
+    await installOn(FOUNDERS, install);
+    await this.#machine("n3").run("systemctl", "stop", "kvd");
+    await this.#kvcli("put", "missed", "by n3");
+    await isDone(this.#kvadm("compact"));
+    await this.#machine("n3").type(downgrade);
+    await this.#machine("n3").run("systemctl", "start", "kvd");
+    await this.#isReady("n3");
+    await installOn(["n2", "n1"], downgrade);
+    for (const name of FOUNDERS)
+      await this.#machine(name).run("kvadm", "backup", "verify", "/var/backups/kvd");
+
+    step("all are upgraded again, and the upgrade is finished");
+    await installOn(FOUNDERS, install);
+    await this.#desk.type(install);
+    assert.match(await this.#desk.type(status), /any node can go back/);
+    assert.match(await this.#desk.type(finish), /is finished/);
+
+    step("the old package refuses the directory, and the new one takes it again");
+    await this.#machine("n1").type(downgrade);
+    assert.match(
+      await this.#machine("n1").run("journalctl", "-u", "kvd"),
+      /has data format \d+, this kvd knows/,
+    );
+    await this.#machine("n1").type(install);
+    await this.#machine("n1").run("systemctl", "start", "kvd");
+    await this.#isReady("n1");
+    this.#deb = this.#options.deb;
+  }
+
   /** Runs these steps under the load of a client that must see no failure. */
   async #live(): Promise<void> {
+    if (this.#options.oldDeb !== undefined) await this.#upgrade();
+
     step("the leader is killed, and systemd starts it again");
     const leader = (await this.#kvadm("leader", "-o", "value")).trim();
     await this.#machine(leader).run("systemctl", "kill", "--signal=KILL", "kvd");
@@ -157,9 +220,9 @@ export class Story {
     this.#learnNames();
     const shelf = join(this.#options.directory, machine.name, "upper", "mnt");
     mkdirSync(shelf);
-    copyFileSync(this.#options.deb, join(shelf, "kvd.deb"));
+    for (const deb of [this.#deb, this.#options.deb]) copyFileSync(deb, join(shelf, basename(deb)));
     await machine.boot();
-    await machine.run("dpkg", "-i", "/mnt/kvd.deb");
+    await machine.run("dpkg", "-i", join("/mnt", basename(this.#deb)));
   }
 
   #learnNames(): void {

@@ -22,6 +22,7 @@ export interface Upgrade {
   readonly isBeyondThisRelease: boolean;
 }
 
+/** A member that lags may not know of a finish yet, so the latest cluster version counts. */
 export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const answers = members.flatMap(({ name, status }) => (status === undefined ? [] : [{ ...status, name }]));
   const versions = [...new Set(answers.map(({ version }) => version))].sort(compareNames);

@@ -1,0 +1,55 @@
+// Until an upgrade is finished, this release may store only what the release before it reads. If a test here fails, make
+// the new command, row or effect depend on the cluster version.
+
+import { readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import t from "tap";
+import { CLUSTER_0_5, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import type { Operation } from "../../src/core/kv/command.ts";
+import { admissionRefusal, type Load } from "../../src/node/runtime/requests/writes/writes.ts";
+import { command } from "../core/kv/test-state.ts";
+import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
+
+const RELEASED: StoredForms = JSON.parse(
+  gunzipSync(readFileSync("test/compat/stored-0.5.0.json.gz")).toString(),
+);
+
+const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };
+/** Each name that 0.5.0 lacks, with an operation that stores it. */
+const AFTER_FINISH: Readonly<Record<string, Operation>> = {
+  "operation 24": FINISH,
+  "operation 24 field 1 count": FINISH,
+};
+
+const UNFINISHED: Load = {
+  commandBytes: 0,
+  timeMs: 1_000_000,
+  isFull: false,
+  results: 0,
+  expiries: 0,
+  principals: 0,
+  clusterVersion: CLUSTER_0_5,
+  noSpace: undefined,
+};
+
+t.test("every kind of command and row that 0.5.0 does not know waits for the finish", async (t) => {
+  t.strictSame(
+    [...storedNames()].filter((name) => !RELEASED.names.includes(name)).sort(),
+    Object.keys(AFTER_FINISH).sort(),
+  );
+  for (const [name, operation] of Object.entries(AFTER_FINISH)) {
+    const asked = command(operation, { sequence: 1 });
+    t.match(admissionRefusal(asked, UNFINISHED), { outcome: "not_applied", message: /kvadm upgrade/ }, name);
+    t.equal(admissionRefusal(asked, { ...UNFINISHED, clusterVersion: CLUSTER_LATEST }), undefined, name);
+  }
+});
+
+t.test("under the rules of 0.5.0, a log gives the very rows that 0.5.0 has stored", async (t) => {
+  const digests = storedDigests(RELEASED.batches);
+  t.ok(digests.length >= 1000);
+  t.equal(
+    digests.find((digest, at) => digest !== RELEASED.digests[at]),
+    undefined,
+    "no slot differs",
+  );
+});
