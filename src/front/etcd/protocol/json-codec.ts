@@ -22,6 +22,25 @@ const NEEDED = {
   bigint: "a 64-bit integer",
 };
 
+/** Begins a list that stands for a number which `JSON.parse` might round. The number's text follows. */
+const AS_WRITTEN = "\ud800";
+const DOUBTFUL_NUMBER = /:\s*-?(?:\d{16}|\d+[.eE])/;
+const STRING_OR_DOUBTFUL = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(?:\d{16}|\d{1,15}[.eE])[\d.eE+-]*/g;
+const DECIMAL = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,2}))?$/;
+
+/** Parses a text for `fromJson`, and keeps every digit of its numbers. Throws an `EtcdError`. */
+export function parseExactly(text: string): unknown {
+  try {
+    // This also comes first because the search below is quick only in valid JSON.
+    const json = JSON.parse(text);
+    if (!DOUBTFUL_NUMBER.test(text)) return json;
+    const kept = (token: string): string => (token[0] === '"' ? token : JSON.stringify([AS_WRITTEN, token]));
+    return JSON.parse(text.replace(STRING_OR_DOUBTFUL, kept));
+  } catch (error) {
+    throw invalid("the request is not valid JSON", { cause: error });
+  }
+}
+
 /** A message as etcd's JSON gateway writes it: integers as strings, bytes in base64, and no defaults. */
 export function toJson(name: MessageName, message: Fields): Fields {
   if (message["encoded"] !== undefined)
@@ -43,7 +62,7 @@ function jsonValue(field: MessageField, value: unknown): unknown {
   return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
 }
 
-/** Like `decode`, for parsed JSON. Both spellings of a name are accepted, and unknown names are ignored, as in etcd. */
+/** Like `decode`, for the result of `parseExactly`. Both spellings of a name are accepted, and unknown names are ignored, as in etcd. */
 export function fromJson(name: MessageName, json: unknown, partsMax: number): Fields {
   let partsLeft = partsMax;
   const read = (type: MessageName, given: unknown, depth: number): Fields => {
@@ -69,7 +88,7 @@ export function fromJson(name: MessageName, json: unknown, partsMax: number): Fi
 function scalarOf(field: Exclude<MessageField, { kind: "message" }>, given: unknown): unknown {
   switch (field.kind) {
     case "enum":
-      return choiceOf(field, given);
+      return choiceOf(field, Array.isArray(given) ? Number(integerOf(given, true)) : given);
     case "bool":
       if (typeof given === "boolean") return given;
       break;
@@ -97,12 +116,17 @@ function isBase64(text: string): boolean {
   return joined.length % 4 === 0 && /^[\w+/-]*={0,2}$/.test(joined);
 }
 
+/** Takes a number or a text, also with a fraction or an exponent if it is whole, as etcd does. */
 function integerOf(given: unknown, isSigned: boolean): bigint | undefined {
-  // JSON.parse has rounded a large number, and the largest 64-bit integer becomes 2^63.
-  if (given === 2 ** 63) return 2n ** 63n - 1n;
-  const isWhole = typeof given === "string" ? /^-?\d{1,20}$/.test(given) : Number.isInteger(given);
-  if (!isWhole) return undefined;
-  const integer = BigInt(given as string | number);
+  const written = Array.isArray(given) && given[0] === AS_WRITTEN ? given[1] : given;
+  if (typeof written !== "string" && !Number.isSafeInteger(written)) return undefined;
+  const [, whole, fraction = "", exponent = "0"] = DECIMAL.exec(`${written}`) ?? [];
+  if (whole === undefined) return undefined;
+  const digits = BigInt(whole + fraction);
+  const shift = Number(exponent) - fraction.length;
+  const scale = 10n ** BigInt(Math.abs(shift));
+  if (shift < 0 && digits % scale !== 0n) return undefined;
+  const integer = shift < 0 ? digits / scale : digits * scale;
   return integer === (isSigned ? BigInt.asIntN(64, integer) : BigInt.asUintN(64, integer))
     ? integer
     : undefined;

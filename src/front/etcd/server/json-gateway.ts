@@ -5,7 +5,7 @@ import type { Writable } from "node:stream";
 import { EXPOSITION_TYPE } from "../../gateway/monitoring/exposition.ts";
 import { emptyMessage, type Fields, type MessageName, type Parts } from "../protocol/codec.ts";
 import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
-import { fromJson, toJson } from "../protocol/json-codec.ts";
+import { fromJson, parseExactly, toJson } from "../protocol/json-codec.ts";
 import { METHODS } from "../protocol/messages.generated.ts";
 import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
@@ -69,7 +69,7 @@ export function serveJson(
   if (request.headers.origin !== undefined)
     refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
   else if (peer.refusal !== undefined) refuse(response, peer.refusal);
-  else if (below === undefined) serveReport(request, response, options);
+  else if (below === undefined || request.method === "OPTIONS") serveReport(request, response, options);
   else if (method === undefined) refuse(response, unimplemented(path));
   else if (request.method !== "POST") refuse(response, new EtcdError("Unimplemented", "kvd: use POST"), 405);
   else options.calls.serve(new JsonExchange(request, response, peer, method));
@@ -90,6 +90,8 @@ export function serveReport(request: HttpRequest, response: HttpResponse, option
     void probed.then(({ isHealthy, type, body }) =>
       response.writeHead(isHealthy ? 200 : 503, { "Content-Type": type }).end(body),
     );
+  // HAProxy probes like this by default, and etcd answers at any path.
+  else if (request.method === "OPTIONS") response.writeHead(200, { "Content-Length": 0 }).end();
   else {
     const paths = "/version, /metrics, /health, /livez and /readyz, and /v3 at etcd.listen";
     refuse(response, new EtcdError("NotFound", `kvd: the etcd door has only ${paths}`));
@@ -227,7 +229,7 @@ class JsonReader implements RequestReader {
     if (this.#depth > 0) return undefined;
     const text = Buffer.concat(this.#scanned).toString();
     [this.#scanned, this.heldBytes] = [[], this.#remainder.length];
-    return fromJson(this.#name, parsed(text), PARTS_MAX);
+    return fromJson(this.#name, parseExactly(text), PARTS_MAX);
   }
 
   /** Drops white space. True if an object begins. */
@@ -251,13 +253,5 @@ class JsonReader implements RequestReader {
       else if (byte === CLOSE && --this.#depth === 0) return at + 1;
     }
     return bytes.length;
-  }
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    throw invalid("the request is not valid JSON", { cause: error });
   }
 }

@@ -1,10 +1,11 @@
 import Negotiator from "negotiator";
 import { nearestName } from "../../../core/base/nearest.ts";
 import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
+import type { LeaseIds } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
 import { base64Octets, textOctets } from "./octets.ts";
 import type { Fields } from "./parameters.ts";
-import { checkedDuration, checkedFlag } from "./parameters.ts";
+import { checkedDuration, checkedFlag, checkedLease } from "./parameters.ts";
 
 /**
  * The members of a JSON object, whose names are all known. All methods throw a 400 that says which member is
@@ -78,6 +79,18 @@ export class JsonFields implements Fields {
     const number = isWhole ? Number(value.text) : Number.NaN;
     if (number >= min && number <= max) return number;
     throw badRequest(`${this.#where}${name} is not a whole number from ${min} to ${max}`);
+  }
+
+  lease(name: string): number | undefined {
+    return this.leaseIds(name, 1)?.leaseId;
+  }
+
+  /** The id may also be a string, because many writers of JSON would round it. */
+  leaseIds(name: string, min: number): LeaseIds | undefined {
+    const value = this.json(name);
+    if (value === undefined) return undefined;
+    const text = value.kind === "scalar" ? value.text.replace(/^"(.*)"$/, "$1") : "";
+    return checkedLease(text, `${this.#where}${name}`, min);
   }
 
   duration(name: string, msMax: number, msMin = 1): number | undefined {

@@ -50,7 +50,7 @@ export function intervalField(fields: Fields): KeyInterval & { readonly isNamed:
 /** How long a key is to live, by `ttl`, `lease` and `keep_ttl`. */
 export function lifetimeField(fields: Lifetimes): LifetimeOptions {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
-  const leaseId = fields.integer("lease", 1, Number.MAX_SAFE_INTEGER);
+  const leaseId = fields.lease("lease");
   const keepTtl = fields.flag("keep_ttl") === true;
   if ([ttlMs !== undefined || keepTtl, leaseId !== undefined].every(Boolean))
     throw badRequest("lease and ttl or keep_ttl exclude each other; name one");
@@ -61,7 +61,7 @@ export function lifetimeField(fields: Lifetimes): LifetimeOptions {
 
 export interface Lifetimes {
   duration(name: string, msMax: number, msMin?: number): number | undefined;
-  integer(name: string, min: number, max: number): number | undefined;
+  lease(name: string): number | undefined;
   flag(name: string): boolean | undefined;
 }
 

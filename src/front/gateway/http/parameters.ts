@@ -3,9 +3,11 @@ import { DURATION_FORMS, durationMs } from "../../../core/base/duration.ts";
 import { MOMENT_FORMS, momentOf } from "../../../core/base/moment.ts";
 import { nearestName } from "../../../core/base/nearest.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../core/base/yes-no.ts";
+import { type LeaseIds, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
 import { base64Octets, percentDecoded, utf8Text } from "./octets.ts";
 
+const LEASE_ID_MAX = 2n ** 63n - 1n;
 /** Far more than any duration needs. A body could hold millions of parts such as `0s`. */
 const DURATION_CHARACTERS_MAX = 1000;
 
@@ -87,6 +89,11 @@ export class Parameters implements Fields {
     throw badRequest(`${name}=${text}: a whole number from ${min} to ${max} is needed`);
   }
 
+  lease(name: string): number | undefined {
+    const text = this.text(name);
+    return text === undefined ? undefined : checkedLease(text, name).leaseId;
+  }
+
   /** In ms, from `msMin` to `msMax`. */
   duration(name: string, msMax: number, msMin = 1): number | undefined {
     const text = this.text(name);
@@ -110,6 +117,13 @@ export class Parameters implements Fields {
       throw badRequest(`${name}=${text}: one of ${values.join(", ")} is needed`);
     return value;
   }
+}
+
+/** Reads kvd's id of a lease, or the one of 64 bits that etcd's clients see. Throws a 400 that names `where`. */
+export function checkedLease(text: string, where: string, min = 1): LeaseIds {
+  const id = /^\d{1,19}$/.test(text) ? BigInt(text) : -1n;
+  if (id >= min && id <= LEASE_ID_MAX) return leaseIdsOf(id);
+  throw badRequest(`${where} is not a whole number from ${min} to ${LEASE_ID_MAX}`);
 }
 
 /** Throws a 400 that names `where` when the text is neither a yes nor a no. */

@@ -19,7 +19,6 @@ import { endOnOutage } from "./watch-routes.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const NO_STORE = { "Cache-Control": "no-store" };
-const LEASE_IDS = { min: 1, max: Number.MAX_SAFE_INTEGER } as const;
 const WAIT_MS_MAX = 60_000;
 const BODY_BYTES_MAX = 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES);
 
@@ -142,7 +141,8 @@ function routesOf(words: Words): readonly Route[] {
         {
           name: "lease",
           kind: "integer",
-          ...LEASE_IDS,
+          min: 1,
+          max: Number.MAX_SAFE_INTEGER,
           describe: "the lease that holds or waits; this request does not revoke it",
         },
         ...CHANGE_PARAMETERS,
@@ -197,7 +197,7 @@ async function planKeep({ remainder, query, body }: Input): Promise<Plan> {
   refuseWeakChange(query);
   const name = lockNameOf(remainder);
   const fields = new JsonFields(await body.json(), ["lease", "value"]);
-  const leaseId = fields.need(fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max), "lease");
+  const leaseId = fields.need(fields.lease("lease"), "lease");
   const given = fields.bytes("value");
   const value = given === undefined ? undefined : checkedValue(given);
   return {
@@ -225,7 +225,7 @@ async function planKeep({ remainder, query, body }: Input): Promise<Plan> {
 function planRelease({ remainder, query }: Input): Plan {
   refuseWeakChange(query);
   const name = lockNameOf(remainder);
-  const leaseId = query.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
+  const leaseId = query.lease("lease");
   if (leaseId === undefined) throw badRequest("no lease is named; add ?lease=ID");
   return {
     touches: touchesOf("write", name),
@@ -238,7 +238,7 @@ function planRelease({ remainder, query }: Input): Plan {
 }
 
 function lockLeaseOf(fields: JsonFields): LockLease {
-  const leaseId = fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
+  const leaseId = fields.lease("lease");
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   if (leaseId !== undefined && ttlMs === undefined) return { kind: "lease", leaseId };
   if (ttlMs !== undefined && leaseId === undefined) return { kind: "ttl", ttlMs };

@@ -201,10 +201,11 @@ function testOf(fields: JsonFields, where: string): TxnTest {
     return { exists: fields.need(fields.flag("exists"), target) };
   }
   if (target === "value") return { value: fields.need(fields.bytes("value"), target), is };
+  if (target === "lease") return { ...fields.need(fields.leaseIds(target, 0), target), is };
   const number = fields.need(fields.integer(target, 0, Number.MAX_SAFE_INTEGER), target);
   if (target === "version") return { version: number, is };
   if (target === "revision") return { revision: number, is };
-  return target === "lease" ? { leaseId: number, is } : { createRevision: number, is };
+  return { createRevision: number, is };
 }
 
 /** Undefined if the fields name no range. */

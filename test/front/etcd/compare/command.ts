@@ -6,7 +6,8 @@ import { Comparison, Difference } from "./comparison.ts";
 const USAGE = `npm run check -- etcd-compare [--requests 100000] [--seed 1] [--lanes 4]
 
 Sends the same random requests to etcd and to kvd's door, with compactions, leases and watches, and compares
-every reply and every event. Half of them come from users whose rights keep changing.
+every reply and every event. Half of them come from users whose rights keep changing. Half travel as JSON,
+with 64-bit integers as numbers or as text.
 Each lane has its own two servers, and takes the next seed. The same seed gives
 the same requests. With TMPDIR=/dev/shm neither server waits for a disk. It needs etcd (Debian: etcd-server).`;
 
@@ -22,14 +23,14 @@ await runCheck(
       const stopAll = () => Promise.all(stores.map((store) => store.stop()));
       for (const signal of ["SIGINT", "SIGTERM"])
         process.on(signal, () => stopAll().then(() => process.exit(1)));
-      const clientOf = (store: NewStore) => {
+      const kept = (store: NewStore) => {
         stores.push(store);
-        return store.client;
+        return store;
       };
       try {
         const comparisons: Comparison[] = [];
         for (let lane = 0; lane < lanes; lane++) {
-          const pair = { etcd: clientOf(await newEtcd(directory)), door: clientOf(await newDoor(directory)) };
+          const pair = { etcd: kept(await newEtcd(directory)), door: kept(await newDoor(directory)) };
           comparisons.push(new Comparison(pair, seed + lane));
         }
         return await runAll(comparisons, Math.ceil(requests / lanes));

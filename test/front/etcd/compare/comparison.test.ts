@@ -37,6 +37,12 @@ const SCRIPT: readonly (readonly [command: string, input?: string])[] = [
   ["user get eve --detail"],
   ["role delete app"],
   ["user get eve"],
+  ["user grant-role eve root"],
+  ["role delete root"],
+  ["role add root"],
+  ["user get eve"],
+  ["role delete root"],
+  ["user get eve"],
   ["user delete eve"],
   ["auth disable"],
   ["lock door echo held"],
@@ -80,12 +86,13 @@ t.test("the door answers as a real etcd does", { skip, timeout: 900_000 }, async
   // Each store has chosen its own lease ids for the script, so that past must not be read.
   const floor = (await etcd.client.call("KV.Range", { key: Uint8Array.of(0) })).header?.revision ?? 0;
   for (const { client } of [etcd, door]) await client.call("KV.Compact", { revision: floor });
-  const comparison = new Comparison({ etcd: etcd.client, door: door.client }, 1, { floor });
+  const comparison = new Comparison({ etcd, door }, 1, { floor });
   await t.resolves(comparison.run(2000), "2,000 random requests get the same replies and events");
   await t.resolves(comparison.runWithUsers(600), "so do 600 from users whose rights change");
   for (const what of [
     "KV.Put: etcdserver: permission denied",
     "KV.Txn: answered",
+    "sent as JSON with numbers",
     "KV.Compact: answered",
     "Watch: events and notices",
   ])

@@ -1,13 +1,19 @@
 import { compareBytes } from "../../../../src/core/base/bytes.ts";
 import { EtcdError, isEtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
-import type { GrpcClient, MethodName, RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import type { MethodName, RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import type { NewStore } from "../new-stores.ts";
+import { callAsJson } from "./json-call.ts";
 import { Requests } from "./requests.ts";
 import { management, USERS, use } from "./rights.ts";
 import { WatchLog } from "./watch-log.ts";
 
 const WATCHES_MAX = 6;
 const TIMEOUT_MS = 60_000;
+const FORMS = ["gRPC", "gRPC", "JSON with numbers", "JSON with text"] as const;
+
+type Store = Pick<NewStore, "client" | "endpoint">;
+type Form = (typeof FORMS)[number];
 
 /** The two stores have answered differently. Nothing after that could be compared. */
 export class Difference extends Error {}
@@ -22,21 +28,19 @@ export class Comparison {
   /** How often each method had each outcome, and how many events were equal. */
   readonly tally = new Map<string, number>();
   compared = 0;
-  readonly #etcd: GrpcClient;
-  readonly #door: GrpcClient;
+  readonly #etcd: Store;
+  readonly #door: Store;
   readonly #seed: number;
   readonly #random: SeededRandom;
   readonly #requests: Requests;
   #watches: WatchPair[] = [];
+  /** How the next request travels. Watches always use gRPC. */
+  #form: Form = "gRPC";
   /** Who sends the next request, once authentication is on. */
   #user: { readonly name: string; readonly etcd: string; readonly door: string } | undefined;
 
   /** `floor` is the revision at which both stores were compacted. */
-  constructor(
-    { etcd, door }: Readonly<Record<"etcd" | "door", GrpcClient>>,
-    seed: number,
-    { floor = 0 } = {},
-  ) {
+  constructor({ etcd, door }: Readonly<Record<"etcd" | "door", Store>>, seed: number, { floor = 0 } = {}) {
     this.#etcd = etcd;
     this.#door = door;
     this.#seed = seed;
@@ -66,7 +70,7 @@ export class Comparison {
     }
     await this.#both("Auth.UserGrantRole", { user: "root", role: "root" });
     await this.#both("Auth.AuthEnable", {});
-    const logIn = async (client: GrpcClient, name: string): Promise<string> =>
+    const logIn = async ({ client }: Store, name: string): Promise<string> =>
       (await client.call("Auth.Authenticate", { name, password: name })).token;
     const [root, ...others] = await Promise.all(
       USERS.map(async (name) => ({
@@ -102,18 +106,18 @@ export class Comparison {
 
   async #both<Name extends MethodName>(name: Name, request: RequestOf<Name>): Promise<object> {
     const [ofEtcd, ofDoor] = await Promise.all([
-      ask(this.#etcd, name, request, this.#user?.etcd),
-      ask(this.#door, name, request, this.#user?.door),
+      ask(this.#etcd, name, request, { token: this.#user?.etcd, form: this.#form }),
+      ask(this.#door, name, request, { token: this.#user?.door, form: this.#form }),
     ]);
     return this.#settle(name, request, ofEtcd, ofDoor);
   }
 
   /** Leaves out the two differences that the manual names for transactions. */
   async #txn(request: RequestOf<"KV.Txn">): Promise<unknown> {
-    const ofDoor = await ask(this.#door, "KV.Txn", request, this.#user?.door);
+    const ofDoor = await ask(this.#door, "KV.Txn", request, { token: this.#user?.door, form: this.#form });
     if (isEtcdError(ofDoor, "duplicateKey") && hasUncheckedDelete(request))
       return this.#count("left out: a put and a delete of one key that etcd may allow");
-    const ofEtcd = await ask(this.#etcd, "KV.Txn", request, this.#user?.etcd);
+    const ofEtcd = await ask(this.#etcd, "KV.Txn", request, { token: this.#user?.etcd, form: this.#form });
     const hasBadPut = isEtcdError(ofEtcd, "leaseNotFound") || isEtcdError(ofEtcd, "keyNotFound");
     if (hasBadPut && (isEtcdError(ofDoor, "compacted") || isEtcdError(ofDoor, "futureRevision")))
       return this.#count("left out: which of two faults is named");
@@ -131,7 +135,10 @@ export class Comparison {
   async #watch(): Promise<void> {
     if (this.#watches.length === WATCHES_MAX) return;
     const request = this.#requests.watch();
-    const logs = [new WatchLog(this.#etcd, request), new WatchLog(this.#door, request)] as const;
+    const logs = [
+      new WatchLog(this.#etcd.client, request),
+      new WatchLog(this.#door.client, request),
+    ] as const;
     this.#watches.push({ request, logs });
     await Promise.all(logs.map((log) => log.reach(0)));
     this.compared++;
@@ -161,6 +168,8 @@ export class Comparison {
   #settle(name: string, request: unknown, ofEtcd: object, ofDoor: object): object {
     this.#demandEqual(name, request, ofEtcd, ofDoor);
     this.compared++;
+    this.#count(`sent as ${this.#form}`);
+    this.#form = this.#random.pick(FORMS);
     this.#count(`${name}: ${ofEtcd instanceof EtcdError ? ofEtcd.message : "answered"}`);
     const { header } = ofEtcd as { readonly header?: { readonly revision: number } };
     this.#requests.revision = header?.revision ?? this.#requests.revision;
@@ -173,7 +182,7 @@ export class Comparison {
     const { revision, floor } = this.#requests;
     throw new Difference(
       `seed ${this.#seed}, after ${this.compared} requests, at revision ${revision}, compacted at ${floor}\n` +
-        `${this.#user?.name ?? "anyone"}: ${name} ${textOf(request)}\netcd: ${expected}\ndoor: ${found}`.replaceAll(
+        `${this.#user?.name ?? "anyone"}, ${this.#form}: ${name} ${textOf(request)}\netcd: ${expected}\ndoor: ${found}`.replaceAll(
           /z{100,}/g,
           "z...",
         ),
@@ -187,16 +196,23 @@ export class Comparison {
 
 /** The reply or the error. */
 async function ask<Name extends MethodName>(
-  client: GrpcClient,
+  { client, endpoint }: Store,
   name: Name,
   request: RequestOf<Name>,
-  token: string | undefined,
+  { token, form }: { readonly token: string | undefined; readonly form: Form },
 ): Promise<object> {
   try {
-    const reply = (await client.call(name, request, {
-      timeoutMs: TIMEOUT_MS,
-      metadata: token ? { token } : {},
-    })) as { readonly TTL?: number };
+    const reply = (await (form === "gRPC"
+      ? client.call(name, request, {
+          timeoutMs: TIMEOUT_MS,
+          metadata: token ? { token } : {},
+        })
+      : callAsJson(name, request as object, {
+          endpoint,
+          token,
+          isBare: form === "JSON with numbers",
+          timeoutMs: TIMEOUT_MS,
+        }))) as { readonly TTL?: number };
     // The time that is left of a lease depends on the clock.
     return name === "Lease.LeaseTimeToLive" ? { ...reply, TTL: Math.sign(reply.TTL ?? 0) } : reply;
   } catch (error) {

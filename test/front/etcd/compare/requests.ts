@@ -14,7 +14,7 @@ const KEYS = ["\0", "a", "a\0", "aa", "ab", "b", "b/1", "b/2", "c", "c\xff", "d"
 const ENDS = [...KEYS, ...["\0", "\0", "b0", "e", "\xff\xff"].map(bytes)];
 /** The last one makes an answer too large to be kept for a retry. */
 const VALUES = ["", "x", "x", "y", "y", "xy", "\xfe", "z".repeat(5000)].map(bytes);
-const LEASES = [1n, 2n ** 40n, 2n ** 62n + 1n, -(2n ** 60n)];
+const LEASES = [1n, 2n ** 40n, 2n ** 62n + 1n, -(2n ** 60n) - 1n];
 /** Ids that are never granted. */
 const FOREIGN_LEASES = [-1n, 2n ** 62n];
 const NESTING_MAX = 3;

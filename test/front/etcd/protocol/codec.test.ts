@@ -12,7 +12,7 @@ import {
   setField,
 } from "../../../../src/front/etcd/protocol/codec.ts";
 import { EtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
-import { fromJson, toJson } from "../../../../src/front/etcd/protocol/json-codec.ts";
+import { fromJson, parseExactly, toJson } from "../../../../src/front/etcd/protocol/json-codec.ts";
 import { FIELDS, type TxnRequest } from "../../../../src/front/etcd/protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
 
@@ -96,10 +96,10 @@ t.test("a transaction with too many parts or levels is refused", async (t) => {
 });
 
 t.test("JSON may use either spelling and numbers, but never text in place of base64", async (t) => {
-  const given = { key: "YQ==", rangeEnd: "Yg==", limit: 2 ** 63, sort_order: 2, sortTarget: "MOD", other: 1 };
+  const given = { key: "YQ==", rangeEnd: "Yg==", limit: 2 ** 52, sort_order: 2, sortTarget: "MOD", other: 1 };
   t.match(fromJson("RangeRequest", given, 1), {
     rangeEnd: Buffer.from("b"),
-    limit: 2 ** 63,
+    limit: 2 ** 52,
     sortOrder: "DESCEND",
     sortTarget: "MOD",
   });
@@ -111,4 +111,28 @@ t.test("JSON may use either spelling and numbers, but never text in place of bas
     [{ sort_order: 7 }, "etcdserver: invalid sort option"],
   ] as const)
     t.throws(() => fromJson("RangeRequest", json, 1), { code: "InvalidArgument", message });
+});
+
+t.test("a JSON number keeps all its 64 bits, however it is written", async (t) => {
+  const read = (name: MessageName, text: string) => fromJson(name, parseExactly(text), 9);
+  for (const [written, id] of [
+    ["7587891234567890123", 7587891234567890123n],
+    ["9007199254740993", 2n ** 53n + 1n],
+    ["9223372036854775807", 2n ** 63n - 1n],
+    ["-9223372036854775808", -(2n ** 63n)],
+    ["7.587891234567890123e+18", 7587891234567890123n],
+    ["9007199254740993.0", 2n ** 53n + 1n],
+    ["1200E-2", 12n],
+  ] as const)
+    for (const form of [written, `"${written}"`])
+      t.equal(read("LeaseRevokeRequest", `{"x": "\\":1e1", "ID" : ${form}}`)["ID"], id, form);
+  t.equal(read("MoveLeaderRequest", '{"targetID":18446744073709551615}')["targetID"], 2n ** 64n - 1n);
+  t.equal(read("RangeRequest", '{"sort_order":2.0}')["sortOrder"], "DESCEND");
+  for (const form of ["9223372036854775808", "1.0000000000000000001", "1e400", "1e-400", '["1"]', '""'])
+    t.throws(
+      () => read("LeaseRevokeRequest", `{"ID":${form}}`),
+      { message: /must be a 64-bit integer/ },
+      form,
+    );
+  t.throws(() => read("RangeRequest", '{"key":1234567890123456}'), { message: /must be a string in base64/ });
 });

@@ -266,6 +266,17 @@ t.test("bad JSON is refused, and so is a request of a web page", async (t) => {
   await isIdle();
 });
 
+t.test(
+  "a balancer's OPTIONS gets 200 at any path, and a JSON call keeps a lease id of 63 bits",
+  async (t) => {
+    const { url, post } = await openDoor(t);
+    for (const path of ["/", "/v3/kv/put", "/any"])
+      t.equal((await fetch(url + path, { method: "OPTIONS" })).status, 200);
+    const renewal = post("/v3/lease/keepalive", '{"ID":7587891234567890123}');
+    t.equal(await answerOf(renewal), '200 {"result":{"ID":"7587891234567890123","TTL":"5"}}\n');
+  },
+);
+
 t.test("a JSON stream outlives its request, and ends when its caller leaves", async (t) => {
   const { post, world, isIdle } = await openDoor(t);
   const response = await post(

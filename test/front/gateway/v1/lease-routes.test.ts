@@ -1,4 +1,5 @@
 import t from "tap";
+import { leaseIdsOf } from "../../../../src/core/kv/lease-id.ts";
 import { LEASE_ROUTES } from "../../../../src/front/gateway/v1/lease-routes.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
@@ -34,4 +35,18 @@ t.test("a lease is granted, kept alive, shown and ended with its keys", async (t
   for (const body of ["{}", '{"ttl":5}', '{"ttl":"1ms"}', '{"ttl":"1m","id":0}'])
     t.match(await grant(body), { status: 400 }, body);
   t.match(await ask("PUT /v1/leases/1"), { status: 405, headers: { allow: "DELETE, GET" } });
+});
+
+t.test("a lease of etcd is known by its id of 63 bits, as a number or as text", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const wide = 7587891234567890123n;
+  const { leaseId } = leaseIdsOf(wide);
+  await ask("POST /v1/leases", { body: `{"ttl":"1m","id":${leaseId}}` });
+  await ask(`PUT /v1/kv/a?lease=${wide}`, { body: "x" });
+  t.match((await ask("GET /v1/kv/a")).json, { lease: leaseId });
+  const holds = async (lease: string) =>
+    (await ask("POST /v1/txn", { body: `{"if":[{"key":"a","lease":${lease}}]}` })).json;
+  for (const lease of [`${wide}`, `"${wide}"`]) t.match(await holds(lease), { succeeded: true });
+  t.match(await holds(`${wide + 1n}`), { code: "condition_failed" });
+  t.match(await ask(`PUT /v1/kv/a?lease=${2n ** 63n}`, { body: "x" }), { status: 400 });
 });
