@@ -139,7 +139,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
       return { ...store.reply(call), roles };
     },
     async RoleDelete({ role: name }, call) {
-      if (name === ROOT) await store.protectRoot(call);
+      if (name === ROOT) await takeRootFromAll(store, call, isEncrypted);
       return store.change(call, { kind: "delete-role", name }, OF_ROLE);
     },
     async RoleGrantPermission({ name, perm }, call) {
@@ -152,6 +152,19 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
     RoleRevokePermission: (request, call) =>
       store.change(call, { kind: "delete-grant", name: request.role, ...exactInterval(request) }, OF_ROLE),
   };
+}
+
+/** The store takes a deleted role from its users, but it keeps the role root as an admin's own rights. */
+async function takeRootFromAll(store: Store, call: DoorCall, isEncrypted: boolean): Promise<void> {
+  await store.protectRoot(call);
+  const table = await store.read();
+  if (table.role(ROOT) === undefined) return;
+  for (const [id, user] of table.entries()) {
+    // No role has made the first admin of an encrypted cluster, and nobody could manage the cluster without it.
+    const isFounder = isEncrypted && !user.serial && !isKeyless(user.verifier);
+    if (isUnrestricted(user) && !isFounder)
+      await store.change(call, { kind: "take-role", id, name: ROOT }, OF_USER);
+  }
 }
 
 async function hashOf(password: string): Promise<string> {

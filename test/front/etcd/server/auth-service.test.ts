@@ -1,0 +1,15 @@
+import t from "tap";
+import { sharedDoor } from "../shared-door.ts";
+
+t.test("the role root leaves its users when it is deleted, but not when the delete fails", async (t) => {
+  const { etcd } = await sharedDoor(t);
+  const roles = async () => (await etcd.call("Auth.UserGet", { name: "bob" })).roles;
+  await etcd.call("Auth.UserAdd", { name: "bob", options: { noPassword: true } });
+  await etcd.call("Auth.UserGrantRole", { user: "bob", role: "root" });
+  await t.rejects(etcd.call("Auth.RoleDelete", { role: "root" }), /role name not found/);
+  t.strictSame(await roles(), ["root"]);
+  await etcd.call("Auth.RoleAdd", { name: "root" });
+  await etcd.call("Auth.RoleDelete", { role: "root" });
+  t.strictSame(await roles(), []);
+  await etcd.call("Auth.UserDelete", { name: "bob" });
+});
