@@ -12,20 +12,24 @@ import { View } from "./view.ts";
 
 /** Many clients take messages of 4 MiB at most. */
 const PART_BYTES = 2 ** 20;
+/** What a key takes in a message besides its name and value. */
+const FIELDS_BYTES_MAX = 64;
 
 /**
  * The reply to a Range in parts, which are all read at one revision. Only the last has the header, `more` and `count`.
- * The door holds two pages of the store at most, whatever the size of the range.
+ * Unless they are sorted, the door holds two pages of the store at most, whatever the size of the range.
  */
 export async function* rangeParts(
   request: RangeRequest,
   call: DoorCall,
   lists: ListCounts,
 ): AsyncGenerator<Sparse<RangeResponse>> {
-  if (!isInKeyOrder(request)) {
-    const what = isFiltered(request) ? "revision filters" : "custom sort orders";
-    throw new EtcdError("Unimplemented", `RangeStream does not support ${what}`);
-  }
+  const { sortOrder, sortTarget } = request;
+  if (sortOrder === "DESCEND" || (sortOrder === "ASCEND" && sortTarget !== "KEY"))
+    throw unsupported("custom sort orders");
+  if (isFiltered(request)) throw unsupported("revision filters");
+  // etcd accepts a target without an order, and sorts by it.
+  if (!isInKeyOrder(request)) return yield* partsOf(await range(request, call, lists));
   const interval = intervalOf(request);
   if (interval === undefined || request.countOnly || isOneKey(request))
     return yield await range(request, call, lists);
@@ -49,4 +53,20 @@ export async function* rangeParts(
   const more = seen > limit;
   const count = more ? await view.count() : seen;
   yield { header: call.header(revisions?.revision ?? view.revision), kvs, more, count };
+}
+
+function* partsOf({ kvs = [], ...last }: Sparse<RangeResponse>): Generator<Sparse<RangeResponse>> {
+  let [start, bytes] = [0, 0];
+  for (const [index, { key, value }] of kvs.entries()) {
+    if (bytes >= PART_BYTES) {
+      yield { kvs: kvs.slice(start, index) };
+      [start, bytes] = [index, 0];
+    }
+    bytes += (key?.length ?? 0) + (value?.length ?? 0) + FIELDS_BYTES_MAX;
+  }
+  yield { ...last, kvs: kvs.slice(start) };
+}
+
+function unsupported(what: string): EtcdError {
+  return new EtcdError("Unimplemented", `RangeStream does not support ${what}`);
 }

@@ -139,6 +139,7 @@ t.test("the parts of a stream make up the reply to a range, and show one revisio
     { limit: 5, keysOnly: true },
     { revision: 4, limit: 1 },
     { countOnly: true },
+    { sortTarget: "VALUE" as const },
     { key: bytes("x") },
     { key: bytes("a"), rangeEnd: bytes(""), keysOnly: true },
   ];
