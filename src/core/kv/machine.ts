@@ -368,7 +368,7 @@ export class Machine {
   #stamp({ stampMs, wallMs, stampBallot, clusterVersion }: Batch | FastBatch): void {
     this.#clusterVersion = laterVersion(this.#clusterVersion, clusterVersion);
     if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(wallMs);
-    if (this.#mustSkip) this.#skipTo(firstUnusedAt(wallMs));
+    if (this.#mustSkip) this.#skipTo(firstUnusedAt(wallMs, this.#revision, this.#clusterVersion));
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);

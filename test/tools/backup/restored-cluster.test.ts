@@ -1,5 +1,5 @@
 import t from "tap";
-import { ADVANCED_REVISION_MAX } from "../../../src/core/base/limits.ts";
+import { CLUSTER_0_6 } from "../../../src/core/base/cluster-version.ts";
 import { Volume } from "../../../src/lab/disk/volume.ts";
 import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
@@ -18,7 +18,9 @@ t.test("a restored node shows no revision or lease id that the lost cluster may 
     storage,
   } of cluster.members) {
     const { clusterId, genesis } = identity;
-    const manifest = makeManifest(crypto, { ...emptyState(genesis).mark, ...STREAM_START, clusterId });
+    const { mark } = emptyState(genesis);
+    const machine = { ...mark.machine, clusterVersion: CLUSTER_0_6 } as const;
+    const manifest = makeManifest(crypto, { ...mark, machine, ...STREAM_START, clusterId });
     const founding = restoredState({ manifest, async *rows() {} }, genesis);
     const volume = new Volume();
     await initDataDirectory(DATA_DIRECTORY, identity, crypto, { disk: new TrialDisk(volume), founding });
@@ -29,6 +31,6 @@ t.test("a restored node shows no revision or lease id that the lost cluster may 
   await cluster.runFor(5_000);
   node(3).isInvited = true;
   node(3).start();
-  t.ok((await ended(read)).revision > ADVANCED_REVISION_MAX, "even a stale read waits for the first batch");
-  t.ok((await ended(client.grantLease({ ttlMs: 10_000 }))).leaseId > ADVANCED_REVISION_MAX);
+  t.match(`${(await ended(read)).revision}`, /^\d{13,14}$/, "even a stale read waits for the first batch");
+  t.match(`${(await ended(client.grantLease({ ttlMs: 10_000 }))).leaseId}`, /^\d{13,14}$/);
 });

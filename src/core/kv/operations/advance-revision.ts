@@ -1,4 +1,10 @@
-import { CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import {
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  CLUSTER_0_5,
+  CLUSTER_0_6,
+  type ClusterVersion,
+} from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { ADVANCED_REVISION_MAX } from "../../base/limits.ts";
 import { field } from "../arguments/fields.ts";
@@ -26,17 +32,34 @@ export const advanceRevision = operation({
   },
 });
 
+/** Lua's JSON, and so APISIX, rounds the numbers from here on. */
+const FIFTEEN_DIGITS = 1e14;
+/** The mark of short revisions begins at `base` in 2024, and reaches `max` in 2052. */
+const SHORT = { base: 1e12, sinceMs: Date.UTC(2024, 0), perMs: 100, max: 9e13 };
+/** A store that is far ahead of the mark follows it at a multiple of this distance. */
+const LEAD = 1e13;
+/** About a day of the mark. A store is this far ahead after a quick second restore, or under a slow clock. */
+const LEAD_IGNORED = 1e10;
+
 /**
- * A revision and lease id that no earlier cluster has reached by this time, unless it averaged 250,000 writes a second.
- * A fixed distance from the snapshot would not do, because a snapshot can be restored twice. The number is above
- * ADVANCED_REVISION_MAX, and keeps to the 15 digits that released programs read.
+ * A revision and lease id that no earlier cluster has reached by this time, if it began from a snapshot at `revision`,
+ * unless it averaged 100,000 writes a second. A fixed distance from the snapshot would not do, because a snapshot can be
+ * restored twice. The number has 14 digits at most, unless the snapshot's has more.
  */
-export function firstUnusedAt(wallMs: number): number {
+export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: ClusterVersion): number {
+  if (clusterVersion < CLUSTER_0_6 || revision >= FIFTEEN_DIGITS) return longMarkAt(wallMs);
+  const mark = SHORT.base + SHORT.perMs * Math.max(0, Math.floor(wallMs) - SHORT.sinceMs);
+  const lead = LEAD * Math.max(0, Math.ceil((revision - LEAD_IGNORED - mark) / LEAD));
+  return Math.min(mark + lead, SHORT.max);
+}
+
+/** The mark of 0.5.0. It is above ADVANCED_REVISION_MAX, and keeps to the 15 digits that released programs read. */
+function longMarkAt(wallMs: number): number {
   return Math.min(250 * Math.floor(wallMs), 9e14);
 }
 
-/** A store that came from a restored cluster has revisions up to `firstUnusedAt`, and a later restore must begin above them. */
+/** A store that came from a restored cluster has revisions up to `longMarkAt`, and a later restore must begin above them. */
 function invalidTargetReason(to: number, wallMs = Number.POSITIVE_INFINITY): Failure | undefined {
-  const max = Math.max(ADVANCED_REVISION_MAX, firstUnusedAt(wallMs));
+  const max = Math.max(ADVANCED_REVISION_MAX, longMarkAt(wallMs));
   return to <= max ? undefined : badRequest(`the revision can be advanced to ${max} at most, not to ${to}`);
 }

@@ -8,7 +8,10 @@ export function keyValueOf(key: Uint8Array, record: KeyRecord): KeyValue {
   return { key, createRevision, modRevision, version, value, lease: etcdLeaseId(record) };
 }
 
-/** kvd would count from 1. But CoreDNS takes an id's low 32 bits as an upper bound for a TTL, so they must be large. */
+/**
+ * kvd would count from 1. But CoreDNS takes an id's low 32 bits as an upper bound for a TTL, so they must be large.
+ * The id has 14 digits at most, since Lua's JSON rounds a longer number.
+ */
 export function randomLeaseId(): number {
-  return randomInt(1, 2 ** 21 - 1) * 2 ** 32 + randomInt(2 ** 24, 2 ** 31);
+  return randomInt(1, 2 ** 14) * 2 ** 32 + randomInt(2 ** 24, 2 ** 31);
 }

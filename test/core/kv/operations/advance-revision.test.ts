@@ -1,4 +1,5 @@
 import t from "tap";
+import { CLUSTER_0_5, CLUSTER_0_6 } from "../../../../src/core/base/cluster-version.ts";
 import { operationRefusal } from "../../../../src/core/kv/access/rights.ts";
 import { firstUnusedAt } from "../../../../src/core/kv/operations/advance-revision.ts";
 import { Asker, code } from "../test-bench.ts";
@@ -22,7 +23,7 @@ t.test(
   "a revision of a restored cluster can be reached, but none that a later restore would reuse",
   async (t) => {
     const asker = new Asker();
-    const to = firstUnusedAt(Date.UTC(2027, 0));
+    const to = firstUnusedAt(Date.UTC(2027, 0), 0, CLUSTER_0_5);
     const at = (wallMs: number) => code(asker.askUpgraded(advance(to), undefined, wallMs));
     t.equal(at(Date.UTC(2026, 0)), "bad_request not_applied");
     t.equal(at(Date.UTC(2028, 0)), "result");
@@ -34,4 +35,26 @@ t.test("whoever may write may advance to 1, and only an admin further", async (t
   t.equal(operationRefusal(writer, advance(1)), undefined);
   t.match(operationRefusal({ ...writer, role: "read-only" }, advance(1)), /read-only/);
   t.match(operationRefusal({ ...writer, prefix: text("") }, advance(2)), /role admin/);
+});
+
+t.test("a restore keeps to 14 digits, and a later one of the same snapshot begins higher", async (t) => {
+  const [now, later] = [Date.UTC(2027, 0), Date.UTC(2027, 0, 1, 1)];
+  for (const revision of [1, 1e9, 1e12, 2e13, 7.5e13]) {
+    const first = firstUnusedAt(now, revision, CLUSTER_0_6);
+    t.ok(revision < first && first < 1e14, `${revision} becomes ${first}`);
+    t.equal(firstUnusedAt(later, revision, CLUSTER_0_6), first + 360e6);
+    t.equal(
+      firstUnusedAt(later, first + 1e6, CLUSTER_0_6),
+      first + 360e6,
+      "and so does one of its own snapshots",
+    );
+  }
+  t.equal(firstUnusedAt(0, 1e9, CLUSTER_0_6), 1e12, "a clock that is far behind");
+  t.equal(firstUnusedAt(Date.UTC(2300, 0), 1, CLUSTER_0_6), 9e13, "or far ahead");
+});
+
+t.test("a store that 0.5.0 has restored, or may still run, skips as 0.5.0 does", async (t) => {
+  const now = Date.UTC(2027, 0);
+  t.equal(firstUnusedAt(now, 4e14, CLUSTER_0_6), 250 * now);
+  t.equal(firstUnusedAt(now, 1, CLUSTER_0_5), 250 * now);
 });

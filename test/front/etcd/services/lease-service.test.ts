@@ -14,6 +14,7 @@ t.test("a grant reports the time to live that it got, and picks an id with large
   const { ID, TTL } = await door.ask("Lease.LeaseGrant", { TTL: -5 });
   t.equal(TTL, 2);
   t.ok(BigInt.asIntN(32, ID) >= 2 ** 24, `CoreDNS may take ${ID} as a TTL`);
+  t.ok(ID < 1e14, `Lua writes ${ID} exactly`);
   await door.ask("Lease.LeaseGrant", { ID: ID + 1n });
   t.equal(
     (await door.ask("Lease.LeaseGrant", {})).ID,

@@ -6,7 +6,6 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
-import { ADVANCED_REVISION_MAX } from "../../../../../src/core/base/limits.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
 import { SnapshotFileWriter } from "../../../../../src/node/storage/snapshots/snapshot-file.ts";
@@ -183,7 +182,7 @@ t.test("members that are restored of one snapshot are a new cluster with its key
   t.teardown(() => client.close());
   const longTimeout = { timeoutMs: 60_000 };
   const first = await client.put("key-1", "changed", longTimeout);
-  t.ok(first.revision > ADVANCED_REVISION_MAX, "its revision means nothing else in the old cluster");
+  t.match(`${first.revision}`, /^\d{14}$/, "its revision means nothing else in the old cluster");
   const restored = first.revision - 1;
   t.match(await client.floor(longTimeout), { floor: 5, compacted: restored - 1 });
   const { entries } = await client.operator.audit({ ...longTimeout, what: "compact" });
