@@ -75,12 +75,13 @@ export async function checkFailedMoves(site: Site): Promise<void> {
       /old copies/,
     ),
   );
-  await fault("a killed etcd", async () => {
+  await fault("an etcd that is killed after a change of users", async () => {
+    await n1.etcdctl("role add last");
     await stopAll("SIGKILL");
     return refusal(
       (await runAll()).find(({ status }) => status === 8),
       8,
-      /etcd was killed/,
+      /only etcd can apply/,
     );
   });
   const dying = async (): Promise<string> => {
@@ -91,13 +92,12 @@ export async function checkFailedMoves(site: Site): Promise<void> {
 
   await n1.stopEtcd();
   await eventually("two members take a write", () => n2.etcdctl("put last newest").catch(() => undefined));
-  await onAll([n2, n3], (one) => one.stopEtcd());
+  await onAll([n2, n3], (one) => one.stopEtcd("SIGKILL"));
   await dying();
-  for (const told of await onAll(hosts, (host) => host.run("kvadm move run prod")))
-    assert.match(told, /that of n[23]/);
+  await onAll(hosts, (host) => host.run("kvadm move run prod"));
   assert.equal(await n1.etcdctl("get last --print-value-only"), "newest\n");
   site.say(
-    "repeated after a machine's death, the move ends well, and the member that lagged has the newest file",
+    "repeated after a machine's death, the move ends well, and the member that lagged has a write that was only in the others' logs",
   );
   await n1.etcdctl("put last on-kvd");
   site.say(

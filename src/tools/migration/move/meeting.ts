@@ -3,6 +3,7 @@ import { createReadStream } from "node:fs";
 import type { IncomingMessage, RequestListener } from "node:http";
 import { createServer, request, type Server } from "node:https";
 import { isIP } from "node:net";
+import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { z } from "zod";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
@@ -37,6 +38,12 @@ const NOTE = z.object({
   failure: z.string().optional(),
 });
 type Note = z.infer<typeof NOTE>;
+
+/** What the others may fetch: a file by its path, and the end of etcd's log. */
+interface Served {
+  readonly file?: string;
+  readonly log?: Buffer;
+}
 
 interface MeetingOptions {
   readonly self: Pick<Note, "name" | "direction">;
@@ -79,15 +86,16 @@ export class Meeting {
   /** Why a machine did not answer the last time. */
   readonly #silences = new Map<string, string>();
   #own: Note;
-  #file: string | undefined;
+  #served: Served = {};
 
   private constructor(options: MeetingOptions) {
     this.#options = options;
     this.#own = options.self;
     const answer: RequestListener = (asked, response) => {
+      const { file, log } = this.#served;
       const answering =
-        asked.method === "GET" && this.#file !== undefined
-          ? pipeline(createReadStream(this.#file), response)
+        asked.method === "GET" && file !== undefined
+          ? pipeline(asked.url === "/log" ? Readable.from([log ?? ""]) : createReadStream(file), response)
           : this.#hear(asked).then(() => response.end(JSON.stringify(this.#own)));
       answering.catch(() => response.destroy());
     };
@@ -115,10 +123,10 @@ export class Meeting {
     }
   }
 
-  /** Adds to this machine's note. `file` is what the others may fetch from now on. */
-  tell(news: Partial<Note>, file = this.#file): void {
+  /** Adds to this machine's note. */
+  tell(news: Partial<Note>, served = this.#served): void {
     this.#own = { ...this.#own, ...news };
-    this.#file = file;
+    this.#served = served;
   }
 
   /** Waits until `pick` finds something in the note of each of `names`, and returns that in their order. */
@@ -154,12 +162,12 @@ export class Meeting {
     }
   }
 
-  /** The file that another machine serves. */
-  async *fetch(name: string): AsyncGenerator<Uint8Array> {
+  /** What another machine serves. */
+  async *fetch(name: string, what: keyof Served = "file"): AsyncGenerator<Uint8Array> {
     const { job, patienceMs } = this.#options;
     let bytes = 0;
     try {
-      for await (const piece of await this.#ask(name, patienceMs)) {
+      for await (const piece of await this.#ask(name, patienceMs, `/${what}`)) {
         job.signal.throwIfAborted();
         bytes += piece.length;
         job.onProgress(undefined, `fetched ${Math.floor(bytes / 2 ** 20)} MiB from ${name}`);
@@ -192,7 +200,7 @@ export class Meeting {
   /** Whether the machine has answered. */
   async #exchange(name: string): Promise<boolean> {
     try {
-      if ((await this.#hear(await this.#ask(name, ANSWER_MS, JSON.stringify(this.#own)))) === name)
+      if ((await this.#hear(await this.#ask(name, ANSWER_MS, "/", JSON.stringify(this.#own)))) === name)
         return true;
       this.#silences.set(name, "another member answers there");
     } catch (error) {
@@ -213,11 +221,11 @@ export class Meeting {
     return note.name;
   }
 
-  async #ask(name: string, idleMs: number, note?: string): Promise<IncomingMessage> {
+  async #ask(name: string, idleMs: number, path: string, note?: string): Promise<IncomingMessage> {
     const { addresses, secret } = this.#options;
     const keyed = { ...TLS, pskCallback: () => ({ psk: secret, identity: "kvadm move" }) };
     const method = note === undefined ? "GET" : "POST";
-    const options = { ...addresses.get(name), ...keyed, method, agent: false, timeout: idleMs };
+    const options = { ...addresses.get(name), ...keyed, method, path, agent: false, timeout: idleMs };
     const sent = request({ ...options, checkServerIdentity: () => undefined });
     // An error after the response has begun also ends that response.
     sent.on("timeout", () => sent.destroy()).on("error", () => undefined);

@@ -1,33 +1,41 @@
-import { closeSync, existsSync, openSync, readdirSync, readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
-import protobuf from "protobufjs/minimal.js";
 import { z } from "zod";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import { tryLock } from "../../../system/io/kernel/file-lock.ts";
-import { BoltReader } from "../bolt/bolt-reader.ts";
+import { BoltReader, type ReadableFile } from "../bolt/bolt-reader.ts";
 import { openEtcdFile } from "../snapshot/etcd-file.ts";
-import type { PlannedMember } from "./plan-file.ts";
+import { entriesAbove, type LogEntry, ownerOfLog, segmentsIn } from "../snapshot/etcd-log.ts";
+import type { Plan, PlannedMember } from "./plan-file.ts";
 
-// A stopped member has a database and a log. The database has the log's entries up to its raft index. etcd answers a write
-// before it flushes the database, so after a kill the last acknowledged writes may be only in the logs.
+// A stopped member has a database and a log. The database has the log's entries up to its raft index. An acknowledged write
+// is in the logs of a majority, and so in the log that would win an election. The move therefore takes the newest database,
+// and from that log the further entries up to the last index that a majority has. How etcd stopped does not matter.
 
 /** What a machine tells the others about its member's data. */
 export const OFFER = z.object({
   raftIndex: z.number(),
-  /** The index of the last entry in its log. */
+  /** Of the last entry in its log. The term is 0 if the database has that entry. */
   logIndex: z.number(),
-  wasKilled: z.boolean(),
+  logTerm: z.number().default(0),
 });
 export type Offer = z.infer<typeof OFFER>;
 
+const ENTRIES = z.array(z.tuple([z.number(), z.number(), z.string()]));
+/** Enough for the first two records of a segment. */
+const LOG_START_BYTES = 512;
+
 type Directories = Pick<PlannedMember, "data_dir" | "wal_dir">;
 
-const SEGMENT = /^[0-9a-f]{16}-([0-9a-f]{16})\.wal$/;
-const FRAME_HEADER_BYTES = 8;
-/** A record of the log begins with its type, which is 2 for an entry. */
-const ENTRY_RECORD = Buffer.of(0x08, 2);
-/** Of a record's data, and of an entry's index. */
-const THIRD_FIELD = 3;
+/** Where the data of a move come from. */
+export interface Choice {
+  /** The member with the newest database, and the one with the best log. Among equals, each is the first. */
+  readonly file: string;
+  readonly log: string;
+  /** The entries to apply are those above `raftIndex`, up to `lastIndex`. */
+  readonly raftIndex: number;
+  readonly lastIndex: number;
+}
 
 export const databasePath = ({ data_dir }: Directories): string => join(data_dir, "member/snap/db");
 export const logPath = ({ data_dir, wal_dir }: Directories): string =>
@@ -50,81 +58,91 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
   return undefined;
 }
 
-/** `memberIds` are those of the plan. Rejects with SnapshotFileError, and with a ProgramError for the file of another cluster. */
-export async function offerOf(member: Directories, memberIds: readonly string[]): Promise<Offer> {
-  const path = databasePath(member);
-  const file = await openEtcdFile(path);
+/** Whose log lies in a directory. Undefined if there is none. Throws SnapshotFileError. */
+export function ownerOf(directory: string): ReturnType<typeof ownerOfLog> | undefined {
+  const last = segmentsIn(directory).at(-1);
+  if (last === undefined) return undefined;
+  const [descriptor, start] = [openSync(last, "r"), Buffer.alloc(LOG_START_BYTES)];
   try {
-    const bolt = new BoltReader(file);
-    const found = [...(bolt.bucket("members") ?? [])].map(({ key }) => key.toString());
-    if (found.toSorted().join() !== memberIds.toSorted().join()) {
-      const message = `'${path}' has other members than the plan, so it is another cluster's file, or the members have changed: start etcd, and make a new plan`;
-      throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
-    }
-    const index = [...(bolt.bucket("meta") ?? [])].find(({ key }) => key.toString() === "consistent_index");
-    return {
-      raftIndex: index?.value.length === 8 ? Number(index.value.readBigUInt64BE()) : 0,
-      ...logFacts(logPath(member)),
-    };
+    readSync(descriptor, start);
+  } finally {
+    closeSync(descriptor);
+  }
+  return ownerOfLog(start);
+}
+
+/** The id that a member of the plan has in etcd. */
+export function etcdIdOf(
+  plan: Pick<Plan, "members" | "etcd_member_ids">,
+  { name }: PlannedMember,
+): string | undefined {
+  return plan.etcd_member_ids[plan.members.findIndex((one) => one.name === name)];
+}
+
+/** The ids in a file's list of members. Before 3.5.26, etcd leaves former members there after a restore. */
+export function listedIds(file: ReadableFile, bucket = "members"): readonly string[] {
+  return Array.from(new BoltReader(file).bucket(bucket) ?? [], ({ key }) => key.toString());
+}
+
+/** Throws unless the log is the member's, and `file` has the members of the plan. */
+export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableFile): void {
+  const owner = ownerOf(logPath(member));
+  if (owner === undefined) {
+    const message = `'${logPath(member)}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration`;
+    throw hinted("etcdConfig", new ProgramError(message, { reason: "unsafe", code: "incomplete" }));
+  }
+  const { etcd_member_ids: ids, etcd_former_ids: former = [] } = plan;
+  const hasChanged =
+    listedIds(file).some((id) => !ids.includes(id) && !former.includes(id)) ||
+    listedIds(file, "members_removed").some((id) => ids.includes(id));
+  if (owner.member === etcdIdOf(plan, member) && !hasChanged) return;
+  const message = `'${databasePath(member)}' has other members than the plan, so it is another cluster's file, or the members have changed: make a new plan while etcd runs`;
+  throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
+}
+
+/** Also returns the entries that the member's database lacks, for `entriesOf`. Rejects with SnapshotFileError or a ProgramError. */
+export async function offerOf(
+  plan: Plan,
+  member: PlannedMember,
+): Promise<{ readonly offer: Offer; readonly log: Buffer }> {
+  const file = await openEtcdFile(databasePath(member));
+  try {
+    demandPlanned(plan, member, file);
+    const meta = [...(new BoltReader(file).bucket("meta") ?? [])];
+    const index = meta.find(({ key }) => key.toString() === "consistent_index")?.value;
+    const raftIndex = index?.length === 8 ? Number(index.readBigUInt64BE()) : 0;
+    const entries = entriesAbove(raftIndex, logPath(member));
+    const { index: logIndex = raftIndex, term: logTerm = 0 } = entries.at(-1) ?? {};
+    const rows = entries.map(({ index, term, request }) => [index, term, request.toString("base64")]);
+    return { offer: { raftIndex, logIndex, logTerm }, log: Buffer.from(JSON.stringify(rows)) };
   } finally {
     await file.close();
   }
 }
 
-/** The member with the newest file; among equals the first. Throws a ProgramError if that file may lack an acknowledged write. */
-export function newestOf(offers: ReadonlyMap<string, Offer>): string {
+export function choiceOf(offers: ReadonlyMap<string, Offer>): Choice {
   const all = [...offers].map(([name, offer]) => ({ name, ...offer }));
   const newest = all.reduce((one, other) => (other.raftIndex > one.raftIndex ? other : one));
-  const killed = all.filter(({ wasKilled }) => wasKilled).map(({ name }) => name);
-  // An acknowledged entry is in the logs of a majority.
+  const best = all.reduce((one, other) =>
+    (other.logTerm - one.logTerm || other.logIndex - one.logIndex) > 0 ? other : one,
+  );
   const common = all.map(({ logIndex }) => logIndex).sort((a, b) => b - a)[Math.floor(all.length / 2)] ?? 0;
-  if (killed.length === 0 || common <= newest.raftIndex) return newest.name;
+  return {
+    file: newest.name,
+    log: best.name,
+    raftIndex: newest.raftIndex,
+    lastIndex: Math.min(common, best.logIndex),
+  };
+}
+
+/** The chosen entries of a log from `offerOf`. Throws a ProgramError if it lacks one. */
+export function entriesOf(log: Buffer, { log: name, raftIndex, lastIndex }: Choice): readonly LogEntry[] {
+  const entries = ENTRIES.parse(JSON.parse(log.toString()))
+    .filter(([index]) => index > raftIndex && index <= lastIndex)
+    .map(([index, term, request]) => ({ index, term, request: Buffer.from(request, "base64") }));
+  if (entries.length >= lastIndex - raftIndex) return entries;
   const message =
-    `etcd was killed on ${killed.join(", ")}, and its logs reach index ${common}, but the newest file only ${newest.raftIndex}, ` +
+    `etcd's logs reach index ${lastIndex}, but the newest file only ${raftIndex}, and the log of ${name} lacks some entries between, ` +
     "so writes may be missing: start etcd on all machines, stop it with SIGTERM, and repeat the command";
   throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
-}
-
-function logFacts(directory: string): Omit<Offer, "raftIndex"> {
-  const names = existsSync(directory) ? readdirSync(directory).sort() : [];
-  const last = names.findLast((name) => SEGMENT.test(name));
-  if (last === undefined) {
-    const message = `'${directory}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration`;
-    throw hinted("etcdConfig", new ProgramError(message, { reason: "unsafe", code: "incomplete" }));
-  }
-  const firstIndex = Number.parseInt(last.replace(SEGMENT, "$1"), 16);
-  return {
-    logIndex: lastIndexIn(readFileSync(join(directory, last))) ?? firstIndex - 1,
-    // etcd keeps the next segment ready in such a file, and removes it when it stops in order.
-    wasKilled: names.some((name) => name.endsWith(".tmp")),
-  };
-}
-
-/** Each frame has the length of its record, and in the highest byte that of the padding. Zeros follow the last frame. */
-function lastIndexIn(segment: Buffer): number | undefined {
-  let index: number | undefined;
-  for (let at = 0; at + FRAME_HEADER_BYTES <= segment.length; ) {
-    const start = at + FRAME_HEADER_BYTES;
-    const end = start + segment.readUInt32LE(at);
-    if (end === start || end > segment.length) break;
-    const record = segment.subarray(start, end);
-    if (ENTRY_RECORD.equals(record.subarray(0, ENTRY_RECORD.length))) index = indexOf(record) ?? index;
-    at = end + (segment.readUInt8(start - 1) & 7);
-  }
-  return index;
-}
-
-/** Undefined for a torn record. */
-function indexOf(record: Uint8Array): number | undefined {
-  const atThirdField = (message: Uint8Array): protobuf.Reader => {
-    const reader = protobuf.Reader.create(message);
-    for (let tag = reader.uint32(); tag >>> 3 !== THIRD_FIELD; tag = reader.uint32())
-      reader.skipType(tag & 7);
-    return reader;
-  };
-  try {
-    return Number(atThirdField(atThirdField(record).bytes()).uint64().toString());
-  } catch {
-    return undefined;
-  }
 }

@@ -50,6 +50,8 @@ const BODY = z.strictObject({
   source: z.string().optional(),
   ignored_flags: z.array(z.string()),
   etcd_member_ids: z.array(z.string()),
+  /** Those that etcd's file lists too, although they are no members. */
+  etcd_former_ids: z.array(z.string()).optional(),
   etcd_revision: z.number(),
   /** Those that follow from etcd's version, and are the same for all members. */
   settings: z.record(z.string(), z.coerce.string()),

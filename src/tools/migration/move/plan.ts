@@ -19,6 +19,7 @@ import { receiveEtcdFile } from "../snapshot/etcd-file.ts";
 import { readEtcdStore } from "../snapshot/etcd-store.ts";
 import { ScratchFile } from "../snapshot/scratch-file.ts";
 import { type EtcdFlags, readEtcdFlags, runningEtcds } from "./etcd-flags.ts";
+import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
 import {
   endpointOf,
@@ -68,6 +69,7 @@ interface LiveEtcd {
   readonly users: readonly string[];
   readonly isAuthOn: boolean;
   readonly bytes: number;
+  readonly listedIds: readonly string[];
   readonly problems: readonly string[];
 }
 
@@ -138,6 +140,7 @@ async function askEtcd(flags: EtcdFlags, { login, timeoutMs }: PlanRequest, job:
   try {
     const cluster = await source.cluster();
     const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
+    const ids = listedIds(file);
     const store = await ScratchFile.during(tmpdir(), (scratch) => readEtcdStore(file, scratch, job)).finally(
       () => file.close(),
     );
@@ -160,6 +163,7 @@ async function askEtcd(flags: EtcdFlags, { login, timeoutMs }: PlanRequest, job:
       users: store.auth.users.map(({ name }) => name),
       isAuthOn: store.auth.isEnabled,
       bytes: file.bytes,
+      listedIds: ids,
       problems,
     };
   } finally {
@@ -256,10 +260,13 @@ function filesOf(
   const { clusterId, files } = known.is_encrypted
     ? newClusterSecrets(members, { crypto, random, founder: newToken(freeId(etcd.users)) })
     : plain();
+  const ids = etcd.members.map(({ ID }) => idText(ID));
+  const former = etcd.listedIds.filter((id) => !ids.includes(id));
   const plan = formatPlan({
     cluster_id: toHex(clusterId),
     secret: toHex(random.bytes(32)),
-    etcd_member_ids: etcd.members.map(({ ID }) => idText(ID)),
+    etcd_member_ids: ids,
+    ...(former.length > 0 && { etcd_former_ids: former }),
     etcd_revision: etcd.revision,
     settings: settingsOfVersion(etcd.version),
     ...known,

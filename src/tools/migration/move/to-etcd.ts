@@ -88,7 +88,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
         await restore(move, journal, { restorer, path });
         await machine.record({ ...journal, stage: "returned", revision });
       }
-      meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, path);
+      meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, { file: path });
       const kept = await machine.retire(journal);
       if (saves) await meeting.gather("restored the file", (note) => note.isDone);
       await rm(path);
@@ -247,7 +247,7 @@ async function save(move: Move, meeting: Meeting, { members }: Returning, path: 
     return saveTo(sink, client, { ...move, job: { ...move.job, onNote: () => undefined } });
   });
   const { revision } = (await saving.finally(() => sink.abandon())).manifest.machine;
-  meeting.tell({ fileRevision: revision }, path);
+  meeting.tell({ fileRevision: revision }, { file: path });
   return revision;
 }
 

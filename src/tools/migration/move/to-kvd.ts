@@ -1,6 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { toHex } from "../../../core/base/bytes.ts";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
@@ -31,7 +32,7 @@ import {
   withAdvice,
 } from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
-import { databasePath, lockDatabase, newestOf, type Offer, offerOf } from "./member-file.ts";
+import { choiceOf, databasePath, entriesOf, lockDatabase, type Offer, offerOf } from "./member-file.ts";
 import { withOwnFlags } from "./member-setup.ts";
 import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf, startBackup, verify } from "./serving.ts";
@@ -79,14 +80,23 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   const unlock = await lockStopped(move, member, mode === "wait");
   try {
     return await Meeting.during(meetingOf(move, plan.members, member, "to kvd"), async (meeting) => {
-      const offer = await naming(databasePath(member), () => offerOf(member, plan.etcd_member_ids));
-      if ("stage" in next && offer.raftIndex !== next.offer.raftIndex)
+      const { offer, log } = await naming(databasePath(member), () => offerOf(plan, member));
+      if (
+        "stage" in next &&
+        (offer.raftIndex !== next.offer.raftIndex || offer.logIndex > next.offer.logIndex)
+      )
         throw unsafe(
           "old_file",
           "etcd has run on this machine since its node was made, so the node's data are old",
         );
-      meeting.tell({ offer, ...("stage" in next && { restored: next.origin.hash }) }, databasePath(member));
-      return finish(move, "stage" in next ? next : await restoreTogether(move, meeting, next, offer));
+      meeting.tell(
+        { offer, ...("stage" in next && { restored: next.origin.hash }) },
+        { file: databasePath(member), log },
+      );
+      return finish(
+        move,
+        "stage" in next ? next : await restoreTogether(move, meeting, next, { offer, log }),
+      );
     });
   } catch (error) {
     const advice =
@@ -191,11 +201,16 @@ async function restoreTogether(
   move: Move,
   meeting: Meeting,
   prepared: Prepared,
-  offer: Offer,
+  { offer, log }: { readonly offer: Offer; readonly log: Buffer },
 ): Promise<Started> {
   const { plan, machine, job } = move;
   const { member, settingsBefore } = prepared;
-  const from = newestOf(await meeting.gather("stopped etcd and begun the move", (note) => note.offer));
+  const choice = choiceOf(await meeting.gather("stopped etcd and begun the move", (note) => note.offer));
+  const from = choice.file;
+  const entries = entriesOf(
+    choice.log === member.name ? log : await buffer(meeting.fetch(choice.log, "log")),
+    choice,
+  );
   const scratchDirectory = nearestDirectory(dirname(machine.dataDirectory()));
   const begun = { plan: plan.cluster_id, member, settingsBefore };
   const origin = await naming(`the file of ${from}`, async () => {
@@ -203,7 +218,7 @@ async function restoreTogether(
       ? openEtcdFile(databasePath(member))
       : receiveEtcdFile(meeting.fetch(from), scratchDirectory));
     return ScratchFile.during(scratchDirectory, async (scratch) => {
-      const store = await readEtcdStore(file, scratch, job);
+      const store = await readEtcdStore(file, scratch, job, entries);
       store.census.demandFit();
       if (store.keys.revision < plan.etcd_revision)
         throw unsafe(

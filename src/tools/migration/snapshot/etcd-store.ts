@@ -1,23 +1,27 @@
+import { createHash } from "node:crypto";
 import type { Job } from "../../../core/base/job.ts";
 import { TTL_MS_MAX } from "../../../core/base/limits.ts";
 import { ROOT } from "../../../core/kv/access/principal.ts";
 import { leaseIdsOf, showEtcdLeaseId, wideIdOf } from "../../../core/kv/lease-id.ts";
 import type { Lease, PrincipalRow } from "../../../core/kv/state.ts";
+import type { StoredLease } from "../../../front/etcd/protocol/messages.generated.ts";
 import { type AuthStore, rowsOfAuthStore } from "../../../front/etcd/services/auth-store.ts";
 import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
 import { damaged, SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
-import { BoltReader, type FoundRow } from "../bolt/bolt-reader.ts";
+import { BoltReader, type FoundRow, type ReadableFile } from "../bolt/bolt-reader.ts";
 import { Census } from "../census.ts";
 import { readAuthBuckets } from "./auth-buckets.ts";
 import { COMPACTION_ROWS, decodeRow, readRevisionKey } from "./buckets.ts";
 import { type EtcdFile, verifiedHash } from "./etcd-file.ts";
 import { EtcdKeys } from "./etcd-keys.ts";
+import type { LogEntry } from "./etcd-log.ts";
+import { replayed } from "./log-replay.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
 /** What a file of etcd holds. It is valid while the file and the scratch file are open. */
 export interface EtcdStore {
   readonly file: EtcdFile;
-  /** Of the file without the hash at its end. */
+  /** Of the file without the hash at its end, and of the entries that follow it. */
   readonly hash: Buffer;
   readonly hasHash: boolean;
   /** The last entry of etcd's log that the file includes. It is 0 in a file that kvd wrote. */
@@ -32,9 +36,18 @@ export interface EtcdStore {
   readonly census: Census;
 }
 
-/** Reads and checks the whole file. Rejects with SnapshotFileError, and with a ProgramError if it has far too many leases. */
-export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: Job): Promise<EtcdStore> {
-  const hash = await verifiedHash(file, job);
+/**
+ * Reads and checks the whole file, and applies the `entries` of etcd's log that follow it. Rejects with SnapshotFileError, and
+ * with a ProgramError if it has far too many leases, or if an entry cannot be applied.
+ */
+export async function readEtcdStore(
+  file: EtcdFile,
+  scratch: ScratchFile,
+  job: Job,
+  entries: readonly LogEntry[] = [],
+): Promise<EtcdStore> {
+  let hash = await verifiedHash(file, job);
+  for (const { request } of entries) hash = createHash("sha256").update(hash).update(request).digest();
   const bolt = new BoltReader(file);
   const [meta, changes] = [bolt.bucket("meta"), bolt.bucket("key")];
   if (meta === undefined || changes === undefined)
@@ -44,9 +57,21 @@ export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: J
     );
   const { floor, raftIndex } = readMeta(meta);
   const census = new Census();
-  const leases = readLeases(bolt.bucket("lease") ?? [], census);
-  const keys = new EtcdKeys(file, scratch, job);
-  await keys.read(changes, floor);
+  const auth = readAuthBuckets(bolt);
+  const later = replayed(
+    {
+      changes: bolt.bucket("key") ?? [],
+      floor,
+      leases: storedLeases(bolt.bucket("lease") ?? []),
+      auth,
+      hasAlarm: [...(bolt.bucket("alarm") ?? [])].length > 0,
+    },
+    entries,
+  );
+  const leases = leasesOf(later.leases, census);
+  const whole = extended(file, changes, later.rows);
+  const keys = new EtcdKeys(whole.file, scratch, job);
+  await keys.read(whole.rows, floor);
   let orphans = 0;
   for await (const item of keys.current("checked")) {
     const isOrphan = item.lease !== 0n && !census.keysOfLease.has(item.lease);
@@ -55,7 +80,6 @@ export async function readEtcdStore(file: EtcdFile, scratch: ScratchFile, job: J
   }
   if (orphans > 0)
     job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
-  const auth = readAuthBuckets(bolt);
   const principals = rowsOfAuthStore(auth, (name, reason) => census.addMisfit(Buffer.from(name), reason));
   noteAccess(auth, job);
   noteCorruption(bolt, job);
@@ -105,11 +129,36 @@ function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftInde
   return { floor, raftIndex };
 }
 
-function readLeases(rows: Iterable<FoundRow>, census: Census): EtcdStore["leases"] {
+/** The file and its rows, as if the `later` ones lay behind its end. */
+function extended(file: ReadableFile, rows: Iterable<FoundRow>, later: readonly Omit<FoundRow, "offset">[]) {
+  const more = Buffer.concat(later.map(({ value }) => value));
+  const read = (offset: number, length: number): Buffer =>
+    offset < file.bytes ? file.read(offset, length) : more.subarray(offset - file.bytes).subarray(0, length);
+  function* all(): Generator<FoundRow> {
+    yield* rows;
+    let offset = file.bytes;
+    for (const row of later) {
+      yield { ...row, offset };
+      offset += row.value.length;
+    }
+  }
+  return { file: { bytes: file.bytes + more.length, read }, rows: all() };
+}
+
+function storedLeases(rows: Iterable<FoundRow>): readonly StoredLease[] {
+  const census = new Census();
+  return Array.from(rows, (row) => {
+    const lease = decodeRow("StoredLease", row);
+    if (lease.ID === 0n) throw damaged(`the lease at byte ${row.offset} has no id`);
+    // This bounds the memory.
+    census.addLease(lease.ID);
+    return lease;
+  });
+}
+
+function leasesOf(stored: readonly StoredLease[], census: Census): EtcdStore["leases"] {
   const leases = new Map<number, Lease>();
-  for (const row of rows) {
-    const { ID, TTL, RemainingTTL } = decodeRow("StoredLease", row);
-    if (ID === 0n) throw damaged(`the lease at byte ${row.offset} has no id`);
+  for (const { ID, TTL, RemainingTTL } of stored) {
     const ids = leaseIdsOf(ID);
     if (leases.has(ids.leaseId))
       census.addMisfit(
