@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
@@ -58,11 +58,18 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
   return undefined;
 }
 
-/** Whose log lies in a directory. Undefined if there is none. Throws SnapshotFileError. */
-export function ownerOf(directory: string): ReturnType<typeof ownerOfLog> | undefined {
-  const last = segmentsIn(directory).at(-1);
-  if (last === undefined) return undefined;
-  const [descriptor, start] = [openSync(last, "r"), Buffer.alloc(LOG_START_BYTES)];
+/** Whether the member's data are here, and no etcd has them open. */
+export function isStopped(member: Directories): boolean {
+  const unlock = existsSync(databasePath(member)) ? lockDatabase(member) : undefined;
+  unlock?.();
+  return unlock !== undefined;
+}
+
+export type LogOwner = ReturnType<typeof ownerOfLog>;
+
+/** Throws SnapshotFileError. */
+export function ownerOfSegment(path: string): LogOwner {
+  const [descriptor, start] = [openSync(path, "r"), Buffer.alloc(LOG_START_BYTES)];
   try {
     readSync(descriptor, start);
   } finally {
@@ -86,8 +93,8 @@ export function listedIds(file: ReadableFile, bucket = "members"): readonly stri
 
 /** Throws unless the log is the member's, and `file` has the members of the plan. */
 export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableFile): void {
-  const owner = ownerOf(logPath(member));
-  if (owner === undefined) {
+  const segment = segmentsIn(logPath(member)).at(-1);
+  if (segment === undefined) {
     const message = `'${logPath(member)}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration`;
     throw hinted("etcdConfig", new ProgramError(message, { reason: "unsafe", code: "incomplete" }));
   }
@@ -95,7 +102,7 @@ export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableF
   const hasChanged =
     listedIds(file).some((id) => !ids.includes(id) && !former.includes(id)) ||
     listedIds(file, "members_removed").some((id) => ids.includes(id));
-  if (owner.member === etcdIdOf(plan, member) && !hasChanged) return;
+  if (ownerOfSegment(segment).member === etcdIdOf(plan, member) && !hasChanged) return;
   const message = `'${databasePath(member)}' has other members than the plan, so it is another cluster's file, or the members have changed: make a new plan while etcd runs`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

@@ -18,7 +18,7 @@ export const PLAN_FILE = "plan.yaml";
 const FORMAT = 1;
 const HEAD =
   "# SECRET: the plan of a move from etcd. Copy the whole directory to each machine, and keep it.\n";
-const PLAN = {
+export const PLAN = {
   name: "a plan",
   bytesMax: HAND_WRITTEN_BYTES_MAX,
   advice: "name the directory that kvadm move plan wrote",
@@ -48,6 +48,8 @@ const BODY = z.strictObject({
   is_encrypted: z.boolean(),
   /** The file that the plan was made from. The other machines may have theirs at the same path. */
   source: z.string().optional(),
+  /** The unit of systemd that ran etcd there, unless it has the usual name. */
+  unit: z.string().optional(),
   ignored_flags: z.array(z.string()),
   etcd_member_ids: z.array(z.string()),
   /** Those that etcd's file lists too, although they are no members. */

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
@@ -10,15 +10,17 @@ import type { Member } from "../../../front/etcd/protocol/messages.generated.ts"
 import { planCluster } from "../../../node/settings/cluster-file.ts";
 import { freeId, newClusterSecrets, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import { formatNodeFile } from "../../../node/settings/node-file.ts";
-import { certificatesIn } from "../../../system/io/certificates.ts";
 import { newToken } from "../../../system/io/principal-token.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
-import { type EtcdAccess, EtcdSource } from "../import/source.ts";
 import { receiveEtcdFile } from "../snapshot/etcd-file.ts";
 import { readEtcdStore } from "../snapshot/etcd-store.ts";
 import { ScratchFile } from "../snapshot/scratch-file.ts";
-import { type EtcdFlags, readEtcdFlags, runningEtcds } from "./etcd-flags.ts";
+import type { Configuration } from "./etcd-flags.ts";
+import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-process.ts";
+import { type Login, sourceOf } from "./live-etcd.ts";
+import { confirmed, formatRecord, readSource, recordName, unclearLines } from "./own-etcd.ts";
+import { USUAL_UNIT } from "./systemd.ts";
 import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
 import {
@@ -29,7 +31,6 @@ import {
   type PlannedMember,
   peerAddress,
 } from "./plan-file.ts";
-import { readPem } from "./tls-setup.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, settingsOfVersion, type Verdict, verdictsOf } from "./verdicts.ts";
 
 const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
@@ -37,8 +38,7 @@ const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 export interface PlanRequest {
   /** Files or process ids, at most one for each member. The first is this machine's. Empty: look for them. */
   readonly sources: readonly string[];
-  /** What is missing here is looked for beside the configuration. */
-  readonly login: Omit<EtcdAccess, "urls">;
+  readonly login: Login;
   readonly ignored: readonly string[];
   /** kvd's UDP port. Further members on one host get the next ones. */
   readonly port: number;
@@ -73,34 +73,48 @@ interface LiveEtcd {
   readonly problems: readonly string[];
 }
 
-interface Configuration {
+/** A member's configuration: the one that was named, or that of its process if it runs on this machine. */
+interface Judged {
+  readonly named: Configuration;
+  readonly own: Configuration;
   readonly source: string;
-  readonly flags: EtcdFlags;
   readonly verdicts: readonly Verdict[];
 }
 
 /** Reads the configurations and the running etcd, and changes nothing. Rejects with a ProgramError. */
 export async function planMove(request: PlanRequest, job: Job): Promise<SiteReport> {
-  const configurations: Configuration[] = [];
-  for (const source of request.sources.length > 0 ? request.sources : usualSources()) {
-    const flags = await readEtcdFlags(source);
-    configurations.push({ source, flags, verdicts: verdictsOf(flags, request.ignored) });
-  }
-  const first = present(configurations[0], "there is a source");
-  const isBlocked = configurations.some(({ verdicts }) =>
-    verdicts.some(({ verdict }) => verdict === "blocking"),
+  const judge = (named: Configuration, own = named): Judged => ({
+    named,
+    own,
+    source: own.source,
+    verdicts: verdictsOf(own, request.ignored),
+  });
+  const sources = request.sources.length > 0 ? request.sources : await usualSources();
+  let configurations = (await Promise.all(sources.map(readSource))).map((named) => judge(named));
+  const unclear = () => configurations.flatMap(({ own }) => unclearLines(own));
+  const blocked = (problems: SiteReport["problems"], etcd?: LiveEtcd): SiteReport => ({
+    configurations,
+    etcd,
+    members: [],
+    problems,
+    files: undefined,
+  });
+  if (unclear().length > 0) return blocked(unclear());
+  // The flags are worth knowing even if etcd cannot be asked.
+  const etcd = await askEtcd(present(configurations[0], "there is a source").own, request, job).catch(
+    (error: unknown) => (error instanceof ProgramError ? error : Promise.reject(error)),
   );
-  let etcd: LiveEtcd;
-  try {
-    etcd = await askEtcd(first.flags, request, job);
-  } catch (error) {
-    // The flags are worth knowing even then.
-    if (!(error instanceof ProgramError)) throw error;
-    return { configurations, etcd: undefined, members: [], problems: [error], files: undefined };
-  }
-  const problems = [...etcd.problems, ...memberProblems(etcd.members)];
-  if (problems.length > 0) return { configurations, etcd, members: [], problems, files: undefined };
-  const members = plannedMembers(configurations, etcd, request);
+  if (etcd instanceof ProgramError) return blocked([etcd]);
+  const owners = ownersOf(configurations.map(({ named }) => named), etcd);
+  configurations = await Promise.all(
+    configurations.map(async ({ named }, index) => {
+      const running = isObserved(named) ? undefined : processOfMember(idText(owners[index]?.ID ?? 0n));
+      return judge(named, running && confirmed(await observe(`${running.identity.pid}`), named));
+    }),
+  );
+  const problems = [...unclear(), ...etcd.problems, ...memberProblems(etcd.members)];
+  if (problems.length > 0) return blocked(problems, etcd);
+  const members = plannedMembers(configurations, owners, etcd, request);
   const isOpen = !etcd.isAuthOn && members.some(({ settings }) => settings["tls.ca"] === undefined);
   const isLocal = members.every(
     ({ peer_url, settings }) => isLoopback(peerAddress(peer_url)) && settings["tls.cert"] === undefined,
@@ -109,34 +123,48 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     problems.push(
       "etcd lets in everyone, which kvd does only on one machine without TLS: run etcdctl auth enable, or demand client certificates",
     );
-  const source = existsSync(first.source) ? { source: resolve(first.source) } : {};
-  const known = { ...source, ignored_flags: [...request.ignored], members, is_encrypted: !isOpen };
-  const files = isBlocked || problems.length > 0 ? undefined : filesOf(known, etcd);
-  return { configurations, etcd, members, problems, files };
+  const isBlocked = configurations.some(({ verdicts }) => verdicts.some(({ verdict }) => verdict === "blocking"));
+  if (isBlocked || problems.length > 0) return { ...blocked(problems, etcd), members };
+  const known = {
+    ...(await placeOf(present(configurations[0], "there is a source"))),
+    ignored_flags: [...request.ignored],
+    members,
+    is_encrypted: !isOpen,
+  };
+  const records = configurations.flatMap(({ own }, index) => {
+    const member = members.find(({ peer_url }) => peer_url === owners[index]?.peerURLs[0]);
+    return member !== undefined && isObserved(own) ? [[recordName(member), formatRecord(own)] as const] : [];
+  });
+  return { configurations, etcd, members, problems, files: new Map([...filesOf(known, etcd), ...records]) };
 }
 
-function usualSources(): readonly string[] {
-  const sources = existsSync(KUBEADM_MANIFEST) ? [KUBEADM_MANIFEST] : runningEtcds();
-  if (sources.length > 0) return sources;
-  throw usageError(
-    `no etcd runs here, and there is no ${KUBEADM_MANIFEST}: run this on a member's machine while etcd runs`,
+/** The members that run here, if they are of one cluster. Where there are several, kubeadm's manifest decides. */
+async function usualSources(): Promise<readonly string[]> {
+  const all = runningEtcds();
+  const here = all.some(({ hasOwnNetwork }) => !hasOwnNetwork) ? all.filter(({ hasOwnNetwork }) => !hasOwnNetwork) : all;
+  const pids = here.map(({ identity }) => `${identity.pid}`);
+  if (new Set(here.map(({ cluster }) => cluster)).size === 1) return pids;
+  if (existsSync(KUBEADM_MANIFEST)) return [KUBEADM_MANIFEST];
+  if (pids.length === 0) throw usageError("no etcd runs here: run this as root on a member's machine, while etcd runs");
+  const lines = (await Promise.all(pids.map(observe))).map(
+    ({ source, flags }) => `  ${source}: ${flags.get("data-dir")} at ${flags.get("listen-client-urls") ?? DEFAULT_CLIENT_URL}`,
   );
+  throw usageError(["several clusters of etcd run here: name one by its process id", ...lines].join("\n"));
+}
+
+/** Where the other machines may have their configuration. */
+async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" | "unit">> {
+  const manifest = existsSync(KUBEADM_MANIFEST) ? await readSource(KUBEADM_MANIFEST).catch(() => undefined) : undefined;
+  const isPod = manifest !== undefined && manifest.flags.get("data-dir") === own.flags.get("data-dir");
+  const file = isObserved(named) ? own.flags.get("config-file") : named.source;
+  const source = isPod ? KUBEADM_MANIFEST : file;
+  const { unit = USUAL_UNIT } = own;
+  return { ...(source !== undefined && existsSync(source) && { source: resolve(source) }), ...(unit !== USUAL_UNIT && { unit }) };
 }
 
 /** The trial reads a snapshot as the move will read the real file, so it meets the same refusals. */
-async function askEtcd(flags: EtcdFlags, { login, timeoutMs }: PlanRequest, job: Job): Promise<LiveEtcd> {
-  const urls = ["advertise-client-urls", "listen-client-urls"]
-    .flatMap((name) => flags.get(name)?.split(",") ?? [])
-    .map((url) => url.trim().replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, "//localhost:"))
-    .filter((url) => addressOfUrl(url) !== undefined);
-  const access = { ...login, urls: urls.length > 0 ? urls : [DEFAULT_CLIENT_URL] };
-  const own = access.urls.some((url) => url.startsWith("https:")) ? flags.get("cert-file") : undefined;
-  // The configuration need not name the authority of the member's own certificate.
-  const secure = own && {
-    tls: await clientTls(flags, login.tls),
-    pinned: certificatesIn(await readPem(own))[0]?.raw,
-  };
-  const source = new EtcdSource({ ...access, ...secure }, { timeoutMs, signal: job.signal });
+async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, job: Job): Promise<LiveEtcd> {
+  const source = await sourceOf(own, login, { timeoutMs, signal: job.signal });
   try {
     const cluster = await source.cluster();
     const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
@@ -171,23 +199,6 @@ async function askEtcd(flags: EtcdFlags, { login, timeoutMs }: PlanRequest, job:
   }
 }
 
-/** Presents kubeadm's certificate for health checks, or else one of the member's. */
-async function clientTls(flags: EtcdFlags, given: EtcdAccess["tls"]): Promise<EtcdAccess["tls"]> {
-  const [cert, key, authority] = ["cert-file", "key-file", "trusted-ca-file"].map((name) => flags.get(name));
-  const ca = given.ca ?? (authority === undefined ? "" : await readPem(authority));
-  if (given.cert !== undefined || authority === undefined) return { ...given, ca };
-  const beside = (name: string): string => join(dirname(cert ?? authority), `healthcheck-client.${name}`);
-  const isSameAuthority = flags.get("peer-trusted-ca-file") === authority;
-  const pairs = [
-    [beside("crt"), beside("key")],
-    [flags.get("client-cert-file"), flags.get("client-key-file")],
-    isSameAuthority ? [flags.get("peer-cert-file"), flags.get("peer-key-file")] : [],
-    [cert, key],
-  ];
-  const [ownCert, ownKey] = pairs.find(([path]) => path !== undefined && existsSync(path)) ?? [];
-  return ownCert && ownKey ? { ca, cert: await readPem(ownCert), key: await readPem(ownKey) } : { ca };
-}
-
 function memberProblems(members: readonly Member[]): readonly string[] {
   return members.flatMap(({ ID, name, isLearner, peerURLs }) => {
     const remedy = `etcdctl member remove ${idText(ID)}`;
@@ -201,20 +212,27 @@ function memberProblems(members: readonly Member[]): readonly string[] {
 
 const idText = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
-function plannedMembers(
-  configurations: readonly Configuration[],
-  { members, askedId }: LiveEtcd,
-  { ignored, port }: PlanRequest,
-): PlannedMember[] {
-  const owners = configurations.map(({ source, flags }, index) => {
-    const urls = flags.get("initial-advertise-peer-urls")?.split(",") ?? [];
+/** The member of each configuration. */
+function ownersOf(configurations: readonly Configuration[], { members, askedId }: LiveEtcd): readonly Member[] {
+  return configurations.map((one, index) => {
+    const urls = one.flags.get("initial-advertise-peer-urls")?.split(",") ?? [];
     const owner =
-      members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url))) ??
-      members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === flags.get("name")));
+      isObserved(one)
+        ? members.find(({ ID }) => idText(ID) === one.process.member)
+        : (members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url))) ??
+          members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === one.flags.get("name"))));
     if (owner !== undefined) return owner;
-    const message = `'${source}' is of no member of the etcd in '${configurations[0]?.source}': name only one cluster's configurations`;
+    const message = `'${one.source}' is of no member of the etcd in '${configurations[0]?.source}': name only one cluster's configurations`;
     throw new ProgramError(message, { reason: "usage", code: "foreign" });
   });
+}
+
+function plannedMembers(
+  configurations: readonly Judged[],
+  owners: readonly Member[],
+  { members }: LiveEtcd,
+  { ignored, port }: PlanRequest,
+): PlannedMember[] {
   const [first, known] = [
     present(configurations[0], "there is a source"),
     present(owners[0], "it has a member"),
@@ -227,8 +245,8 @@ function plannedMembers(
       .slice(0, 60),
   );
   return members.map((member, index) => {
-    const own = configurations[owners.indexOf(member)];
-    const flags = own?.flags ?? assumedFlags(first.flags, known, member);
+    const own = configurations[owners.indexOf(member)]?.own;
+    const flags = own?.flags ?? assumedFlags(first.own.flags, known, member);
     const [host = "", name = ""] = [hosts[index], names[index]];
     const before = hosts.slice(0, index).filter((one) => one === host).length;
     return {
@@ -237,13 +255,13 @@ function plannedMembers(
       peer_url: member.peerURLs[0] ?? "",
       endpoint: formatEndpoint({ host, port: port + before }),
       is_assumed: own === undefined,
-      ...setupOf(flags, verdictsOf(flags, ignored)),
+      ...setupOf(flags, verdictsOf({ flags, remarks: [] }, ignored)),
     };
   });
 }
 
 function filesOf(
-  known: Pick<PlanBody, "source" | "ignored_flags" | "members" | "is_encrypted">,
+  known: Pick<PlanBody, "source" | "unit" | "ignored_flags" | "members" | "is_encrypted">,
   etcd: LiveEtcd,
 ): ReadonlyMap<string, string> {
   const [crypto, random] = [new SystemCrypto(), new SystemRandom()];

@@ -25,8 +25,6 @@ export interface Services {
   readonly logAdvice: string;
   /** Rejects unless the node can be set up here. */
   demandUsable(): Promise<void>;
-  /** Whether etcd would start with the machine. */
-  isEtcdEnabled(): Promise<boolean>;
   startNode(): Promise<void>;
   restartNode(): Promise<void>;
   /** `keyFile` is undefined in a plain cluster. */
@@ -69,11 +67,6 @@ export function packagedServices(): Services {
         throw hinted("directory", error);
       });
     },
-    isEtcdEnabled: () =>
-      execute("systemctl", ["is-enabled", "etcd.service"], "").then(
-        (state) => state.trim() === "enabled",
-        () => false,
-      ),
     async startNode() {
       // Otherwise a start without a data directory would make a cluster of one.
       rmSync("/etc/kvd/first-start", { force: true });
@@ -117,7 +110,6 @@ export function directoryServices(given: string): Services {
     owner: undefined,
     logAdvice: `see ${at("kvd.log")}`,
     demandUsable: async () => undefined,
-    isEtcdEnabled: async () => false,
     startNode,
     restartNode: () => stop("kvd").then(startNode),
     startBackup: (endpoint, keyFile) =>

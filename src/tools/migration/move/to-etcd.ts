@@ -24,7 +24,8 @@ import {
 } from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import { databasePath, lockDatabase, logPath } from "./member-file.ts";
-import { renamed, withOwnFlags } from "./member-setup.ts";
+import { renamed } from "./member-setup.ts";
+import { ownEtcd } from "./own-etcd.ts";
 import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
@@ -141,13 +142,8 @@ async function returningOf(move: Move, begun: Journal | undefined): Promise<Retu
   const own = await ownMember(members, node ?? begun?.member.name).catch(() => ownMember(members, node));
   // The members know each other by these.
   const { name, endpoint, etcd_name, peer_url } = own;
-  const { member } = await withOwnFlags(move, {
-    ...(begun?.member ?? own),
-    name,
-    endpoint,
-    etcd_name,
-    peer_url,
-  });
+  const known = { ...(begun?.member ?? own), name, endpoint, etcd_name, peer_url };
+  const { member } = await ownEtcd(move, known, "back to etcd");
   return {
     stage: "closed",
     plan: plan.cluster_id,

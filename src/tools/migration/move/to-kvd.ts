@@ -1,4 +1,4 @@
-import { existsSync, statSync } from "node:fs";
+import { existsSync, statfsSync, statSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -11,7 +11,6 @@ import { dataDirectoryProblem } from "../../../node/storage/directory/data-direc
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
 import { local, nearestDirectory } from "../../../system/files/whole-file.ts";
-import { diskSpace } from "../../../system/io/disk-space.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { pause } from "../../../system/io/system-timers.ts";
@@ -33,7 +32,8 @@ import {
 } from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import { choiceOf, databasePath, entriesOf, lockDatabase, type Offer, offerOf } from "./member-file.ts";
-import { withOwnFlags } from "./member-setup.ts";
+import { keepRecord, type OwnEtcd, ownEtcd } from "./own-etcd.ts";
+import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf, startBackup, verify } from "./serving.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
@@ -71,13 +71,15 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   const { plan, machine } = move;
   await machine.services.demandUsable();
   const journal = resumable(move);
-  const member =
-    journal !== undefined && journal.stage !== "restoring" ? journal.member : await memberOf(move);
+  const { member, unit } =
+    journal !== undefined && journal.stage !== "restoring"
+      ? { member: journal.member, unit: plan.unit }
+      : await ownOf(move, mode === "dry-run");
   if (journal?.stage === "moved")
     return mode === "dry-run" ? { member, origin: undefined } : finish(move, journal);
   const next = journal?.stage === "started" ? journal : await prepare(move, member, journal);
   if (mode === "dry-run") return { member, origin: undefined };
-  const unlock = await lockStopped(move, member, mode === "wait");
+  const unlock = await lockStopped(move, { member, unit }, mode === "wait");
   try {
     return await Meeting.during(meetingOf(move, plan.members, member, "to kvd"), async (meeting) => {
       const { offer, log } = await naming(databasePath(member), () => offerOf(plan, member));
@@ -109,18 +111,19 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   }
 }
 
-async function memberOf(move: Move): Promise<PlannedMember> {
-  const { member, blocking } = await withOwnFlags(move, await ownMember(move.plan.members, move.node));
-  if (blocking.length > 0) {
-    const message = [...blocking, "nothing was changed; mend that, or name a copy without it"].join("\n");
-    throw hinted("etcdConfig", new ProgramError(message, { reason: "refused", code: "blocked" }));
+async function ownOf(move: Move, isLooking: boolean): Promise<OwnEtcd> {
+  const own = await ownEtcd(move, await ownMember(move.plan.members, move.node), isLooking ? "running" : "to kvd");
+  if (own.blocking.length > 0) {
+    const message = [...own.blocking, "nothing was changed"].join("\n");
+    throw new ProgramError(message, { reason: "refused", code: "blocked" });
   }
-  if (member.is_assumed)
+  if (own.member.is_assumed)
     move.job.onNote(
-      `no configuration of ${member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them`,
+      `no configuration of ${own.member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them`,
       "etcdConfig",
     );
-  return member;
+  await keepRecord(move.plan, own);
+  return own;
 }
 
 function resumable({ plan, machine }: Move): Extract<Journal, { stage: "restoring" }> | Started | undefined {
@@ -151,7 +154,8 @@ async function prepare(
     throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
   lockDatabase(member)?.();
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
-  if (diskSpace(nearestDirectory(directory)).freeBytes < neededBytes) {
+  const { bavail, bsize } = statfsSync(nearestDirectory(directory));
+  if (bavail * bsize < neededBytes) {
     const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
     throw localError("no_space", message);
   }
@@ -177,15 +181,15 @@ function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
 /** Locks the member's file once etcd has ended, and nothing would start it again. */
 async function lockStopped(
   { plan, machine, job }: Move,
-  member: PlannedMember,
+  { member, unit = machine.services.owner && USUAL_UNIT }: Pick<OwnEtcd, "member" | "unit">,
   waits: boolean,
 ): Promise<() => void> {
   const { source = "" } = plan;
   const obstacle = async (): Promise<string | undefined> => {
     if (basename(dirname(source)) === "manifests" && existsSync(source))
       return `the kubelet runs etcd: mv ${source} ${dirname(dirname(source))}/`;
-    const isEnabled = await machine.services.isEtcdEnabled();
-    return isEnabled ? "etcd starts with this machine: systemctl disable --now etcd" : undefined;
+    const isStarting = unit !== undefined && (await isEnabled(unit));
+    return isStarting ? `etcd starts with this machine: systemctl disable --now ${unit}` : undefined;
   };
   for (; ; await pause(100, job.signal)) {
     const reason = await obstacle();

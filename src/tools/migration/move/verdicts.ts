@@ -5,7 +5,7 @@ import { ELECTION_TIMEOUT_MS, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../
 import { nearestName } from "../../../core/base/nearest.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
-import type { EtcdFlags } from "./etcd-flags.ts";
+import type { Configuration, EtcdFlags } from "./etcd-flags.ts";
 
 /** What becomes of one flag of etcd 3.4 to 3.7. */
 export interface Verdict {
@@ -49,7 +49,7 @@ const blockingIfOn =
 const withTls =
   (rule: Rule): Rule =>
   (value, flags) =>
-    /https:/.test(flags.get("listen-client-urls") ?? "")
+    /https:/i.test(flags.get("listen-client-urls") ?? "")
       ? rule(value, flags)
       : notNeeded("etcd serves no TLS");
 
@@ -62,7 +62,8 @@ const withAuthority = (rule: Rule): Rule =>
 const RULES: Readonly<Record<string, Rule>> = {
   name: () => used("the member's name"),
   "data-dir": () => used("the data are read from there"),
-  "wal-dir": () => used("the log there shows whether the data are complete"),
+  "config-file": () => used("its keys are listed here as flags"),
+  "wal-dir": () => used("the last writes are read from there"),
   "initial-advertise-peer-urls": () => used("the member's host"),
   "listen-client-urls": clientUrls,
   "advertise-client-urls": (value) => {
@@ -74,7 +75,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   },
   "listen-client-http-urls": () => blocking("kvd serves JSON on the port of gRPC: point those clients there"),
   "listen-metrics-urls": (value) =>
-    /https:/.test(value)
+    /https:/i.test(value)
       ? blocking("kvd's port for metrics has no TLS: scrape /metrics at the clients' port instead")
       : listening("etcd.metrics_listen", value.split(",")),
   "cert-file": withTls((value) => carried({ "tls.cert": value })),
@@ -140,7 +141,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "auto-compaction-retention": retention,
   "log-level": (value) => carried({ log_level: ["debug", "info", "warn"].includes(value) ? value : "error" }),
   "enable-v2": blockingIfOn("kvd has no v2 API: move its clients to v3"),
-  "enable-v2v3": () => blocking("kvd has no v2 API: move its clients to v3"),
+  "experimental-enable-v2v3": () => blocking("kvd has no v2 API: move its clients to v3"),
   proxy: (value) => (value === "off" ? notNeeded("it is off") : blocking("this is a proxy: name a member")),
   "force-new-cluster": blockingIfOn("etcd drops its other members at each start: remove it"),
 };
@@ -193,24 +194,31 @@ const ALL_RULES = new Map<string, Rule>([
     names
       .trim()
       .split(/\s+/)
+      .flatMap((name) => [name, `experimental-${name}`])
       .map((name) => [name, () => notNeeded(note)] as const),
   ),
 ]);
 
 /** Judges each flag, and the clients' address even if it is the default. `ignored` names flags that may not block. */
-export function verdictsOf(given: EtcdFlags, ignored: readonly string[]): readonly Verdict[] {
+export function verdictsOf(
+  { flags: given, remarks }: Pick<Configuration, "flags" | "remarks">,
+  ignored: readonly string[],
+): readonly Verdict[] {
   const flags = new Map([["listen-client-urls", DEFAULT_CLIENT_URL], ...given]);
-  return [...flags].map(([flag, value]) => {
-    const outcome = ALL_RULES.get(flag.replace(/^experimental-/, ""))?.(value, flags) ?? unknown(flag);
-    const verdict = outcome.verdict === "blocking" && ignored.includes(flag) ? "ignored" : outcome.verdict;
-    return { flag, value: flag.endsWith("password") ? "(hidden)" : value, ...outcome, verdict };
+  const judged = [...flags].map(([flag, value]) => ({ flag, value, ...(ALL_RULES.get(flag)?.(value, flags) ?? unknown(flag)) }));
+  return [...judged, ...remarks.map((remark) => ({ ...remark, settings: {} }))].map((one) => {
+    const leavesNoDoor = one.flag === "listen-client-urls" && judged[0]?.settings["etcd.listen"] === undefined;
+    const isIgnored = one.verdict === "blocking" && ignored.includes(one.flag) && !leavesNoDoor;
+    return { ...one, value: isSecret(one.flag) ? "(hidden)" : one.value, verdict: isIgnored ? "ignored" : one.verdict };
   });
 }
 
-/** Since 3.5.28 and 3.6.9, etcd lists its members only after a login. */
+export const isSecret = (flag: string): boolean => flag.endsWith("password");
+
+/** Since 3.4.42, 3.5.28 and 3.6.9, etcd lists its members only after a login. */
 export function settingsOfVersion(version: string): Verdict["settings"] {
   const [, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-  const isOpen = minor < 5 || (minor === 5 && patch < 28) || (minor === 6 && patch < 9);
+  const isOpen = minor < 4 || patch < ({ 4: 42, 5: 28, 6: 9 }[minor] ?? 0);
   return isOpen ? {} : { "etcd.open_member_list": "off" };
 }
 
@@ -222,13 +230,13 @@ function unknown(flag: string): Outcome {
 
 /** Undefined for a socket file, and for what is no URL with a port. */
 export function addressOfUrl(url: string): Address | undefined {
-  const [, host, port] = /^https?:\/\/\[?([^/\]]*?)\]?:(\d+)\/?$/.exec(url.trim()) ?? [];
+  const [, host, port] = /^https?:\/\/\[?([^/\]]*?)\]?:(\d+)\/?$/i.exec(url.trim()) ?? [];
   return host === undefined ? undefined : withoutLocalhost({ host: host || "0.0.0.0", port: Number(port) });
 }
 
 function clientUrls(value: string): Outcome {
   const urls = value.split(",");
-  const secure = urls.filter((url) => url.includes("https:"));
+  const secure = urls.filter((url) => /https:/i.test(url));
   if (secure.length > 0 && secure.length < urls.length) {
     const { settings } = listening("etcd.listen", secure);
     return blocking("the door has one port, with TLS: move the clients of the other URLs there", settings);
@@ -240,16 +248,19 @@ function clientUrls(value: string): Outcome {
   );
 }
 
-/** kvd listens at one address, or at all. */
+/** kvd listens at one address, or at all. To Go, 0.0.0.0 means IPv6 too. */
 function listening(setting: string, urls: readonly string[]): Outcome {
-  const addresses = urls.flatMap((url) => addressOfUrl(url) ?? []).filter(({ host }) => isIP(host) !== 0);
+  const addresses = urls
+    .flatMap((url) => addressOfUrl(url) ?? [])
+    .filter(({ host }) => isIP(host) !== 0)
+    .map(({ host, port }) => ({ host: host === "0.0.0.0" ? "::" : host, port }));
   const [first] = addresses;
   if (first === undefined) return blocking("kvd listens only at an IP address with a port: add such a URL");
   const hosts = new Set(addresses.map(({ host }) => host));
   const all = [...hosts].some((host) => isIP(host) === 6) ? "::" : "0.0.0.0";
   const isOne = hosts.size === 1 || addresses.every(isLoopback);
   const settings = { [setting]: formatEndpoint(isOne ? first : { host: all, port: first.port }) };
-  if (addresses.length < urls.length || addresses.some(({ port }) => port !== first.port))
+  if (addresses.length < urls.length || addresses.some(({ port }) => port !== first.port) || (isOne && hosts.size > 1))
     return blocking(
       `kvd listens only at ${settings[setting]}: move the clients of the other URLs there`,
       settings,
@@ -258,8 +269,11 @@ function listening(setting: string, urls: readonly string[]): Outcome {
 }
 
 function numbered(rule: (count: number) => Outcome): Rule {
-  return (value) =>
-    Number.isSafeInteger(Number(value)) ? rule(Number(value)) : blocking("a whole number is needed");
+  return (value) => {
+    // Go allows underscores, and takes a leading zero for octal.
+    const count = Number(value.replaceAll("_", "").replace(/^0(?=\d)/, "0o"));
+    return Number.isSafeInteger(count) ? rule(count) : blocking("a whole number is needed");
+  };
 }
 
 function retention(value: string, flags: EtcdFlags): Outcome {

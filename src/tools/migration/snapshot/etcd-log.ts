@@ -35,11 +35,18 @@ export function rawMessage(bytes: Buffer = NOTHING): RawMessage {
   const [numbers, parts] = [new Map<number, bigint>(), new Map<number, Buffer>()];
   for (const reader = protobuf.Reader.create(bytes); reader.pos < reader.len; ) {
     const tag = reader.uint32();
-    if ((tag & 7) === 0) numbers.set(tag >>> 3, BigInt(reader.uint64().toString()));
+    if ((tag & 7) === 0) numbers.set(tag >>> 3, varintAt(reader));
     else if ((tag & 7) === 2) parts.set(tag >>> 3, Buffer.from(reader.bytes()));
     else reader.skipType(tag & 7);
   }
   return { numbers, parts };
+}
+
+/** protobufjs would round to 53 bits, because the bundled programs leave out its package `long`. */
+function varintAt(reader: protobuf.Reader): bigint {
+  const start = reader.pos;
+  reader.skip();
+  return reader.buf.subarray(start, reader.pos).reduceRight((sum, byte) => (sum << 7n) | BigInt(byte & 127), 0n);
 }
 
 /** The paths of a log's segments, oldest first. */

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import t from "tap";
 import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { assumedFlags, setupOf } from "../../../../src/tools/migration/move/member-setup.ts";
-import { verdictsOf } from "../../../../src/tools/migration/move/verdicts.ts";
+import { settingsOfVersion, verdictsOf } from "../../../../src/tools/migration/move/verdicts.ts";
 
 const TLS = {
   "listen-client-urls": "https://127.0.0.1:2379,https://10.0.0.1:2379",
@@ -12,7 +12,7 @@ const TLS = {
 };
 
 const judged = (flags: object, ignored: readonly string[] = []) =>
-  verdictsOf(new Map(Object.entries(flags)), ignored);
+  verdictsOf({ flags: new Map(Object.entries(flags)), remarks: [] }, ignored);
 const settingsOf = (flags: object) => setupOf(new Map(), judged(flags)).settings;
 const blockingOf = (flags: object, ignored: readonly string[] = []) =>
   judged(flags, ignored).flatMap(({ flag, verdict }) => (verdict === "blocking" ? flag : []));
@@ -42,7 +42,7 @@ t.test("a flag that kvd cannot keep blocks, until the operator gives it up", asy
   const flags = [
     ["listen-client-urls", "https://10.0.0.1:2379,http://127.0.0.1:2379"],
     ["listen-client-urls", "https://10.0.0.1:2379,https://10.0.0.1:4001"],
-    ["listen-client-urls", "http://10.0.0.1:2379"],
+    ["listen-client-urls", "http://127.0.0.1:2379,http://[::1]:2379"],
     ["listen-metrics-urls", "https://10.0.0.1:2381"],
     ["tls-min-version", "TLS1.3"],
     ["max-txn-ops", "1001"],
@@ -51,6 +51,7 @@ t.test("a flag that kvd cannot keep blocks, until the operator gives it up", asy
     ["enable-v2", "1"],
     ["experimental-enable-v2v3", "/v2"],
     ["client-crl-fil", "/pki/crl"],
+    ["experimental-client-cert-auth", "true"],
     ["constructor", "x"],
   ] as const;
   for (const [flag, value] of flags) {
@@ -58,6 +59,22 @@ t.test("a flag that kvd cannot keep blocks, until the operator gives it up", asy
     t.strictSame(blockingOf({ ...TLS, [flag]: value }, [flag]), []);
   }
   t.match(judged({ "client-crl-fil": "x" }).at(-1)?.note, "did you mean --client-crl-file?");
+});
+
+t.test("no flag can be given up if that leaves no door", async (t) => {
+  for (const urls of ["http://10.0.0.1:2379", "unix://etcd.sock:0"])
+    t.strictSame(blockingOf({ "listen-client-urls": urls }, ["listen-client-urls"]), ["listen-client-urls"]);
+});
+
+t.test("etcd's 0.0.0.0 includes IPv6", async (t) => {
+  const urls = { "listen-client-urls": "https://0.0.0.0:2379", "listen-metrics-urls": "http://:2381" };
+  t.match(settingsOf({ ...TLS, ...urls }), { "etcd.listen": "[::]:2379", "etcd.metrics_listen": "[::]:2381" });
+});
+
+t.test("the list of members needs a login from the release on that began to ask for one", async (t) => {
+  const versions = ["3.4.41", "3.4.42", "3.5.27", "3.5.28", "3.6.8", "3.6.9", "3.7.0"];
+  const guarded = versions.filter((version) => settingsOfVersion(version)["etcd.open_member_list"] === "off");
+  t.strictSame(guarded, ["3.4.42", "3.5.28", "3.6.9", "3.7.0"]);
 });
 
 t.test(

@@ -49,7 +49,7 @@ const planCommand: Command = {
       type: "string",
       array: true,
       describe:
-        "a manifest, config file, environment file, unit or process id; this machine's first, then any of other members [kubeadm's manifest, or the running etcd]",
+        "a process id, unit, manifest, config file or environment file; this machine's first, then any of other members [the running etcd]",
     },
   },
   options: {
@@ -61,7 +61,8 @@ const planCommand: Command = {
   examples: [
     ["$0 move plan", "on a machine of etcd: see whether anything blocks the move"],
     ["$0 move plan --out prod", "then copy prod to the other machines"],
-    ["$0 move plan /etc/default/etcd --user root:PASSWORD --out prod", "an etcd with authentication"],
+    ["$0 move plan --user root:PASSWORD --out prod", "an etcd with authentication"],
+    ["$0 move plan etcd-events.service --port 7401 --out events", "one of several on this machine"],
   ],
   run: plan,
 };
@@ -71,7 +72,11 @@ const runCommand: Command = {
   describe:
     "on every machine, once etcd has stopped there: start kvd with etcd's newest data, and verify them",
   positionals: PLAN,
-  options: { ...MACHINE_OPTIONS, wait: { type: "boolean", describe: "wait until etcd has stopped" } },
+  options: {
+    ...MACHINE_OPTIONS,
+    wait: { type: "boolean", describe: "wait until etcd has stopped" },
+    ignore: { type: "string", describe: "move although these flags are blocking: FLAG[,FLAG...]" },
+  },
   examples: [
     ["$0 move run prod --dry-run", "while etcd runs"],
     ["$0 move run prod --wait", "repeat it on all machines if it fails"],
@@ -116,11 +121,7 @@ async function plan(run: Run): Promise<Result> {
   const request = {
     sources: args.texts("configurations"),
     login: await etcdLoginOf(run),
-    ignored:
-      args
-        .optionalText("ignore")
-        ?.split(",")
-        .map((flag) => flag.trim().replace(/^-+/, "")) ?? [],
+    ignored: ignoredOf(run),
     port: args.integer("port", 1, 65_500) ?? DEFAULT_PORT,
     timeoutMs: namedTimeoutOf(run) ?? ETCD_TIMEOUT_MS,
   };
@@ -155,6 +156,10 @@ async function plan(run: Run): Promise<Result> {
     text: [configurations.map(flagLines), siteLines(report), nextSteps(report, directory)],
     status: files === undefined ? EXIT_CODES.refused : EXIT_CODES.done,
   };
+}
+
+function ignoredOf({ args }: Run): readonly string[] {
+  return (args.optionalText("ignore")?.split(",") ?? []).map((flag) => flag.trim().replace(/^-+/, ""));
 }
 
 function problemText(problem: string | Error): string {
@@ -219,8 +224,9 @@ async function onMachine<Value>(
     "../../../../tools/migration/move/services.ts"
   );
   const directory = args.optionalPath("dir");
+  const plan = await readPlan(args.text("plan"));
   const move = {
-    plan: await readPlan(args.text("plan")),
+    plan: { ...plan, ignored_flags: [...plan.ignored_flags, ...ignoredOf(run)] },
     machine: new Machine(directory === undefined ? packagedServices() : directoryServices(directory)),
     node: args.optionalText("node"),
     etcdConfig: args.optionalPath("etcd-config"),

@@ -1,0 +1,174 @@
+import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { endianness, uptime } from "node:os";
+import { basename, join, relative, resolve } from "node:path";
+import { localError, usageError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { identify, type ProcessIdentity } from "../../dev/process-identity.ts";
+import { type Configuration, Reading, type Remark } from "./etcd-flags.ts";
+import { type LogOwner, ownerOfSegment } from "./member-file.ts";
+import { unitOf } from "./systemd.ts";
+import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
+
+// A running etcd shows in /proc what it really has, whichever unit, shell or container has started it: its arguments and
+// variables, its mounts, its open files and its listening sockets.
+
+/** A member of etcd that runs on this machine. */
+export interface EtcdProcess extends LogOwner {
+  readonly identity: ProcessIdentity;
+  readonly hasOwnNetwork: boolean;
+}
+
+export interface Observed extends Configuration {
+  readonly process: EtcdProcess;
+  /** Where it listens, for clients and for all else. */
+  readonly sockets: readonly Address[];
+  readonly variables: ReadonlyMap<string, string>;
+}
+
+export const isObserved = (one: Configuration): one is Observed => "sockets" in one;
+
+const DATABASE = "/member/snap/db";
+const TICK_MS = 10;
+/** The kernel rounds the times of files and of a start. */
+const ROUNDING_MS = 50;
+const LISTENING = "0A";
+const OWN_NETWORK =
+  "etcd has a network of its own, so kvd cannot see where its port is published: give it the host's network, or accept this address";
+
+/** Those that this user may read. */
+export function runningEtcds(): readonly EtcdProcess[] {
+  const pids = existsSync("/proc") ? readdirSync("/proc").filter((name) => /^\d+$/.test(name)) : [];
+  return pids.flatMap((pid) => orNothing(() => etcdAt(pid)) ?? []);
+}
+
+/** The process of the member with this id. A container may have a network of its own. */
+export function processOfMember(id: string | undefined): EtcdProcess | undefined {
+  const all = runningEtcds().filter(({ member }) => member === id);
+  return all.find(({ hasOwnNetwork }) => !hasOwnNetwork) ?? all[0];
+}
+
+/** Rejects with a ProgramError unless it is a member of etcd. */
+export async function observe(pid: string): Promise<Observed> {
+  try {
+    const found = etcdAt(pid);
+    if (found !== undefined) return await observed(pid, found);
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === "EACCES") throw localError("file", `the process ${pid} belongs to another user: run this as root`, cause);
+    if (code !== "ENOENT" && code !== "ESRCH") throw cause;
+  }
+  throw usageError(`no etcd runs as process ${pid}: name a member that has started, or its configuration`);
+}
+
+async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
+  const pairs = wordsIn(pid, "environ").map((entry) => entry.split(/=(.*)/s));
+  // Go takes the first of two variables with one name.
+  const variables = new Map(pairs.reverse().map(([name = "", value = ""]) => [name, value]));
+  const directory = readlinkSync(`/proc/${pid}/cwd`);
+  const readablePath = (path: string): string => join(`/proc/${pid}/root`, resolve(directory, path));
+  const hostPath = (path: string) => onHost(pid, resolve(directory, path), readablePath(path));
+  const words = wordsIn(pid, "cmdline").slice(1);
+  const read = await new Reading(pid).ofStart({ words, variables, hostPath, readablePath });
+  const flags = new Map(read.flags);
+  const remarks = read.remarks.filter(({ flag }) => flag !== "data-dir");
+  const block = (flag: string, note: string, value = read.given.get(flag) ?? "") =>
+    remarks.push({ flag, value, verdict: "blocking", note });
+
+  const [descriptor = "", database = ""] = openFiles(pid).find(([, path]) => path.endsWith(DATABASE)) ?? [];
+  const candidates = [join(flags.get("data-dir") ?? "", DATABASE), onHost(pid, database, descriptor)];
+  const own = candidates.find((path) => path !== undefined && isSameFile(path, descriptor));
+  flags.set("data-dir", (own ?? database).slice(0, -DATABASE.length));
+  if (own === undefined) block("data-dir", "only etcd's container has its data: put them on a volume");
+
+  const startMs = Date.now() - (uptime() * 1000 - process.identity.startTicks * TICK_MS);
+  // etcd reads these only once.
+  for (const flag of ["config-file", "trusted-ca-file"]) {
+    const path = read.given.get(flag);
+    if (path !== undefined && (orNothing(() => statSync(readablePath(path)).mtimeMs) ?? 0) > startMs + ROUNDING_MS)
+      block(flag, "the file has changed since etcd read it: restart etcd");
+  }
+  const sockets = listeningSockets(pid);
+  if (process.hasOwnNetwork) block("listen-client-urls", OWN_NETWORK);
+  remarks.push(...unexplained(read, sockets));
+  return { ...read, flags, remarks, timeMs: Date.now(), unit: await unitOf(Number(pid)), process, sockets, variables };
+}
+
+/** A socket that no flag accounts for shows that kvd has misread them. */
+function unexplained({ flags }: Configuration, sockets: readonly Address[]): readonly Remark[] {
+  const defaults = { "listen-client-urls": DEFAULT_CLIENT_URL, "listen-peer-urls": "http://localhost:2380" };
+  const ports = [...new Map([...Object.entries(defaults), ...flags])]
+    .flatMap(([flag, urls]) => (flag.startsWith("listen-") ? urls.split(",") : []))
+    .map((url) => addressOfUrl(url)?.port);
+  return sockets
+    .filter(({ port }) => !ports.includes(port) && !ports.includes(0))
+    .map(({ port }) => ({ flag: "port", value: `${port}`, verdict: "blocking", note: "etcd listens there, and no flag says why" }));
+}
+
+function etcdAt(pid: string): EtcdProcess | undefined {
+  const identity = identify(Number(pid));
+  if (identity === undefined || !basename(wordsIn(pid, "cmdline")[0] ?? "").startsWith("etcd")) return undefined;
+  const [segment] = openFiles(pid).find(([, path]) => path.endsWith(".wal")) ?? [];
+  if (segment === undefined) return undefined;
+  const hasOwnNetwork = readlinkSync(`/proc/${pid}/ns/net`) !== readlinkSync("/proc/self/ns/net");
+  return { identity, hasOwnNetwork, ...ownerOfSegment(segment) };
+}
+
+/** Each descriptor's path in /proc, and its file as the process sees it. */
+function openFiles(pid: string): readonly (readonly [descriptor: string, path: string])[] {
+  return readdirSync(`/proc/${pid}/fd`)
+    .map((name) => `/proc/${pid}/fd/${name}`)
+    .map((descriptor) => [descriptor, orNothing(() => readlinkSync(descriptor)) ?? ""]);
+}
+
+/** Finds the file that the process has at `path`, and that this one reaches at `readable`, among the host's mounts. */
+function onHost(pid: string, path: string, readable: string): string | undefined {
+  if (!existsSync(readable) || isSameFile(path, readable)) return path;
+  const inner = mountsOf(pid).findLast(({ point }) => isWithin(path, point));
+  // A container's own files vanish with it, and so do the volumes that the kubelet makes.
+  if (inner === undefined || inner.point === "/") return undefined;
+  const onDevice = join(inner.root, relative(inner.point, path));
+  return mountsOf("self")
+    .filter(({ device, root }) => device === inner.device && isWithin(onDevice, root))
+    .map(({ root, point }) => join(point, relative(root, onDevice)))
+    .find((candidate) => isSameFile(candidate, readable) && !candidate.includes("/kubelet/pods/"));
+}
+
+/** Shortest mount point first. See proc_pid_mountinfo(5). */
+function mountsOf(pid: string) {
+  const unescaped = (text: string) => text.replaceAll(/\\(\d{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
+  return linesOf(`/proc/${pid}/mountinfo`)
+    .map(([, , device, root = "", point = ""]) => ({ device, root: unescaped(root), point: unescaped(point) }))
+    .sort((one, other) => one.point.length - other.point.length);
+}
+
+/** The TCP sockets of a process, or with `others` those of the rest of its network. */
+export function listeningSockets(pid: string, whose: "own" | "others" = "own"): readonly Address[] {
+  const own = new Set(openFiles(pid).map(([, path]) => path));
+  return ["tcp", "tcp6"]
+    .flatMap((table) => orNothing(() => linesOf(`/proc/${pid}/net/${table}`)) ?? [])
+    .filter((fields) => fields[3] === LISTENING && own.has(`socket:[${fields[9]}]`) === (whose === "own"))
+    .map(([, local = ""]) => {
+      const [hex = "", port = ""] = local.split(":");
+      const bytes = endianness() === "LE" ? Buffer.from(hex, "hex").swap32() : Buffer.from(hex, "hex");
+      const ipv6 = () => new URL(`http://[${bytes.toString("hex").replaceAll(/.{4}(?!$)/g, "$&:")}]`).hostname.slice(1, -1);
+      return { host: bytes.length === 4 ? bytes.join(".") : ipv6(), port: Number.parseInt(port, 16) };
+    });
+}
+
+const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(join(folder, "/"));
+const wordsIn = (pid: string, file: string): string[] => readFileSync(`/proc/${pid}/${file}`, "utf8").split("\0").slice(0, -1);
+const linesOf = (path: string): string[][] => readFileSync(path, "utf8").trim().split("\n").map((line) => line.trim().split(/ +/));
+
+function isSameFile(one: string, other: string): boolean {
+  const [left, right] = [one, other].map((path) => orNothing(() => statSync(path, { bigint: true })));
+  return left !== undefined && left.dev === right?.dev && left.ino === right.ino;
+}
+
+/** A process may end at any moment, or belong to someone else. */
+function orNothing<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}

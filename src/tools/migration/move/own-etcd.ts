@@ -1,0 +1,168 @@
+import { existsSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { z } from "zod";
+import { localError, ProgramError } from "../../../core/base/program-error.ts";
+import { readText } from "../../../system/files/text-file.ts";
+import { WholeFile } from "../../../system/files/whole-file.ts";
+import { stateOf } from "../../dev/process-identity.ts";
+import type { Configuration } from "./etcd-flags.ts";
+import { isObserved, type Observed, observe, processOfMember } from "./etcd-process.ts";
+import { type Move, unsafe } from "./machine.ts";
+import { etcdIdOf, isStopped } from "./member-file.ts";
+import { setupOf } from "./member-setup.ts";
+import { PLAN, type Plan, type PlannedMember } from "./plan-file.ts";
+import { readSaved } from "./saved-start.ts";
+import { USUAL_UNIT } from "./systemd.ts";
+import { isSecret, verdictsOf } from "./verdicts.ts";
+
+// A machine learns its member's flags from the running process, and keeps a record of them in the plan's directory. After
+// the stop it goes by that record. A file counts only if there is no record, or if it has changed since: etcd may then
+// have started again with it.
+
+export interface OwnEtcd {
+  readonly member: PlannedMember;
+  /** Undefined unless etcd runs. */
+  readonly running: Observed | undefined;
+  readonly unit: string | undefined;
+  /** What kvd cannot carry over, or does not understand, each with its remedy. */
+  readonly blocking: readonly string[];
+}
+
+type Search = Pick<Move, "etcdConfig"> & {
+  readonly plan: Pick<Plan, "directory" | "source" | "unit" | "members" | "ignored_flags" | "etcd_member_ids">;
+};
+/** With `running`, the process is looked for even if the member's data are not in use. */
+type Purpose = "running" | "to kvd" | "back to etcd";
+
+const pairs = z.array(z.tuple([z.string(), z.string()])).transform((entries) => new Map(entries));
+const RECORD = z.object({
+  process: z.object({ pid: z.number(), startTicks: z.number() }),
+  timeMs: z.number(),
+  unit: z.string().optional(),
+  given: pairs,
+  flags: pairs,
+});
+type EtcdRecord = Configuration & z.infer<typeof RECORD>;
+
+/** `source` is a process id, a file or a unit. Rejects with a ProgramError that names it. */
+export function readSource(source: string): Promise<Configuration> {
+  return /^\d+$/.test(source) && !existsSync(source) ? observe(source) : readSaved(source);
+}
+
+/** The process's configuration. Each flag in which a named file differs from it blocks. */
+export function confirmed(running: Observed, named: Configuration): Observed {
+  const note = `${named.source} has this, unlike the running etcd: restart etcd, or name its process ${running.source}`;
+  const remarks = differing(named, running).map(([flag, value]) => ({ flag, value, verdict: "blocking", note }) as const);
+  return { ...running, remarks: [...running.remarks, ...remarks], unclear: [...named.unclear, ...running.unclear] };
+}
+
+export function unclearLines({ source, unclear }: Configuration): readonly string[] {
+  const remedy = /^\d+$/.test(source) ? "mend that" : "name no file, so that kvd reads the running etcd";
+  return unclear.map((line) => `blocking: ${line}; ${remedy}`);
+}
+
+export const recordName = ({ name }: PlannedMember): string => `${name}.etcd.json`;
+
+export function formatRecord({ process, timeMs, unit, given, flags }: Observed): string {
+  const [one, other] = [given, flags].map((all) => [...all].filter(([flag]) => !isSecret(flag)));
+  return `${JSON.stringify({ process: process.identity, timeMs, unit, given: one, flags: other })}\n`;
+}
+
+/** Rejects with a ProgramError. */
+export async function keepRecord({ directory }: Plan, { member, running }: OwnEtcd): Promise<void> {
+  if (running !== undefined) await WholeFile.save(join(directory, recordName(member)), Buffer.from(formatRecord(running)), true);
+}
+
+/** Replaces what the plan says of a member by what this machine shows. Rejects with a ProgramError. */
+export async function ownEtcd(search: Search, planned: PlannedMember, purpose: Purpose): Promise<OwnEtcd> {
+  const { plan, etcdConfig } = search;
+  const record = await readRecord(join(plan.directory, recordName(planned)));
+  const named = etcdConfig === undefined ? undefined : await readSource(etcdConfig);
+  const owner = (named && ownerOf(named, search, planned)) ?? planned;
+  if (owner.etcd_name !== planned.etcd_name)
+    throw unsafe("foreign", `'${etcdConfig}' is the configuration of ${owner.etcd_name}: name that of ${planned.etcd_name}`);
+  const saved = named ?? (await savedOf(search, planned, record));
+  const stopped = newer(saved, record, { isNamed: named !== undefined, purpose, plan });
+  const memberWith = (own: Configuration | undefined): PlannedMember => {
+    if (own === undefined) return planned;
+    const { wal_dir: _, ...rest } = planned;
+    const flags = new Map([...(planned.is_assumed ? [] : [["data-dir", planned.data_dir] as const]), ...own.flags]);
+    return { ...rest, ...setupOf(flags, verdictsOf(own, plan.ignored_flags)), is_assumed: false };
+  };
+  let running = named !== undefined && isObserved(named) ? named : undefined;
+  const mayRun = purpose === "running" || (purpose === "to kvd" && !isStopped(memberWith(stopped)));
+  if (running === undefined && mayRun) {
+    const isSame = record !== undefined && stateOf(record.process) !== "stopped";
+    const pid = isSame ? record.process.pid : processOfMember(etcdIdOf(plan, planned))?.identity.pid;
+    // It may be stopping.
+    const found = pid === undefined ? undefined : await observe(`${pid}`).catch(unlessUsage);
+    running = found && named ? confirmed(found, named) : found;
+  }
+  const own = running ?? stopped;
+  const flags = (own === undefined ? [] : verdictsOf(own, plan.ignored_flags)).flatMap(({ flag, verdict, note }) =>
+    verdict === "blocking" ? `blocking: --${flag} of ${own?.source}: ${note}; or accept the difference with --ignore ${flag}` : [],
+  );
+  const blocking = [...(own === undefined ? [] : unclearLines(own)), ...flags];
+  return { member: memberWith(own), running, unit: own?.unit ?? record?.unit ?? plan.unit, blocking };
+}
+
+/**
+ * A file may show only a part of the flags. So on the way to kvd it adds to the record, and no check of clients is lost. On
+ * the way back it replaces the record, so that no check is taken for granted.
+ */
+function newer(
+  saved: Configuration | undefined,
+  record: EtcdRecord | undefined,
+  { isNamed, purpose, plan }: { readonly isNamed: boolean; readonly purpose: Purpose; readonly plan: Search["plan"] },
+): Configuration | undefined {
+  if (saved === undefined || record === undefined) return saved ?? record;
+  if (!isNamed && saved.timeMs < record.timeMs) return record;
+  if (purpose === "back to etcd") return saved;
+  const changed = differing(saved, record).filter(([flag]) => !plan.ignored_flags.includes(flag));
+  const flags = new Map([...record.flags, ...changed.map(([flag, value]) => [flag, saved.flags.get(flag) ?? value] as const)]);
+  return { ...saved, flags };
+}
+
+function differing(saved: Configuration, real: Configuration): readonly (readonly [string, string])[] {
+  return [...saved.given].filter(([flag, value]) => real.given.get(flag) !== value && !isSecret(flag));
+}
+
+/** The member's own file or unit, where the plan's machine had them. */
+async function savedOf(search: Search, member: PlannedMember, record: EtcdRecord | undefined): Promise<Configuration | undefined> {
+  const { source, unit = USUAL_UNIT } = search.plan;
+  // A manifest has been moved up, out of the kubelet's sight.
+  const paths = [record?.flags.get("config-file"), source, source && join(dirname(source), "..", basename(source))];
+  const ofUnit = await readSaved(record?.unit ?? unit).catch(unlessProgramError);
+  const isOwnUnit = ofUnit !== undefined && (record?.unit !== undefined || hasPeerUrl(ofUnit, member));
+  if (isOwnUnit && ofUnit.unclear.length === 0) return ofUnit;
+  for (const path of paths) {
+    const saved = path !== undefined && existsSync(path) ? await readSaved(path) : undefined;
+    const isNameless = saved?.flags.has("name") === false && !saved.flags.has("initial-advertise-peer-urls");
+    if (saved !== undefined && (isNameless || ownerOf(saved, search, member) === member)) return saved;
+  }
+  return isOwnUnit ? ofUnit : undefined;
+}
+
+function ownerOf(own: Configuration, { plan }: Search, member: PlannedMember): PlannedMember | undefined {
+  const all = [member, ...plan.members];
+  if (!isObserved(own))
+    return all.find((one) => hasPeerUrl(own, one)) ?? all.find((one) => one.etcd_name === own.flags.get("name"));
+  return all.find((one) => etcdIdOf(plan, one) === own.process.member) ?? { ...member, etcd_name: "another cluster's member" };
+}
+
+const hasPeerUrl = ({ flags }: Configuration, { peer_url }: PlannedMember): boolean =>
+  flags.get("initial-advertise-peer-urls")?.split(",").includes(peer_url) === true;
+
+async function readRecord(path: string): Promise<EtcdRecord | undefined> {
+  if (!existsSync(path)) return undefined;
+  const text = await readText(path, PLAN);
+  try {
+    return { ...RECORD.parse(JSON.parse(text)), source: path, remarks: [], unclear: [] };
+  } catch (cause) {
+    throw localError("file", `'${path}' is damaged: remove it, and rehearse while etcd runs`, cause);
+  }
+}
+
+const unlessProgramError = (error: unknown) => (error instanceof ProgramError ? undefined : Promise.reject(error));
+const unlessUsage = (error: unknown) =>
+  error instanceof ProgramError && error.reason === "usage" ? undefined : Promise.reject(error);
