@@ -79,6 +79,10 @@ security: auto
   # A whole number from 1 to 1000000000; by default 1000000.
   # revisions: 1000000
 
+  # Also discard old changes that none of etcd's clients has compacted, like etcd's --auto-compaction-retention.
+  # on or off; by default off.
+  # auto_compact: off
+
 # How much of its log a node always keeps for members that lag, up to either limit. Unless you lower one, it keeps more
 # while that is cheaper than a snapshot of all data, and space allows. A slot is one entry of the log: a batch of writes.
 # tail:
@@ -119,6 +123,10 @@ security: auto
   # The authorities that may issue client certificates. Such a certificate has the rights of the principal in its common name.
   # A file; by default those in tls.pem, or none if `cert` is set.
   # ca: /etc/kvd/clients-ca.crt
+
+  # If that file has a root and its intermediate, accept the root's clients too, as etcd does.
+  # on or off; by default off.
+  # trust_roots: off
 
   # Revoked client certificates, like etcd's --client-crl-file. A change also ends their open connections.
   # A file of up to 256 MiB in DER or PEM form; by default none.
@@ -165,6 +173,10 @@ security: auto
   # A second port without TLS that serves only metrics and health, like etcd's --listen-metrics-urls.
   # IP:PORT, or off; by default off.
   # metrics_listen: off
+
+  # Serve without TLS, also beyond loopback. Passwords and data then cross the network in clear text; the members' links stay encrypted.
+  # on or off; by default off.
+  # plain_http: off
 
   # With `required`, even a client with a password needs a certificate, like etcd's --client-cert-auth. `unnamed` is like
   # --trusted-ca-file alone: a client needs a certificate, but its common name is not a user, here or over HTTPS.

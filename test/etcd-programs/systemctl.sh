@@ -5,7 +5,7 @@ set -eu
 state=/var/lib/units
 mkdir -p $state
 
-lines() { sed -n "s/^$2=//p" "/etc/systemd/$1"; }
+lines() { find /etc/systemd -name "$1" -exec sed -n "s/^$2=//p" {} +; }
 runs() { [ -s "$state/$1.pid" ] && grep -qs '^State:.[^Z]' "/proc/$(cat "$state/$1.pid")/status"; }
 
 start() {

@@ -42,7 +42,12 @@ async function move({ args, terminal }: Run): Promise<Result> {
     return {
       kind: "move",
       json: { members },
-      text: members.map(({ name, address }) => `${name} is at ${address}\n`),
+      text: [
+        members.map(({ name, address }) => `${name} is at ${address}\n`),
+        {
+          note: "if the node's settings name its old address, as listen or etcd.advertise may, change that too\n",
+        },
+      ],
     };
   } catch (error) {
     throw dataDirectoryProblem(error);

@@ -31,11 +31,12 @@ export function readTls(paths: TlsPaths): TlsPair {
     const files = paths.cert === paths.key ? `'${paths.cert}' is` : `'${paths.cert}' and '${paths.key}' are`;
     throw tlsProblem(`${files} not a certificate and its key: ${why}`);
   }
-  const { ca, crl, allowedHosts } = paths;
+  const { ca, crl, allowedHosts, trustsRoots } = paths;
   return {
     cert,
     key,
     ...(ca !== undefined && { ca: authoritiesIn(ca) }),
+    ...(trustsRoots && { trustsRoots }),
     ...(crl !== undefined && { revoked: revokedIn(crl) }),
     ...(allowedHosts !== undefined && { allowedHosts }),
   };

@@ -17,6 +17,10 @@ export function sharedSettings(
     ["election_timeout", showDuration(electionTimeoutMs)],
     ["history.age", showDuration(history.ageMs)],
     ["history.revisions", `${history.revisions}`],
+    // A new member inherits these, so each is named only if it is on: an older release does not know it.
+    ...ifOn("history.auto_compact", history.compactsForEtcd),
+    ...ifOn("tls.trust_roots", tls.trustsRoots),
+    ...ifOn("etcd.plain_http", etcd?.isPlain),
     ["tail.slots", `${tail.slots}`],
     ["tail.bytes", `${tail.bytes}`],
     ["snapshot.slots", `${snapshotPeriod.slots}`],
@@ -29,6 +33,10 @@ export function sharedSettings(
     ["etcd.listen", reachOf(etcd?.listen)],
     ...(etcd === undefined ? [] : doorSettings(etcd)),
   ]);
+}
+
+function ifOn(name: string, isOn = false): readonly (readonly [string, string])[] {
+  return isOn ? [[name, "on"]] : [];
 }
 
 function doorSettings(etcd: EtcdSetting): readonly (readonly [string, string])[] {

@@ -152,6 +152,7 @@ const SETTINGS = {
     isBetween(durationMs(text), 1000, TTL_MS_MAX) ? text : undefined,
   ).default("1h"),
   "history.revisions": count().default(HISTORY_WINDOW.revisions),
+  "history.auto_compact": onOrOff().default("off"),
   "tail.slots": count().default(LOG_TAIL.slots),
   "tail.bytes": size().default("64MiB"),
   "snapshot.slots": count().default(SNAPSHOT_PERIOD.slots),
@@ -161,6 +162,7 @@ const SETTINGS = {
   "tls.cert": pathOrOff("a file is needed"),
   "tls.key": pathOrOff("a file is needed"),
   "tls.ca": pathOrOff("a file is needed"),
+  "tls.trust_roots": onOrOff().default("off"),
   "tls.crl": pathOrOff("a file is needed"),
   "tls.allowed_hosts": setting("host names or IP addresses, with commas between them, are needed", (text) =>
     /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
@@ -182,6 +184,7 @@ const SETTINGS = {
   ).default("3.5.30"),
   "etcd.max_txn_ops": count(TXN_OPERATIONS_MAX).default(128),
   "etcd.metrics_listen": endpointOrOff().default("off"),
+  "etcd.plain_http": onOrOff().default("off"),
   "etcd.client_cert": choice(CLIENT_CERT_RULES).default("optional"),
   "etcd.trust_authority": onOrOff().default("off"),
   "etcd.open_member_list": onOrOff().default("on"),
@@ -345,6 +348,7 @@ function toConfig(checked: Checked): Config {
     history: {
       ageMs: durationMs(checked["history.age"]) ?? HISTORY_WINDOW.ageMs,
       revisions: checked["history.revisions"],
+      ...(checked["history.auto_compact"] === "on" && { compactsForEtcd: true }),
     },
     tail: { slots: checked["tail.slots"], bytes: sizeBytes(checked["tail.bytes"]) ?? LOG_TAIL.bytes },
     snapshotPeriod: {
@@ -359,6 +363,7 @@ function toConfig(checked: Checked): Config {
       cert: checked["tls.cert"],
       key: checked["tls.key"],
       ca: checked["tls.ca"],
+      ...(checked["tls.trust_roots"] === "on" && { trustsRoots: true }),
       crl: checked["tls.crl"],
       allowedHosts: checked["tls.allowed_hosts"]?.split(/\s*,\s*/),
     },

@@ -17,6 +17,8 @@ export interface EtcdSetting {
   readonly txnOperationsMax: number;
   /** A second port without TLS, for metrics and checks of health. */
   readonly metricsListen: Address | undefined;
+  /** Whether the door has no TLS, wherever it listens. */
+  readonly isPlain: boolean;
   readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
   /** Whether every client certificate has all rights for as long as etcd's authentication is off. */
   readonly trustsAuthority: boolean;
@@ -34,6 +36,7 @@ interface EtcdSettings {
   readonly "etcd.version": string;
   readonly "etcd.max_txn_ops": number;
   readonly "etcd.metrics_listen": string;
+  readonly "etcd.plain_http": string;
   readonly "etcd.client_cert": EtcdSetting["clientCert"];
   readonly "etcd.trust_authority": string;
   readonly "etcd.open_member_list": string;
@@ -55,6 +58,7 @@ export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
       version: settings["etcd.version"],
       txnOperationsMax: settings["etcd.max_txn_ops"],
       metricsListen: addressOf(settings["etcd.metrics_listen"]),
+      isPlain: settings["etcd.plain_http"] === "on",
       clientCert: settings["etcd.client_cert"],
       trustsAuthority: settings["etcd.trust_authority"] === "on",
       hasOpenMemberList: settings["etcd.open_member_list"] === "on",
@@ -65,14 +69,16 @@ export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
 export function etcdConflict(
   settings: EtcdSettings & { readonly security: string },
 ): { readonly key: keyof EtcdSettings; readonly rule: string } | undefined {
-  const { listen, trustsAuthority, clientCert } = etcdSetting(settings) ?? {};
+  const { listen, trustsAuthority, clientCert, isPlain } = etcdSetting(settings) ?? {};
+  if (isPlain && clientCert !== "optional")
+    return { key: "etcd.client_cert", rule: "with etcd.plain_http, a client cannot show a certificate" };
   if (trustsAuthority && clientCert === "optional")
     return { key: "etcd.client_cert", rule: "with etcd.trust_authority, required or unnamed is needed" };
   const isExposed = listen !== undefined && settings.security === "plain" && !isLoopback(listen);
   return isExposed ? { key: "etcd.listen", rule: PLAIN_RULE } : undefined;
 }
 
-/** Beyond loopback the door needs principals and TLS. Only the data directory tells whether the node has them. */
+/** Beyond loopback the door needs principals, and TLS unless the operator does without. Only the data directory tells whether the node has them. */
 export function etcdOf(
   setting: EtcdSetting | undefined,
   hasKeys: boolean,
@@ -83,6 +89,7 @@ export function etcdOf(
     throw problem(
       "etcd.client_cert: the node has no authority for client certificates; set tls.cert, tls.key and tls.ca",
     );
+  if (setting.isPlain && (hasKeys || isLoopback(setting.listen))) return { ...setting, tls: undefined };
   if (isLoopback(setting.listen) || (hasKeys && tls !== undefined)) return { ...setting, tls };
   const rule = hasKeys ? `beyond loopback the etcd door needs TLS; ${NO_CERTIFICATE_ADVICE}` : PLAIN_RULE;
   throw problem(`etcd.listen: ${rule}`);

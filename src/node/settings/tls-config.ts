@@ -8,6 +8,8 @@ export interface TlsPaths {
   readonly key: string;
   /** The authorities of client certificates. Without it, no client is asked for one. */
   readonly ca?: string | undefined;
+  /** Whether each of them accepts clients, also one that has signed another. */
+  readonly trustsRoots?: boolean | undefined;
   /** A list of revoked client certificates, which may also be DER. */
   readonly crl?: string | undefined;
   /** If set, a client certificate must be valid for one of these names or addresses. */

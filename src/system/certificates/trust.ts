@@ -10,6 +10,8 @@ export interface TlsPair {
   readonly key: string;
   /** The authorities of client certificates. */
   readonly ca?: string;
+  /** Whether each of them accepts clients, as in etcd. */
+  readonly trustsRoots?: boolean;
   readonly revoked?: Revocations;
   /** If set, a client certificate must be valid for one of these names or addresses. */
   readonly allowedHosts?: readonly string[];
@@ -24,7 +26,8 @@ const NOT_FOR_CLIENTS = Buffer.from("300ca00a06082b06010505070302", "hex");
 
 /**
  * The authorities of a port. An authority that has signed another one in the list only completes the chain, and accepts no
- * clients, because a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt.
+ * clients, because a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt,
+ * and with `trustsRoots` all are.
  */
 export class Trust {
   readonly #pair: TlsPair;
@@ -35,15 +38,16 @@ export class Trust {
   constructor(pair: TlsPair) {
     const [own] = certificatesIn(pair.cert);
     const all = certificatesIn(pair.ca ?? "").filter((one) => one.ca || one.subject === one.issuer);
+    const linked = pair.trustsRoots ? [] : all;
     // OpenSSL does not check the purposes of an authority that is marked as trusted.
     const accepting = all
       .filter(({ keyUsage }) => keyUsage?.includes(CLIENT_PURPOSE) ?? true)
       .filter(
-        (one) => (own !== undefined && isSignedBy(own, one)) || !all.some((other) => isAbove(one, other)),
+        (one) => (own !== undefined && isSignedBy(own, one)) || !linked.some((other) => isAbove(one, other)),
       );
     this.#pair = pair;
     this.#authorities = all;
-    this.#accepting = new Map(accepting.map((one) => [one, chainExpiryMsOf(one, all)]));
+    this.#accepting = new Map(accepting.map((one) => [one, chainExpiryMsOf(one, linked)]));
   }
 
   /** For a new server, and for each renewal, which resets them. */

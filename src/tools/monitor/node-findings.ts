@@ -55,6 +55,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
+    ...plainDoor(member, measures),
     ...frontFindings(member),
     ...expiries(member, measures),
   ];
@@ -212,6 +213,19 @@ function clientExpiry({ name }: Answered, { figures, wallMs }: NodeMeasures): re
       consequence: "after that date, the node refuses that client",
       remedy:
         "renew it with kvadm cert issue or your own authority, and restart the client; with etcd.external, kubeadm does not",
+    },
+  ];
+}
+
+function plainDoor({ name }: Answered, { settings }: NodeMeasures): readonly Finding[] {
+  if (!settings.has("etcd.plain_http") || settings.get("etcd.listen") === "on for loopback") return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: "its etcd door serves without TLS beyond loopback",
+      consequence: "whoever can read the network sees the clients' passwords and data",
+      remedy: "run kvadm cert renew, give the clients https, and remove the setting etcd.plain_http",
     },
   ];
 }

@@ -56,6 +56,7 @@ t.test(
       "recorder.keys": "default",
       "history.age": "default",
       "history.revisions": "default",
+      "history.auto_compact": "default",
       "tail.slots": "default",
       "tail.bytes": "default",
       "snapshot.slots": "default",
@@ -63,6 +64,7 @@ t.test(
       "tls.cert": "default",
       "tls.key": "default",
       "tls.ca": "default",
+      "tls.trust_roots": "default",
       "tls.crl": "default",
       "tls.allowed_hosts": "default",
       "http.listen": "default",
@@ -74,6 +76,7 @@ t.test(
       "etcd.version": "default",
       "etcd.max_txn_ops": "default",
       "etcd.metrics_listen": "default",
+      "etcd.plain_http": "default",
       "etcd.client_cert": "default",
       "etcd.trust_authority": "default",
       "etcd.open_member_list": "default",
@@ -151,6 +154,7 @@ t.test("the window of the past has a default, and bounds", async (t) => {
     [
       { key: "history.age", value: "2h", origin: "--history-age" },
       { key: "history.revisions", value: "7", origin: "KVD_SERVER_HISTORY_REVISIONS" },
+      { key: "history.auto_compact", value: "off", origin: "default" },
     ],
   );
   for (const age of ["0s", "999ms", "90000h", "soon", "60"])

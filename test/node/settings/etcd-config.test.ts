@@ -27,6 +27,14 @@ t.test("beyond loopback the door needs principals and TLS", async (t) => {
   t.ok(etcdOf(settingOf({ "etcd.listen": "localhost:2379" }), false, undefined));
 });
 
+t.test("one setting opens the door without TLS, but never without principals", async (t) => {
+  const flags = { "etcd.listen": "0.0.0.0:2379", "etcd.plain_http": "on" };
+  for (const tls of [undefined, TLS])
+    t.equal(doorUrlOf(etcdOf(settingOf(flags), true, tls)!, MEMBER), "http://10.0.0.1:2379");
+  t.throws(() => etcdOf(settingOf(flags), false, undefined), /only on loopback/);
+  t.throws(() => settingOf({ ...flags, "etcd.client_cert": "required" }), /cannot show a certificate/);
+});
+
 t.test("clients are told an address that they can reach", async (t) => {
   const urlOf = (listen: string, more = {}) =>
     doorUrlOf(etcdOf(settingOf({ "etcd.listen": listen, ...more }), true, TLS)!, MEMBER);

@@ -29,6 +29,14 @@ t.test("an old snapshot is no finding while the next one waits on purpose", asyn
   t.same(found(figures({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
 });
 
+t.test("a door without TLS is a warning, unless it is on loopback", async (t) => {
+  const door = (reach: string) => ({
+    settings: new Map(Object.entries({ "etcd.plain_http": "on", "etcd.listen": reach })),
+  });
+  t.match(found(door("on for one address")), [{ severity: "warning", evidence: /without TLS/ }]);
+  t.same(found(door("on for loopback")), []);
+});
+
 t.test("a healthy node has no finding, nor has one without measurements", async (t) => {
   const ample = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
   const even = { receive_buffer_bytes: 4, receive_buffer_wanted_bytes: 4 };

@@ -24,7 +24,8 @@ export const PAIR_OPTIONS = {
 } as const;
 
 /** The members report these in the form of their settings, unlike the addresses. */
-const COPIED = /^(?:election_timeout$|history\.|disk\.quota$|tls\.allowed_hosts$|etcd\.(?!.*listen$))/;
+const COPIED =
+  /^(?:election_timeout$|history\.|disk\.quota$|tls\.(?:allowed_hosts|trust_roots)$|etcd\.(?!.*listen$))/;
 /** Without a door, a member inherits only these, and only if they were set. Most node files then keep their older format. */
 const DEFAULTS: Readonly<Record<string, string>> = {
   election_timeout: showDuration(ELECTION_TIMEOUT_MS),

@@ -91,13 +91,22 @@ export class Reading {
   flagsOfConfig(text: string, path: string): Map<string, string> {
     const flags = new Map<string, string>();
     const unused = (flag: string, value: unknown, where: string) =>
-      this.#remarks.push({ flag, value: textOf(value), verdict: "not needed", note: `etcd ignores it ${where}` });
+      this.#remarks.push({
+        flag,
+        value: textOf(value),
+        verdict: "not needed",
+        note: `etcd ignores it ${where}`,
+      });
     for (const [key, value] of entriesOf(this.yaml(text, path))) {
       const start = SECTIONS.get(key);
       if (start !== undefined)
         for (const [name, inner] of entriesOf(value)) {
           if (!SECTION_KEYS.test(name)) unused(name, inner, `under ${key}`);
-          else flags.set(name.startsWith("allowed-") ? `${start || "client-"}cert-${name}` : start + name, textOf(inner));
+          else
+            flags.set(
+              name.startsWith("allowed-") ? `${start || "client-"}cert-${name}` : start + name,
+              textOf(inner),
+            );
         }
       else if (ONLY_FLAGS.test(key)) unused(key, value, "at the top of its config file");
       else flags.set(key, textOf(value));
@@ -114,7 +123,10 @@ export class Reading {
     } catch {
       // An alias lacks its anchor.
     }
-    return void this.doubt("kvd cannot read this YAML", flaw?.linePos ? `${path}:${flaw.linePos[0].line}` : path);
+    return void this.doubt(
+      "kvd cannot read this YAML",
+      flaw?.linePos ? `${path}:${flaw.linePos[0].line}` : path,
+    );
   }
 
   /** As Go's package flag reads them. */
@@ -123,8 +135,10 @@ export class Reading {
     for (const rest = [...words]; rest.length > 0 && rest.join() !== "--"; ) {
       const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? "") ?? [];
       if (name === undefined) this.doubt(`etcd's argument ${words.length - rest.length} is no flag`);
-      else if (value !== undefined || SWITCHES.test(name)) flags.set(name, value ?? "true");
-      else if (/^--?[a-z]/.test(rest[0] ?? "-a")) this.doubt(`--${name} lacks its value, so etcd takes the next flag for it`);
+      else if (value !== undefined || SWITCHES.includes(name.replace(/^experimental-/, "")))
+        flags.set(name, value ?? "true");
+      else if (/^--?[a-z]/.test(rest[0] ?? "-a"))
+        this.doubt(`--${name} lacks its value, so etcd takes the next flag for it`);
       else flags.set(name, rest.shift() ?? "");
     }
     return flags;
@@ -141,17 +155,20 @@ const ONLY_INSIDE = "only etcd's container has this path: put it on a volume tha
 /** Images and Kubernetes set these, and etcd has no such flags. */
 const NO_FLAG = /^ETCD_(?:UNSUPPORTED_ARCH|VERSION|VER|OPTS|PORT(?:_.*)?|(?:\w+_)?SERVICE_(?:HOST|PORT.*))$/;
 /** The flags that take no further word as their value. */
-const SWITCHES = new RegExp(
-  `^(?:experimental-)?(?:(?:peer-)?(?:auto-tls|client-cert-auth)|enable-(?!v2v3).*|initial-(?:corrupt|election).*|
-    discovery-insecure-.*|socket-reuse-.*|compact-hash-check-enabled|debug|force-new-cluster|memory-mlock|pre-vote|version|
-    peer-skip-client-san-verification|stop-grpc-service-on-defrag|strict-reconfig-check|txn-mode-.*|unsafe-no-fsync)$`.replaceAll(/\s/g, ""),
-);
+const SWITCHES = `
+  auto-tls client-cert-auth compact-hash-check-enabled debug discovery-insecure-skip-tls-verify
+  discovery-insecure-transport enable-distributed-tracing enable-grpc-gateway enable-lease-checkpoint
+  enable-lease-checkpoint-persist enable-log-rotation enable-pprof enable-v2 force-new-cluster
+  initial-corrupt-check initial-election-tick-advance memory-mlock peer-auto-tls peer-client-cert-auth
+  peer-skip-client-san-verification pre-vote socket-reuse-address socket-reuse-port strict-reconfig-check
+  stop-grpc-service-on-defrag txn-mode-write-with-shared-buffer unsafe-no-fsync version`.split(/\s+/);
 /** The sections of the config file for TLS, and what their keys' flags begin with. */
 const SECTIONS = new Map([
   ["client-transport-security", ""],
   ["peer-transport-security", "peer-"],
 ]);
-const SECTION_KEYS = /^(?:(?:client-)?(?:cert|key)-file|client-cert-auth|trusted-ca-file|auto-tls|allowed-(?:cn|hostname))$/;
+const SECTION_KEYS =
+  /^(?:(?:client-)?(?:cert|key)-file|client-cert-auth|trusted-ca-file|auto-tls|allowed-(?:cn|hostname))$/;
 /** The config file has no such keys at its top. */
 const ONLY_FLAGS = /^(?:peer-.*|client-(?:cert|key|crl)-.*|(?:cert|key|trusted-ca|config)-file|auto-tls)$/;
 

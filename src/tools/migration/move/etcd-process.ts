@@ -54,7 +54,8 @@ export async function observe(pid: string): Promise<Observed> {
     if (found !== undefined) return await observed(pid, found);
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
-    if (code === "EACCES") throw localError("file", `the process ${pid} belongs to another user: run this as root`, cause);
+    if (code === "EACCES")
+      throw localError("file", `the process ${pid} belongs to another user: run this as root`, cause);
     if (code !== "ENOENT" && code !== "ESRCH") throw cause;
   }
   throw usageError(`no etcd runs as process ${pid}: name a member that has started, or its configuration`);
@@ -84,13 +85,25 @@ async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
   // etcd reads these only once.
   for (const flag of ["config-file", "trusted-ca-file"]) {
     const path = read.given.get(flag);
-    if (path !== undefined && (orNothing(() => statSync(readablePath(path)).mtimeMs) ?? 0) > startMs + ROUNDING_MS)
+    if (
+      path !== undefined &&
+      (orNothing(() => statSync(readablePath(path)).mtimeMs) ?? 0) > startMs + ROUNDING_MS
+    )
       block(flag, "the file has changed since etcd read it: restart etcd");
   }
   const sockets = listeningSockets(pid);
   if (process.hasOwnNetwork) block("listen-client-urls", OWN_NETWORK);
   remarks.push(...unexplained(read, sockets));
-  return { ...read, flags, remarks, timeMs: Date.now(), unit: await unitOf(Number(pid)), process, sockets, variables };
+  return {
+    ...read,
+    flags,
+    remarks,
+    timeMs: Date.now(),
+    unit: await unitOf(Number(pid)),
+    process,
+    sockets,
+    variables,
+  };
 }
 
 /** A socket that no flag accounts for shows that kvd has misread them. */
@@ -101,12 +114,18 @@ function unexplained({ flags }: Configuration, sockets: readonly Address[]): rea
     .map((url) => addressOfUrl(url)?.port);
   return sockets
     .filter(({ port }) => !ports.includes(port) && !ports.includes(0))
-    .map(({ port }) => ({ flag: "port", value: `${port}`, verdict: "blocking", note: "etcd listens there, and no flag says why" }));
+    .map(({ port }) => ({
+      flag: "port",
+      value: `${port}`,
+      verdict: "blocking",
+      note: "etcd listens there, and no flag says why",
+    }));
 }
 
 function etcdAt(pid: string): EtcdProcess | undefined {
   const identity = identify(Number(pid));
-  if (identity === undefined || !basename(wordsIn(pid, "cmdline")[0] ?? "").startsWith("etcd")) return undefined;
+  if (identity === undefined || !basename(wordsIn(pid, "cmdline")[0] ?? "").startsWith("etcd"))
+    return undefined;
   const [segment] = openFiles(pid).find(([, path]) => path.endsWith(".wal")) ?? [];
   if (segment === undefined) return undefined;
   const hasOwnNetwork = readlinkSync(`/proc/${pid}/ns/net`) !== readlinkSync("/proc/self/ns/net");
@@ -135,9 +154,14 @@ function onHost(pid: string, path: string, readable: string): string | undefined
 
 /** Shortest mount point first. See proc_pid_mountinfo(5). */
 function mountsOf(pid: string) {
-  const unescaped = (text: string) => text.replaceAll(/\\(\d{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
+  const unescaped = (text: string) =>
+    text.replaceAll(/\\(\d{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
   return linesOf(`/proc/${pid}/mountinfo`)
-    .map(([, , device, root = "", point = ""]) => ({ device, root: unescaped(root), point: unescaped(point) }))
+    .map(([, , device, root = "", point = ""]) => ({
+      device,
+      root: unescaped(root),
+      point: unescaped(point),
+    }))
     .sort((one, other) => one.point.length - other.point.length);
 }
 
@@ -150,14 +174,20 @@ export function listeningSockets(pid: string, whose: "own" | "others" = "own"): 
     .map(([, local = ""]) => {
       const [hex = "", port = ""] = local.split(":");
       const bytes = endianness() === "LE" ? Buffer.from(hex, "hex").swap32() : Buffer.from(hex, "hex");
-      const ipv6 = () => new URL(`http://[${bytes.toString("hex").replaceAll(/.{4}(?!$)/g, "$&:")}]`).hostname.slice(1, -1);
+      const ipv6 = () =>
+        new URL(`http://[${bytes.toString("hex").replaceAll(/.{4}(?!$)/g, "$&:")}]`).hostname.slice(1, -1);
       return { host: bytes.length === 4 ? bytes.join(".") : ipv6(), port: Number.parseInt(port, 16) };
     });
 }
 
 const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(join(folder, "/"));
-const wordsIn = (pid: string, file: string): string[] => readFileSync(`/proc/${pid}/${file}`, "utf8").split("\0").slice(0, -1);
-const linesOf = (path: string): string[][] => readFileSync(path, "utf8").trim().split("\n").map((line) => line.trim().split(/ +/));
+const wordsIn = (pid: string, file: string): string[] =>
+  readFileSync(`/proc/${pid}/${file}`, "utf8").split("\0").slice(0, -1);
+const linesOf = (path: string): string[][] =>
+  readFileSync(path, "utf8")
+    .trim()
+    .split("\n")
+    .map((line) => line.trim().split(/ +/));
 
 function isSameFile(one: string, other: string): boolean {
   const [left, right] = [one, other].map((path) => orNothing(() => statSync(path, { bigint: true })));

@@ -11,7 +11,11 @@ import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
 export type Login = Omit<EtcdAccess, "urls">;
 
 /** A client of the member with this configuration. Rejects with a ProgramError. */
-export async function sourceOf({ flags }: Configuration, login: Login, options: GrpcOptions): Promise<EtcdSource> {
+export async function sourceOf(
+  { flags }: Configuration,
+  login: Login,
+  options: GrpcOptions,
+): Promise<EtcdSource> {
   const urls = ["advertise-client-urls", "listen-client-urls"]
     .flatMap((name) => flags.get(name)?.toLowerCase().split(",") ?? [])
     .map((url) => url.trim().replace(/\/\/(?:0\.0\.0\.0|\[::\])?:/, "//127.0.0.1:"))
@@ -42,4 +46,3 @@ async function clientTls(flags: EtcdFlags, given: EtcdAccess["tls"]): Promise<Et
   const [ownCert, ownKey] = pairs.find(([path]) => path !== undefined && existsSync(path)) ?? [];
   return ownCert && ownKey ? { ca, cert: await readPem(ownCert), key: await readPem(ownKey) } : { ca };
 }
-

@@ -29,7 +29,10 @@ export interface OwnEtcd {
 }
 
 type Search = Pick<Move, "etcdConfig"> & {
-  readonly plan: Pick<Plan, "directory" | "source" | "unit" | "members" | "ignored_flags" | "etcd_member_ids">;
+  readonly plan: Pick<
+    Plan,
+    "directory" | "source" | "unit" | "members" | "ignored_flags" | "settings" | "etcd_member_ids"
+  >;
 };
 /** With `running`, the process is looked for even if the member's data are not in use. */
 type Purpose = "running" | "to kvd" | "back to etcd";
@@ -52,8 +55,14 @@ export function readSource(source: string): Promise<Configuration> {
 /** The process's configuration. Each flag in which a named file differs from it blocks. */
 export function confirmed(running: Observed, named: Configuration): Observed {
   const note = `${named.source} has this, unlike the running etcd: restart etcd, or name its process ${running.source}`;
-  const remarks = differing(named, running).map(([flag, value]) => ({ flag, value, verdict: "blocking", note }) as const);
-  return { ...running, remarks: [...running.remarks, ...remarks], unclear: [...named.unclear, ...running.unclear] };
+  const remarks = differing(named, running).map(
+    ([flag, value]) => ({ flag, value, verdict: "blocking", note }) as const,
+  );
+  return {
+    ...running,
+    remarks: [...running.remarks, ...remarks],
+    unclear: [...named.unclear, ...running.unclear],
+  };
 }
 
 export function unclearLines({ source, unclear }: Configuration): readonly string[] {
@@ -70,7 +79,8 @@ export function formatRecord({ process, timeMs, unit, given, flags }: Observed):
 
 /** Rejects with a ProgramError. */
 export async function keepRecord({ directory }: Plan, { member, running }: OwnEtcd): Promise<void> {
-  if (running !== undefined) await WholeFile.save(join(directory, recordName(member)), Buffer.from(formatRecord(running)), true);
+  if (running !== undefined)
+    await WholeFile.save(join(directory, recordName(member)), Buffer.from(formatRecord(running)), true);
 }
 
 /** Replaces what the plan says of a member by what this machine shows. Rejects with a ProgramError. */
@@ -80,14 +90,20 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
   const named = etcdConfig === undefined ? undefined : await readSource(etcdConfig);
   const owner = (named && ownerOf(named, search, planned)) ?? planned;
   if (owner.etcd_name !== planned.etcd_name)
-    throw unsafe("foreign", `'${etcdConfig}' is the configuration of ${owner.etcd_name}: name that of ${planned.etcd_name}`);
+    throw unsafe(
+      "foreign",
+      `'${etcdConfig}' is the configuration of ${owner.etcd_name}: name that of ${planned.etcd_name}`,
+    );
   const saved = named ?? (await savedOf(search, planned, record));
   const stopped = newer(saved, record, { isNamed: named !== undefined, purpose, plan });
   const memberWith = (own: Configuration | undefined): PlannedMember => {
     if (own === undefined) return planned;
     const { wal_dir: _, ...rest } = planned;
-    const flags = new Map([...(planned.is_assumed ? [] : [["data-dir", planned.data_dir] as const]), ...own.flags]);
-    return { ...rest, ...setupOf(flags, verdictsOf(own, plan.ignored_flags)), is_assumed: false };
+    const flags = new Map([
+      ...(planned.is_assumed ? [] : [["data-dir", planned.data_dir] as const]),
+      ...own.flags,
+    ]);
+    return { ...rest, ...setupOf(flags, verdictsOf(own, plan)), is_assumed: false };
   };
   let running = named !== undefined && isObserved(named) ? named : undefined;
   const mayRun = purpose === "running" || (purpose === "to kvd" && !isStopped(memberWith(stopped)));
@@ -99,8 +115,10 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
     running = found && named ? confirmed(found, named) : found;
   }
   const own = running ?? stopped;
-  const flags = (own === undefined ? [] : verdictsOf(own, plan.ignored_flags)).flatMap(({ flag, verdict, note }) =>
-    verdict === "blocking" ? `blocking: --${flag} of ${own?.source}: ${note}; or accept the difference with --ignore ${flag}` : [],
+  const flags = (own === undefined ? [] : verdictsOf(own, plan)).flatMap(({ flag, verdict, note }) =>
+    verdict === "blocking"
+      ? `blocking: --${flag} of ${own?.source}: ${note}; or accept the difference with kvadm move run ${plan.directory} --ignore ${flag}`
+      : [],
   );
   const blocking = [...(own === undefined ? [] : unclearLines(own)), ...flags];
   return { member: memberWith(own), running, unit: own?.unit ?? record?.unit ?? plan.unit, blocking };
@@ -113,13 +131,20 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
 function newer(
   saved: Configuration | undefined,
   record: EtcdRecord | undefined,
-  { isNamed, purpose, plan }: { readonly isNamed: boolean; readonly purpose: Purpose; readonly plan: Search["plan"] },
+  {
+    isNamed,
+    purpose,
+    plan,
+  }: { readonly isNamed: boolean; readonly purpose: Purpose; readonly plan: Search["plan"] },
 ): Configuration | undefined {
   if (saved === undefined || record === undefined) return saved ?? record;
   if (!isNamed && saved.timeMs < record.timeMs) return record;
   if (purpose === "back to etcd") return saved;
   const changed = differing(saved, record).filter(([flag]) => !plan.ignored_flags.includes(flag));
-  const flags = new Map([...record.flags, ...changed.map(([flag, value]) => [flag, saved.flags.get(flag) ?? value] as const)]);
+  const flags = new Map([
+    ...record.flags,
+    ...changed.map(([flag, value]) => [flag, saved.flags.get(flag) ?? value] as const),
+  ]);
   return { ...saved, flags };
 }
 
@@ -128,10 +153,18 @@ function differing(saved: Configuration, real: Configuration): readonly (readonl
 }
 
 /** The member's own file or unit, where the plan's machine had them. */
-async function savedOf(search: Search, member: PlannedMember, record: EtcdRecord | undefined): Promise<Configuration | undefined> {
+async function savedOf(
+  search: Search,
+  member: PlannedMember,
+  record: EtcdRecord | undefined,
+): Promise<Configuration | undefined> {
   const { source, unit = USUAL_UNIT } = search.plan;
   // A manifest has been moved up, out of the kubelet's sight.
-  const paths = [record?.flags.get("config-file"), source, source && join(dirname(source), "..", basename(source))];
+  const paths = [
+    record?.flags.get("config-file"),
+    source,
+    source && join(dirname(source), "..", basename(source)),
+  ];
   const ofUnit = await readSaved(record?.unit ?? unit).catch(unlessProgramError);
   const isOwnUnit = ofUnit !== undefined && (record?.unit !== undefined || hasPeerUrl(ofUnit, member));
   if (isOwnUnit && ofUnit.unclear.length === 0) return ofUnit;
@@ -146,8 +179,15 @@ async function savedOf(search: Search, member: PlannedMember, record: EtcdRecord
 function ownerOf(own: Configuration, { plan }: Search, member: PlannedMember): PlannedMember | undefined {
   const all = [member, ...plan.members];
   if (!isObserved(own))
-    return all.find((one) => hasPeerUrl(own, one)) ?? all.find((one) => one.etcd_name === own.flags.get("name"));
-  return all.find((one) => etcdIdOf(plan, one) === own.process.member) ?? { ...member, etcd_name: "another cluster's member" };
+    return (
+      all.find((one) => hasPeerUrl(own, one)) ?? all.find((one) => one.etcd_name === own.flags.get("name"))
+    );
+  return (
+    all.find((one) => etcdIdOf(plan, one) === own.process.member) ?? {
+      ...member,
+      etcd_name: "another cluster's member",
+    }
+  );
 }
 
 const hasPeerUrl = ({ flags }: Configuration, { peer_url }: PlannedMember): boolean =>
@@ -163,6 +203,7 @@ async function readRecord(path: string): Promise<EtcdRecord | undefined> {
   }
 }
 
-const unlessProgramError = (error: unknown) => (error instanceof ProgramError ? undefined : Promise.reject(error));
+const unlessProgramError = (error: unknown) =>
+  error instanceof ProgramError ? undefined : Promise.reject(error);
 const unlessUsage = (error: unknown) =>
   error instanceof ProgramError && error.reason === "usage" ? undefined : Promise.reject(error);

@@ -55,7 +55,7 @@ const BODY = z.strictObject({
   /** Those that etcd's file lists too, although they are no members. */
   etcd_former_ids: z.array(z.string()).optional(),
   etcd_revision: z.number(),
-  /** Those that follow from etcd's version, and are the same for all members. */
+  /** Those that follow from etcd's version or from the operator's choice, and are the same for all members. */
   settings: z.record(z.string(), z.coerce.string()),
   members: z.array(PLANNED_MEMBER).min(1),
 });

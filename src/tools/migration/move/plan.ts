@@ -19,10 +19,9 @@ import { ScratchFile } from "../snapshot/scratch-file.ts";
 import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-process.ts";
 import { type Login, sourceOf } from "./live-etcd.ts";
-import { confirmed, formatRecord, readSource, recordName, unclearLines } from "./own-etcd.ts";
-import { USUAL_UNIT } from "./systemd.ts";
 import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
+import { confirmed, formatRecord, readSource, recordName, unclearLines } from "./own-etcd.ts";
 import {
   endpointOf,
   formatPlan,
@@ -31,7 +30,15 @@ import {
   type PlannedMember,
   peerAddress,
 } from "./plan-file.ts";
-import { addressOfUrl, DEFAULT_CLIENT_URL, settingsOfVersion, type Verdict, verdictsOf } from "./verdicts.ts";
+import { USUAL_UNIT } from "./systemd.ts";
+import {
+  addressOfUrl,
+  type Choices,
+  DEFAULT_CLIENT_URL,
+  settingsOfVersion,
+  type Verdict,
+  verdictsOf,
+} from "./verdicts.ts";
 
 const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 
@@ -39,7 +46,7 @@ export interface PlanRequest {
   /** Files or process ids, at most one for each member. The first is this machine's. Empty: look for them. */
   readonly sources: readonly string[];
   readonly login: Login;
-  readonly ignored: readonly string[];
+  readonly choices: Choices;
   /** kvd's UDP port. Further members on one host get the next ones. */
   readonly port: number;
   readonly timeoutMs: number;
@@ -87,7 +94,7 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     named,
     own,
     source: own.source,
-    verdicts: verdictsOf(own, request.ignored),
+    verdicts: verdictsOf(own, request.choices),
   });
   const sources = request.sources.length > 0 ? request.sources : await usualSources();
   let configurations = (await Promise.all(sources.map(readSource))).map((named) => judge(named));
@@ -105,7 +112,10 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     (error: unknown) => (error instanceof ProgramError ? error : Promise.reject(error)),
   );
   if (etcd instanceof ProgramError) return blocked([etcd]);
-  const owners = ownersOf(configurations.map(({ named }) => named), etcd);
+  const owners = ownersOf(
+    configurations.map(({ named }) => named),
+    etcd,
+  );
   configurations = await Promise.all(
     configurations.map(async ({ named }, index) => {
       const running = isObserved(named) ? undefined : processOfMember(idText(owners[index]?.ID ?? 0n));
@@ -117,17 +127,24 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
   const members = plannedMembers(configurations, owners, etcd, request);
   const isOpen = !etcd.isAuthOn && members.some(({ settings }) => settings["tls.ca"] === undefined);
   const isLocal = members.every(
-    ({ peer_url, settings }) => isLoopback(peerAddress(peer_url)) && settings["tls.cert"] === undefined,
+    ({ peer_url, settings }) =>
+      isLoopback(peerAddress(peer_url)) &&
+      isLoopback(endpointOf(settings["etcd.listen"] ?? "127.0.0.1:1")) &&
+      settings["tls.cert"] === undefined,
   );
   if (isOpen && !isLocal)
     problems.push(
-      "etcd lets in everyone, which kvd does only on one machine without TLS: run etcdctl auth enable, or demand client certificates",
+      "etcd lets in everyone, which kvd does only on loopback and without TLS: run etcdctl auth enable, or demand client certificates",
     );
-  const isBlocked = configurations.some(({ verdicts }) => verdicts.some(({ verdict }) => verdict === "blocking"));
+  const isBlocked = configurations.some(({ verdicts }) =>
+    verdicts.some(({ verdict }) => verdict === "blocking"),
+  );
   if (isBlocked || problems.length > 0) return { ...blocked(problems, etcd), members };
+  const isPlain = members.every(({ settings }) => settings["tls.cert"] === undefined);
   const known = {
     ...(await placeOf(present(configurations[0], "there is a source"))),
-    ignored_flags: [...request.ignored],
+    ignored_flags: [...request.choices.ignored_flags],
+    settings: { ...settingsOfVersion(etcd.version), ...(isPlain && request.choices.settings) },
     members,
     is_encrypted: !isOpen,
   };
@@ -141,25 +158,34 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
 /** The members that run here, if they are of one cluster. Where there are several, kubeadm's manifest decides. */
 async function usualSources(): Promise<readonly string[]> {
   const all = runningEtcds();
-  const here = all.some(({ hasOwnNetwork }) => !hasOwnNetwork) ? all.filter(({ hasOwnNetwork }) => !hasOwnNetwork) : all;
+  const here = all.some(({ hasOwnNetwork }) => !hasOwnNetwork)
+    ? all.filter(({ hasOwnNetwork }) => !hasOwnNetwork)
+    : all;
   const pids = here.map(({ identity }) => `${identity.pid}`);
   if (new Set(here.map(({ cluster }) => cluster)).size === 1) return pids;
   if (existsSync(KUBEADM_MANIFEST)) return [KUBEADM_MANIFEST];
-  if (pids.length === 0) throw usageError("no etcd runs here: run this as root on a member's machine, while etcd runs");
+  if (pids.length === 0)
+    throw usageError("no etcd runs here: run this as root on a member's machine, while etcd runs");
   const lines = (await Promise.all(pids.map(observe))).map(
-    ({ source, flags }) => `  ${source}: ${flags.get("data-dir")} at ${flags.get("listen-client-urls") ?? DEFAULT_CLIENT_URL}`,
+    ({ source, flags }) =>
+      `  ${source}: ${flags.get("data-dir")} at ${flags.get("listen-client-urls") ?? DEFAULT_CLIENT_URL}`,
   );
   throw usageError(["several clusters of etcd run here: name one by its process id", ...lines].join("\n"));
 }
 
 /** Where the other machines may have their configuration. */
 async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" | "unit">> {
-  const manifest = existsSync(KUBEADM_MANIFEST) ? await readSource(KUBEADM_MANIFEST).catch(() => undefined) : undefined;
+  const manifest = existsSync(KUBEADM_MANIFEST)
+    ? await readSource(KUBEADM_MANIFEST).catch(() => undefined)
+    : undefined;
   const isPod = manifest !== undefined && manifest.flags.get("data-dir") === own.flags.get("data-dir");
   const file = isObserved(named) ? own.flags.get("config-file") : named.source;
   const source = isPod ? KUBEADM_MANIFEST : file;
   const { unit = USUAL_UNIT } = own;
-  return { ...(source !== undefined && existsSync(source) && { source: resolve(source) }), ...(unit !== USUAL_UNIT && { unit }) };
+  return {
+    ...(source !== undefined && existsSync(source) && { source: resolve(source) }),
+    ...(unit !== USUAL_UNIT && { unit }),
+  };
 }
 
 /** The trial reads a snapshot as the move will read the real file, so it meets the same refusals. */
@@ -213,14 +239,16 @@ function memberProblems(members: readonly Member[]): readonly string[] {
 const idText = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
 /** The member of each configuration. */
-function ownersOf(configurations: readonly Configuration[], { members, askedId }: LiveEtcd): readonly Member[] {
+function ownersOf(
+  configurations: readonly Configuration[],
+  { members, askedId }: LiveEtcd,
+): readonly Member[] {
   return configurations.map((one, index) => {
     const urls = one.flags.get("initial-advertise-peer-urls")?.split(",") ?? [];
-    const owner =
-      isObserved(one)
-        ? members.find(({ ID }) => idText(ID) === one.process.member)
-        : (members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url))) ??
-          members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === one.flags.get("name"))));
+    const owner = isObserved(one)
+      ? members.find(({ ID }) => idText(ID) === one.process.member)
+      : (members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url))) ??
+        members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === one.flags.get("name"))));
     if (owner !== undefined) return owner;
     const message = `'${one.source}' is of no member of the etcd in '${configurations[0]?.source}': name only one cluster's configurations`;
     throw new ProgramError(message, { reason: "usage", code: "foreign" });
@@ -231,7 +259,7 @@ function plannedMembers(
   configurations: readonly Judged[],
   owners: readonly Member[],
   { members }: LiveEtcd,
-  { ignored, port }: PlanRequest,
+  { choices, port }: PlanRequest,
 ): PlannedMember[] {
   const [first, known] = [
     present(configurations[0], "there is a source"),
@@ -255,13 +283,13 @@ function plannedMembers(
       peer_url: member.peerURLs[0] ?? "",
       endpoint: formatEndpoint({ host, port: port + before }),
       is_assumed: own === undefined,
-      ...setupOf(flags, verdictsOf({ flags, remarks: [] }, ignored)),
+      ...setupOf(flags, verdictsOf({ flags, remarks: [] }, choices)),
     };
   });
 }
 
 function filesOf(
-  known: Pick<PlanBody, "source" | "unit" | "ignored_flags" | "members" | "is_encrypted">,
+  known: Pick<PlanBody, "source" | "unit" | "ignored_flags" | "settings" | "members" | "is_encrypted">,
   etcd: LiveEtcd,
 ): ReadonlyMap<string, string> {
   const [crypto, random] = [new SystemCrypto(), new SystemRandom()];
@@ -286,7 +314,6 @@ function filesOf(
     etcd_member_ids: ids,
     ...(former.length > 0 && { etcd_former_ids: former }),
     etcd_revision: etcd.revision,
-    settings: settingsOfVersion(etcd.version),
     ...known,
   });
   return new Map([...files, [PLAN_FILE, plan]]);

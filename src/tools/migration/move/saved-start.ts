@@ -10,14 +10,23 @@ import { propertiesOf } from "./systemd.ts";
 
 type Variables = Map<string, string>;
 
-const KINDS = "name etcd's process id, kubeadm's etcd.yaml, etcd's config file, its environment file or its unit";
+const KINDS =
+  "name etcd's process id, kubeadm's etcd.yaml, etcd's config file, its environment file or its unit";
 /** A comment, or an assignment. A value in quotes may have several lines. */
-const LINE = /[ \t]*(?:#.*(?<!\\)|(\w+)=(?:"((?:[^"\\$`]|\\\n)*)"|'([^']*)'|([^\n"'\\$`#;]*?))[ \t]*|)(?:\n|$)/y;
+const LINE =
+  /[ \t]*(?:#.*(?<!\\)|(\w+)=(?:"((?:[^"\\$`]|\\\n)*)"|'([^']*)'|([^\n"'\\$`#;]*?))[ \t]*|)(?:\n|$)/y;
 const WORD = /(?:"[^"\\$`]*"|'[^']*'|[^\s"'\\$`#;&|<>()~])+/g;
 /** Units pass these to etcd. */
 const ARGUMENTS = ["DAEMON_ARGS", "ETCD_OPTS"];
 /** These change what a unit's program gets or sees. */
-const FOREIGN_PROPERTIES = ["PassEnvironment", "UnsetEnvironment", "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths"];
+const FOREIGN_PROPERTIES = [
+  "PassEnvironment",
+  "UnsetEnvironment",
+  "RootDirectory",
+  "RootImage",
+  "BindPaths",
+  "BindReadOnlyPaths",
+];
 
 const texts = z.array(z.coerce.string()).default([]);
 const POD = z.object({
@@ -29,10 +38,14 @@ const POD = z.object({
         args: texts,
         envFrom: z.unknown().optional(),
         env: z.array(z.object({ name: z.string(), value: z.coerce.string().optional() })).default([]),
-        volumeMounts: z.array(z.object({ name: z.string(), mountPath: z.string(), subPath: z.string().default("") })).default([]),
+        volumeMounts: z
+          .array(z.object({ name: z.string(), mountPath: z.string(), subPath: z.string().default("") }))
+          .default([]),
       }),
     ),
-    volumes: z.array(z.object({ name: z.string(), hostPath: z.object({ path: z.string() }).optional() })).default([]),
+    volumes: z
+      .array(z.object({ name: z.string(), hostPath: z.object({ path: z.string() }).optional() }))
+      .default([]),
   }),
 });
 
@@ -48,9 +61,11 @@ async function configurationIn(path: string, reading: Reading): Promise<Configur
   const text = await reading.text(path);
   if (/^\[Service\]/m.test(text)) return ofUnit(path, reading);
   // etcd's own directory is unknown, so a relative path is looked for beside the file, too.
-  const hostPath = (named: string): string => (existsSync(named) ? resolve(named) : resolve(dirname(path), named));
+  const hostPath = (named: string): string =>
+    existsSync(named) ? resolve(named) : resolve(dirname(path), named);
   if (/^\s*(?:\{|"?[\w-]+"?:(?:\s|$))/m.test(text)) {
-    if (/(?:^|[{,]\s*)"?kind"?:/m.test(text)) return reading.ofStart(podStart(path, reading.yaml(text, path), reading));
+    if (/(?:^|[{,]\s*)"?kind"?:/m.test(text))
+      return reading.ofStart(podStart(path, reading.yaml(text, path), reading));
     return reading.ofFlags(reading.flagsOfConfig(text, path), hostPath);
   }
   const variables: Variables = new Map();
@@ -58,9 +73,12 @@ async function configurationIn(path: string, reading: Reading): Promise<Configur
   const script = text.replace(/^(?:\s*#.*\n)*\s*/, "");
   if (/^(?:exec\s+)?[^\s=]*etcd\s/.test(script))
     return reading.ofStart({ words: etcdWords(wordsOf(script, variables), reading), variables, hostPath });
-  assign(variables, text, (line) => reading.doubt("kvd does not fully understand this line", `${path}:${line}`));
+  assign(variables, text, (line) =>
+    reading.doubt("kvd does not fully understand this line", `${path}:${line}`),
+  );
   for (const [name, value] of variables)
-    if (/(?:^|\s)--?[a-z]/.test(value) && !ARGUMENTS.includes(name)) reading.doubt(`kvd cannot tell whether etcd gets ${name}`);
+    if (/(?:^|\s)--?[a-z]/.test(value) && !ARGUMENTS.includes(name))
+      reading.doubt(`kvd cannot tell whether etcd gets ${name}`);
   const line = ["etcd", ...ARGUMENTS.flatMap((name) => (variables.has(name) ? `$${name}` : []))].join(" ");
   return reading.ofStart({ words: etcdWords(wordsOf(line, variables), reading), variables, hostPath });
 }
@@ -73,41 +91,53 @@ async function ofUnit(path: string, reading: Reading): Promise<Configuration> {
     reading.doubt("systemd has not loaded this unit, and only systemd can say what it starts");
     return reading.ofFlags(new Map(), resolve);
   }
-  for (const file of [fragment, ...property("DropInPaths").flatMap((paths) => paths.split(" "))]) await reading.text(file);
+  for (const file of [fragment, ...property("DropInPaths").flatMap((paths) => paths.split(" "))])
+    await reading.text(file);
   const variables: Variables = new Map();
   const own = wordsOf(property("Environment").join(" "), variables);
   if (own === undefined) reading.doubt("kvd does not fully understand its Environment");
-  for (const [name = "", value = ""] of own?.map((word) => word.split(/=(.*)/s)) ?? []) variables.set(name, value);
+  for (const [name = "", value = ""] of own?.map((word) => word.split(/=(.*)/s)) ?? [])
+    variables.set(name, value);
   for (const file of property("EnvironmentFiles").map((one) => one.replace(/ \(ignore_errors=\w+\)$/, ""))) {
     if (file.includes("*")) reading.doubt(`kvd does not expand '${file}'`);
     const text = existsSync(file) ? await reading.text(file) : "";
-    assign(variables, text, (line) => reading.doubt("kvd does not fully understand this line", `${file}:${line}`));
+    assign(variables, text, (line) =>
+      reading.doubt("kvd does not fully understand this line", `${file}:${line}`),
+    );
   }
-  for (const name of FOREIGN_PROPERTIES) if (property(name).length > 0) reading.doubt(`kvd does not follow its ${name}`);
+  for (const name of FOREIGN_PROPERTIES)
+    if (property(name).length > 0) reading.doubt(`kvd does not follow its ${name}`);
   // systemd shows the words without their quotes.
   const [, line = ""] = /argv\[\]=(.*) ; ignore_errors=/.exec(property("ExecStart").join()) ?? [];
   const script = /^\S*sh -c (.*)/.exec(line)?.[1] ?? (/["']/.test(line) ? "" : line);
   const withUnset = new Map([...ARGUMENTS.map((name) => [name, ""] as const), ...variables]);
   const words = etcdWords(wordsOf(script, withUnset), reading);
   const directory = property("WorkingDirectory")[0]?.replace(/^[!-]/, "") ?? "/";
-  return { ...(await reading.ofStart({ words, variables, hostPath: (named) => resolve(directory, named) })), unit };
+  return {
+    ...(await reading.ofStart({ words, variables, hostPath: (named) => resolve(directory, named) })),
+    unit,
+  };
 }
 
 function podStart(path: string, content: unknown, reading: Reading): Start {
   const { containers = [], volumes = [] } = POD.safeParse(content).data?.spec ?? {};
-  const container = containers.find(({ name, command }) => name === "etcd" || basename(command[0] ?? "") === "etcd");
+  const container = containers.find(
+    ({ name, command }) => name === "etcd" || basename(command[0] ?? "") === "etcd",
+  );
   if (container === undefined) throw usageError(`'${path}' is no Pod with a container of etcd: ${KINDS}`);
   const variables: Variables = new Map();
   const expanded = (text: string): string =>
     text.replaceAll(/\$\((\w+)\)/g, (whole, name: string) => variables.get(name) ?? whole);
   for (const { name, value } of container.env) {
     if (value !== undefined) variables.set(name, expanded(value));
-    if (name.startsWith("ETCD_") && (variables.get(name) ?? "$").includes("$")) reading.doubt(`only the kubelet knows ${name}`);
+    if (name.startsWith("ETCD_") && (variables.get(name) ?? "$").includes("$"))
+      reading.doubt(`only the kubelet knows ${name}`);
   }
   if (container.envFrom !== undefined) reading.doubt("only the kubelet knows the variables of envFrom");
   const line = [...container.command, ...container.args].map(expanded);
   const script = /^-\w*c$/.test(line[1] ?? "") ? line[2] : undefined;
-  const words = script !== undefined ? wordsOf(script, variables) : line.join().includes("$") ? undefined : line;
+  const words =
+    script !== undefined ? wordsOf(script, variables) : line.join().includes("$") ? undefined : line;
   const mounts = container.volumeMounts.toSorted((a, b) => b.mountPath.length - a.mountPath.length);
   const hostPath = (named: string): string | undefined => {
     const inside = resolve("/", named);
@@ -132,7 +162,7 @@ function assign(variables: Variables, text: string, onUnclear: (line: number) =>
 /** The words of one simple command. Undefined for anything else, and for a variable that is unknown or not plain. */
 function wordsOf(line: string, variables: ReadonlyMap<string, string>): readonly string[] | undefined {
   if (/'[^']*\$/.test(line)) return undefined;
-  const valueOf = (whole: string, name: string, allowed: RegExp): string => {
+  const filled = (whole: string, name: string, allowed: RegExp): string => {
     const value = variables.get(name);
     return value !== undefined && allowed.test(value) ? value.replaceAll("\n", " ") : whole;
   };
@@ -140,8 +170,8 @@ function wordsOf(line: string, variables: ReadonlyMap<string, string>): readonly
     .replaceAll("\\\n", "")
     .trim()
     .replace(/^GOMAXPROCS=\S+\s/, "")
-    .replaceAll(/\$\{(\w+)\}/g, (whole, name) => valueOf(whole, name, /^[^\s"'$]*$/))
-    .replaceAll(/(?<=\s)\$(\w+)(?=\s|$)/g, (whole, name) => valueOf(whole, name, /^[^"'$]*$/));
+    .replaceAll(/\$\{(\w+)\}/g, (whole, name) => filled(whole, name, /^[^\s"'$]*$/))
+    .replaceAll(/(?<=\s)\$(\w+)(?=\s|$)/g, (whole, name) => filled(whole, name, /^[^"'$]*$/));
   if (/[^ \t]/.test(expanded.replaceAll(WORD, ""))) return undefined;
   return (expanded.match(WORD) ?? []).map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
 import { hinted, localError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../dev/process-identity.ts";
@@ -9,6 +9,21 @@ import { startDaemon } from "../../dev/programs.ts";
 /** As in the package's script first-start. */
 export const BACKUP_OPTIONS = "--follow --every 1m --keep 7d --keep-size 20%";
 const BACKUP_VARIABLES = "/etc/kvd/backup.env";
+const FOLLOW_SCRIPT = "/etc/kvd/follow.sh";
+const FOLLOW_UNIT = "/etc/systemd/system/kvd-follow.service";
+const FOLLOW_UNIT_TEXT = `[Unit]
+Description=copies etcd's files for TLS to kvd whenever they change
+ConditionPathExists=${FOLLOW_SCRIPT}
+PartOf=kvd.service
+
+[Service]
+User=root
+ExecStart=/bin/sh ${FOLLOW_SCRIPT}
+Restart=on-failure
+
+[Install]
+WantedBy=kvd.service
+`;
 const BACKUP_UNITS = ["kvd-backup.timer", "kvd-backup.service"];
 
 /** Where a machine keeps its node, and what runs it. Methods can be repeated, and reject with a ProgramError. */
@@ -25,6 +40,8 @@ export interface Services {
   readonly logAdvice: string;
   /** Rejects unless the node can be set up here. */
   demandUsable(): Promise<void>;
+  /** Keeps each copy equal to its original while the node runs. False if nothing can do that here. */
+  follow(originals: ReadonlyMap<string, string>): boolean;
   startNode(): Promise<void>;
   restartNode(): Promise<void>;
   /** `keyFile` is undefined in a plain cluster. */
@@ -51,6 +68,7 @@ export function execute(program: string, words: readonly string[], advice: strin
 export function packagedServices(): Services {
   const systemctl = async (...words: string[]): Promise<void> =>
     void (await execute("systemctl", words, "see journalctl -u kvd -u kvd-backup"));
+  const follower = () => (existsSync(FOLLOW_UNIT) ? [basename(FOLLOW_UNIT)] : []);
   return {
     settingsDirectory: "/etc/kvd",
     dataDirectory: "/var/lib/kvd/main",
@@ -67,10 +85,23 @@ export function packagedServices(): Services {
         throw hinted("directory", error);
       });
     },
+    follow(originals) {
+      const quoted = (path: string): string => `'${path.replaceAll("'", "'\\''")}'`;
+      const lines = [...originals].map(([copy, original]) => `  copy ${quoted(original)} ${quoted(copy)}\n`);
+      const copy =
+        'copy() { cmp -s "$1" "$2" || { install -m 640 -g kvd "$1" "$2.new" && mv "$2.new" "$2"; }; }';
+      writeFileSync(
+        FOLLOW_SCRIPT,
+        `# Written by kvadm move.\n${copy}\nwhile sleep 3; do\n${lines.join("")}done\n`,
+      );
+      mkdirSync(dirname(FOLLOW_UNIT), { recursive: true });
+      writeFileSync(FOLLOW_UNIT, FOLLOW_UNIT_TEXT);
+      return true;
+    },
     async startNode() {
       // Otherwise a start without a data directory would make a cluster of one.
       rmSync("/etc/kvd/first-start", { force: true });
-      await systemctl("enable", "--now", "kvd.service");
+      await systemctl("enable", "--now", "kvd.service", ...follower());
     },
     restartNode: () => systemctl("restart", "kvd.service"),
     async startBackup(endpoint, keyFile) {
@@ -82,7 +113,10 @@ export function packagedServices(): Services {
       await systemctl("disable", "--now", ...BACKUP_UNITS);
       rmSync(BACKUP_VARIABLES, { force: true });
     },
-    stopNode: () => systemctl("disable", "--now", "kvd.service"),
+    async stopNode() {
+      await systemctl("disable", "--now", "kvd.service", ...follower());
+      for (const path of [FOLLOW_UNIT, FOLLOW_SCRIPT]) rmSync(path, { force: true });
+    },
   };
 }
 
@@ -110,6 +144,7 @@ export function directoryServices(given: string): Services {
     owner: undefined,
     logAdvice: `see ${at("kvd.log")}`,
     demandUsable: async () => undefined,
+    follow: () => false,
     startNode,
     restartNode: () => stop("kvd").then(startNode),
     startBackup: (endpoint, keyFile) =>

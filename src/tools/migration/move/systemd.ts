@@ -7,13 +7,15 @@ export const USUAL_UNIT = "etcd.service";
 /** A unit's properties as systemd has loaded them, with its drop-ins and specifiers. There are none without systemd. */
 export async function propertiesOf(unit: string): Promise<(name: string) => readonly string[]> {
   const lines = (await execute("systemctl", ["show", "--", unit], "").catch(() => "")).split("\n");
-  return (name) => lines.flatMap((line) => (line.startsWith(`${name}=`) && line.slice(name.length + 1)) || []);
+  return (name) =>
+    lines.flatMap((line) => (line.startsWith(`${name}=`) && line.slice(name.length + 1)) || []);
 }
 
 /** The unit whose main process is this one, or the shell that has started it. */
 export async function unitOf(pid: number): Promise<string | undefined> {
   const [unit, own] = [pid, "self"].map(
-    (one) => /\/system\.slice\/(?:.*\/)?([^/\n]+\.service)$/m.exec(readFileSync(`/proc/${one}/cgroup`, "utf8"))?.[1],
+    (one) =>
+      /\/system\.slice\/(?:.*\/)?([^/\n]+\.service)$/m.exec(readFileSync(`/proc/${one}/cgroup`, "utf8"))?.[1],
   );
   if (unit === undefined || unit === own) return undefined;
   const main = Number((await propertiesOf(unit))("MainPID")[0]);

@@ -5,10 +5,11 @@ import { hinted, localError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_CERT_FILE, AUTHORITY_KEY_FILE } from "../../../system/certificates/authority.ts";
 import { readBytes, textIn } from "../../../system/files/text-file.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
+import type { Services } from "./services.ts";
 
 const PEM = {
-  name: "a certificate or key",
-  bytesMax: 16 * 2 ** 20,
+  name: "a certificate, key or revocation list",
+  bytesMax: 256 * 2 ** 20,
   advice: "run this as root, on a machine of etcd",
 };
 /** The names of the copies, beside kvd's settings. */
@@ -18,6 +19,7 @@ const COPIES = {
   "tls.ca": "etcd-ca.crt",
   "tls.crl": "etcd.crl",
 };
+const KUBEADM_CERTIFICATE = "/kubernetes/pki/etcd/server.crt";
 /** kvd's unit hides these. */
 const HIDDEN = /^\/(?:home|root|run\/user|tmp|var\/tmp)\//;
 
@@ -36,12 +38,12 @@ export async function readPem(path: string): Promise<string> {
 }
 
 /**
- * Leaves the authorities and the revocation list where they are if the node can read them, so that whatever updates them
- * reaches kvd. All else is copied into `directory`, which is undefined if the node runs as this user. Rejects with a ProgramError.
+ * Leaves each file where it is if the node can read it, so that whatever renews it reaches kvd. The others are copied to the
+ * node's settings. Rejects with a ProgramError.
  */
 export async function tlsSetupOf(
   given: TlsSetup["settings"],
-  directory: string | undefined,
+  { owner, settingsDirectory }: Pick<Services, "owner" | "settingsDirectory">,
 ): Promise<TlsSetup> {
   const pem = await renewablePem(given);
   const { "tls.cert": _cert, "tls.key": _key, ...withoutPair } = given;
@@ -51,15 +53,16 @@ export async function tlsSetupOf(
     const original = settings[setting];
     if (original === undefined) continue;
     const content = await readBytes(original, PEM);
-    const isPair = setting === "tls.cert" || setting === "tls.key";
-    if (directory === undefined || (!isPair && [original, realpathSync(original)].every(isPublic))) continue;
-    settings[setting] = join(directory, name);
-    copies.set(join(directory, name), { original, content });
+    const isReadable = owner === undefined || [original, realpathSync(original)].every(isPublic);
+    // A node refuses a key that is open to others.
+    if (isReadable && (setting !== "tls.key" || (statSync(original).mode & 0o007) === 0)) continue;
+    settings[setting] = join(settingsDirectory, name);
+    copies.set(join(settingsDirectory, name), { original, content });
   }
   return { settings, copies, pem };
 }
 
-/** Checks the pair. Returns it as one text if its authority can sign here, as under kubeadm. */
+/** Checks the pair. Returns it as one text if it is kubeadm's, which stops renewing it, and its authority can sign here. */
 async function renewablePem(settings: TlsSetup["settings"]): Promise<string | undefined> {
   const { "tls.cert": certPath, "tls.key": keyPath, "tls.ca": caPath } = settings;
   if (certPath === undefined || keyPath === undefined) return undefined;
@@ -68,6 +71,7 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
     const [own] = certificatesIn(cert ?? "");
     if (own?.checkPrivateKey(createPrivateKey(key ?? "")) !== true) throw new Error("they do not match");
     const canSign =
+      certPath.endsWith(KUBEADM_CERTIFICATE) &&
       basename(caPath ?? "") === AUTHORITY_CERT_FILE &&
       existsSync(join(dirname(caPath ?? ""), AUTHORITY_KEY_FILE));
     return canSign && certificatesIn(ca ?? "").some((one) => isSignedBy(own, one))

@@ -1,7 +1,9 @@
 import { existsSync, statfsSync, statSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
@@ -33,10 +35,11 @@ import {
 import { Meeting, meetingOf } from "./meeting.ts";
 import { choiceOf, databasePath, entriesOf, lockDatabase, type Offer, offerOf } from "./member-file.ts";
 import { keepRecord, type OwnEtcd, ownEtcd } from "./own-etcd.ts";
-import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf, startBackup, verify } from "./serving.ts";
+import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
+import { isEverywhere } from "./verdicts.ts";
 
 // The move replaces each member of etcd by a node of kvd on the same machine. One command runs on every machine, and
 // the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
@@ -112,7 +115,11 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
 }
 
 async function ownOf(move: Move, isLooking: boolean): Promise<OwnEtcd> {
-  const own = await ownEtcd(move, await ownMember(move.plan.members, move.node), isLooking ? "running" : "to kvd");
+  const own = await ownEtcd(
+    move,
+    await ownMember(move.plan.members, move.node),
+    isLooking ? "running" : "to kvd",
+  );
   if (own.blocking.length > 0) {
     const message = [...own.blocking, "nothing was changed"].join("\n");
     throw new ProgramError(message, { reason: "refused", code: "blocked" });
@@ -147,7 +154,7 @@ async function prepare(
   member: PlannedMember,
   begun: Journal | undefined,
 ): Promise<Prepared> {
-  const { owner, settingsDirectory, backupKey } = machine.services;
+  const { backupKey } = machine.services;
   const node = readNodeFile(plan, member);
   const directory = machine.dataDirectory();
   if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
@@ -159,7 +166,7 @@ async function prepare(
     const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
     throw localError("no_space", message);
   }
-  const tls = await tlsSetupOf(member.settings, owner && settingsDirectory);
+  const tls = await tlsSetupOf(settingsHere(member), machine.services);
   const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
   const settingsBefore = begun === undefined ? machine.settingsText() : begun.settingsBefore;
   const settings = machine.settingsWith(settingsBefore, {
@@ -169,6 +176,20 @@ async function prepare(
     ...tls.settings,
   });
   return { member, node, tls, settings, settingsBefore };
+}
+
+/** Leaves out an advertised address that the node finds by itself, so that it follows a change of the node's address. */
+function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["settings"] {
+  const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
+    list?.some(({ family }) => family === "IPv6"),
+  );
+  const { "etcd.advertise": advertised, ...rest } = settings;
+  const door = endpointOf(settings["etcd.listen"] ?? endpoint);
+  const host = isEverywhere(door) ? endpointOf(endpoint).host : door.host;
+  const needed = Object.entries(advertised === formatEndpoint({ ...door, host }) ? rest : settings);
+  return Object.fromEntries(
+    needed.map(([name, value]) => [name, hasIpv6 ? value : value.replace(/^\[::\]:/, "0.0.0.0:")]),
+  );
 }
 
 /** Members on one machine cannot all have the usual port for HTTP. */
@@ -263,10 +284,13 @@ async function createNode(
     { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
   ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
   await machine.handOver(directory);
-  for (const [path, { original, content }] of prepared.tls.copies) {
-    await machine.write(path, content);
-    job.onNote(`the user kvd gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
-  }
+  const { copies, pem } = prepared.tls;
+  for (const [path, { content }] of copies) await machine.write(path, content);
+  const originals = new Map([...copies].map(([path, { original }]) => [path, original]));
+  if (originals.size > 0 && !machine.services.follow(originals))
+    for (const [path, original] of originals)
+      job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
+  if (pem !== undefined) job.onNote("kubeadm no longer renews the door's certificate: kvadm cert renew does");
   await machine.writeSettings(prepared.settings);
   await setAsideBackup(machine.services.backupDirectory);
   return {

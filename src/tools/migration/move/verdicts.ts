@@ -1,9 +1,15 @@
 import { isIP } from "node:net";
 import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { durationMs } from "../../../core/base/duration.ts";
-import { ELECTION_TIMEOUT_MS, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import {
+  ELECTION_TIMEOUT_MS,
+  TTL_MS_MAX,
+  TXN_OPERATIONS_MAX,
+  VALUE_BYTES_MAX,
+} from "../../../core/base/limits.ts";
 import { nearestName } from "../../../core/base/nearest.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { showDuration } from "../../../system/text/duration.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import type { Configuration, EtcdFlags } from "./etcd-flags.ts";
 
@@ -17,17 +23,27 @@ export interface Verdict {
   readonly note: string;
   /** The settings of kvd that it gives. Those of `tls` name etcd's own files. */
   readonly settings: Readonly<Record<string, string>>;
+  /** It cannot be given up, because no door would be left. */
+  readonly isFinal?: boolean;
 }
 
 type Outcome = Omit<Verdict, "flag" | "value">;
-type Rule = (value: string, flags: EtcdFlags) => Outcome;
+type Rule = (value: string, flags: EtcdFlags, choices: Choices) => Outcome;
+
+/** What the operator has decided, as the plan has it. */
+export interface Choices {
+  /** Flags that may not block. */
+  readonly ignored_flags: readonly string[];
+  /** These have `etcd.plain_http` if the door may do without TLS. */
+  readonly settings: Verdict["settings"];
+}
 
 export const DEFAULT_CLIENT_URL = "http://localhost:2379";
 const MIB = 2 ** 20;
 /** kvd's quota also counts its log, which is this large at most. */
 const LOG_MIB = 512;
-/** What kvd keeps without a setting. */
-const HISTORY = { ms: 3_600_000, revisions: 1_000_000 };
+/** etcd compacts by revisions only every five minutes, so even a low number leaves watches some history. */
+const REVISIONS = { min: 10_000, max: 1e9 };
 
 const notNeeded = (note: string): Outcome => ({ verdict: "not needed", note, settings: {} });
 const blocking = (note: string, settings = {}): Outcome => ({ verdict: "blocking", note, settings });
@@ -48,15 +64,17 @@ const blockingIfOn =
 /** etcd ignores its options for TLS unless it listens with it. */
 const withTls =
   (rule: Rule): Rule =>
-  (value, flags) =>
+  (value, flags, choices) =>
     /https:/i.test(flags.get("listen-client-urls") ?? "")
-      ? rule(value, flags)
+      ? rule(value, flags, choices)
       : notNeeded("etcd serves no TLS");
 
 /** These concern only the certificates that etcd checks. */
 const withAuthority = (rule: Rule): Rule =>
-  withTls((value, flags) =>
-    flags.has("trusted-ca-file") ? rule(value, flags) : notNeeded("etcd asks for no client certificate"),
+  withTls((value, flags, choices) =>
+    flags.has("trusted-ca-file")
+      ? rule(value, flags, choices)
+      : notNeeded("etcd asks for no client certificate"),
   );
 
 const RULES: Readonly<Record<string, Rule>> = {
@@ -65,7 +83,10 @@ const RULES: Readonly<Record<string, Rule>> = {
   "config-file": () => used("its keys are listed here as flags"),
   "wal-dir": () => used("the last writes are read from there"),
   "initial-advertise-peer-urls": () => used("the member's host"),
-  "listen-client-urls": clientUrls,
+  "listen-client-urls": (value, _, choices) => {
+    const outcome = clientUrls(value, choices);
+    return { ...outcome, isFinal: outcome.settings["etcd.listen"] === undefined };
+  },
   "advertise-client-urls": (value) => {
     const addresses = value.split(",").flatMap((url) => addressOfUrl(url) ?? []);
     const address = addresses.find((one) => !isLoopback(one)) ?? addresses[0];
@@ -83,6 +104,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   "trusted-ca-file": withTls((value, flags) =>
     carried({
       "tls.ca": value,
+      "tls.trust_roots": "on",
       "etcd.trust_authority": "on",
       // With an authority, etcd demands a certificate even without --client-cert-auth.
       ...(!isOn(flags.get("client-cert-auth")) && { "etcd.client_cert": "unnamed" }),
@@ -199,17 +221,24 @@ const ALL_RULES = new Map<string, Rule>([
   ),
 ]);
 
-/** Judges each flag, and the clients' address even if it is the default. `ignored` names flags that may not block. */
+/** Judges each flag, and the clients' address even if it is the default. */
 export function verdictsOf(
   { flags: given, remarks }: Pick<Configuration, "flags" | "remarks">,
-  ignored: readonly string[],
+  choices: Choices,
 ): readonly Verdict[] {
   const flags = new Map([["listen-client-urls", DEFAULT_CLIENT_URL], ...given]);
-  const judged = [...flags].map(([flag, value]) => ({ flag, value, ...(ALL_RULES.get(flag)?.(value, flags) ?? unknown(flag)) }));
-  return [...judged, ...remarks.map((remark) => ({ ...remark, settings: {} }))].map((one) => {
-    const leavesNoDoor = one.flag === "listen-client-urls" && judged[0]?.settings["etcd.listen"] === undefined;
-    const isIgnored = one.verdict === "blocking" && ignored.includes(one.flag) && !leavesNoDoor;
-    return { ...one, value: isSecret(one.flag) ? "(hidden)" : one.value, verdict: isIgnored ? "ignored" : one.verdict };
+  const judged = [...flags].map(([flag, value]) => ({
+    flag,
+    value,
+    ...(ALL_RULES.get(flag)?.(value, flags, choices) ?? unknown(flag)),
+  }));
+  return [...judged, ...remarks.map((remark) => ({ ...remark, settings: {} }))].map((one: Verdict) => {
+    const isIgnored = one.verdict === "blocking" && choices.ignored_flags.includes(one.flag) && !one.isFinal;
+    return {
+      ...one,
+      value: isSecret(one.flag) ? "(hidden)" : one.value,
+      verdict: isIgnored ? "ignored" : one.verdict,
+    };
   });
 }
 
@@ -234,7 +263,9 @@ export function addressOfUrl(url: string): Address | undefined {
   return host === undefined ? undefined : withoutLocalhost({ host: host || "0.0.0.0", port: Number(port) });
 }
 
-function clientUrls(value: string): Outcome {
+export const isEverywhere = ({ host }: Address): boolean => host === "0.0.0.0" || host === "::";
+
+function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
   const urls = value.split(",");
   const secure = urls.filter((url) => /https:/i.test(url));
   if (secure.length > 0 && secure.length < urls.length) {
@@ -243,8 +274,9 @@ function clientUrls(value: string): Outcome {
   }
   if (secure.length > 0 || urls.map(addressOfUrl).every((one) => one === undefined || isLoopback(one)))
     return listening("etcd.listen", urls);
+  if (chosen["etcd.plain_http"] === "on") return listening("etcd.listen", urls);
   return blocking(
-    "beyond loopback, kvd serves only with TLS: give etcd a certificate and its clients https first",
+    "without TLS, passwords and data cross the network in clear text: give etcd a certificate and its clients https first, or run kvadm move plan --plain-http",
   );
 }
 
@@ -260,7 +292,11 @@ function listening(setting: string, urls: readonly string[]): Outcome {
   const all = [...hosts].some((host) => isIP(host) === 6) ? "::" : "0.0.0.0";
   const isOne = hosts.size === 1 || addresses.every(isLoopback);
   const settings = { [setting]: formatEndpoint(isOne ? first : { host: all, port: first.port }) };
-  if (addresses.length < urls.length || addresses.some(({ port }) => port !== first.port) || (isOne && hosts.size > 1))
+  if (
+    addresses.length < urls.length ||
+    addresses.some(({ port }) => port !== first.port) ||
+    (isOne && hosts.size > 1)
+  )
     return blocking(
       `kvd listens only at ${settings[setting]}: move the clients of the other URLs there`,
       settings,
@@ -277,9 +313,16 @@ function numbered(rule: (count: number) => Outcome): Rule {
 }
 
 function retention(value: string, flags: EtcdFlags): Outcome {
-  const enough = notNeeded("kvd keeps a million revisions, unless a client compacts them");
-  if (flags.get("auto-compaction-mode") === "revision")
-    return Number(value) > HISTORY.revisions ? carried({ "history.revisions": value }) : enough;
-  const age = /^\d+$/.test(value) ? `${value}h` : value;
-  return (durationMs(age) ?? 0) > HISTORY.ms ? carried({ "history.age": age }) : enough;
+  const isCount = /^\d+$/.test(value);
+  const ms = durationMs(isCount ? `${value}h` : value);
+  if (ms === undefined) return blocking("kvd takes a whole number, or a duration such as 30m");
+  const isByRevision = flags.get("auto-compaction-mode") === "revision";
+  if (ms === 0 || (isByRevision && !isCount))
+    return notNeeded("kvd keeps a million revisions, unless a client compacts them");
+  if (isByRevision)
+    return carried({
+      "history.revisions": `${Math.min(Math.max(Number(value), REVISIONS.min), REVISIONS.max)}`,
+    });
+  const age = showDuration(Math.min(Math.max(ms, 1000), TTL_MS_MAX));
+  return carried({ "history.age": age, "history.auto_compact": "on" });
 }

@@ -46,7 +46,9 @@ export function rawMessage(bytes: Buffer = NOTHING): RawMessage {
 function varintAt(reader: protobuf.Reader): bigint {
   const start = reader.pos;
   reader.skip();
-  return reader.buf.subarray(start, reader.pos).reduceRight((sum, byte) => (sum << 7n) | BigInt(byte & 127), 0n);
+  return reader.buf
+    .subarray(start, reader.pos)
+    .reduceRight((sum, byte) => (sum << 7n) | BigInt(byte & 127), 0n);
 }
 
 /** The paths of a log's segments, oldest first. */

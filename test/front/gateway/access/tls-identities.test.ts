@@ -19,7 +19,7 @@ const { pem } = issue("server", "n1", ours);
 /** The request lacks its key, so an accepted one is answered without a node. */
 const ACCEPTED = /^400 /;
 
-async function serve(t: Test, ca: string) {
+async function serve(t: Test, ca: string, more = {}) {
   const { world } = threeNodes();
   const client = world.client({ endpoints: [world.nodes[0]!.address] });
   const clock = { days: 0, nowMs: () => 0, wallMs: (): number => Date.now() + clock.days * DAY_MS };
@@ -43,7 +43,7 @@ async function serve(t: Test, ca: string) {
       node: "n1",
       address,
       connectionsMax: 99,
-      tls: { cert: pem, key: pem, ca },
+      tls: { cert: pem, key: pem, ca, ...more },
       openHost: undefined,
     },
     {
@@ -90,6 +90,12 @@ t.test("an intermediate authority accepts only its own clients, with or without 
       t.match(await caller(issue("client", "app", issuer))(), /^401 .*CN=\\"app/);
     t.match(await caller(issue("client", "db1.example.org", ours))(), /^401 .*db1\.example\.org.*unknown/);
   }
+});
+
+t.test("with trustsRoots, the root above an intermediate accepts its clients too", async (t) => {
+  const { caller } = await serve(t, ours.chain, { trustsRoots: true });
+  for (const issuer of [ours, root]) t.match(await caller(issue("client", "app", issuer))(), ACCEPTED);
+  t.match(await caller(issue("client", "app", undefined))(), /^401/);
 });
 
 t.test("requests and streams end when any certificate of the chain expires", async (t) => {

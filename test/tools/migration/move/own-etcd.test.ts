@@ -25,12 +25,23 @@ const memberOf = (name: string) => ({
 });
 const [a, b] = [memberOf("a"), memberOf("b")];
 const source = at("etcd.env");
-const plan = { directory, source, unit: "kvd-test.service", members: [a, b], ignored_flags: [], etcd_member_ids: ["1", "2"] };
+const plan = {
+  directory,
+  source,
+  unit: "kvd-test.service",
+  members: [a, b],
+  ignored_flags: [],
+  settings: {},
+  etcd_member_ids: ["1", "2"],
+};
 const search = { plan, etcdConfig: undefined };
 
 t.test("without a record, a machine goes by its file, and never by another member's", async (t) => {
   writeFileSync(source, "ETCD_NAME=a\nETCD_DATA_DIR=/changed\nETCD_WARP=on\n");
-  t.match(await ownEtcd(search, a, "back to etcd"), { member: { data_dir: "/changed" }, blocking: [/--warp of .*etcd.env/] });
+  t.match(await ownEtcd(search, a, "back to etcd"), {
+    member: { data_dir: "/changed" },
+    blocking: [/--warp of .*etcd.env/],
+  });
   t.match(await ownEtcd(search, b, "back to etcd"), { member: b, blocking: { length: 0 } });
   await t.rejects(ownEtcd({ plan, etcdConfig: source }, b, "running"), /configuration of a: name that of b/);
   await t.rejects(observe(`${process.pid}`), /no etcd runs as process/);
@@ -44,7 +55,8 @@ t.test("a process shows its flags and the host's paths, and its record outlasts 
   for (const name of ["volume", "inside"]) mkdirSync(at(name));
   const config = `name: a\nlisten-client-urls: ${client}\nadvertise-client-urls: ${client}\nlisten-peer-urls: ${peer}\nmax-txn-ops: 0x100\n`;
   writeFileSync(at("volume/etcd.yml"), config);
-  const script = "mount --bind volume inside && cd inside && ETCD_CONFIG_FILE=etcd.yml exec etcd --max-txn-ops=5";
+  const script =
+    "mount --bind volume inside && cd inside && ETCD_CONFIG_FILE=etcd.yml exec etcd --max-txn-ops=5";
   const etcd = spawn("unshare", ["-rm", "sh", "-c", script], { cwd: directory, stdio: "ignore" });
   t.teardown(() => etcd.kill("SIGKILL"));
   await until("etcd serves", () => fetch(`${client}/health`).catch(() => undefined), 60_000);
@@ -54,7 +66,10 @@ t.test("a process shows its flags and the host's paths, and its record outlasts 
 
   const later = new Date(Date.now() + 60_000);
   utimesSync(at("volume/etcd.yml"), later, later);
-  t.match(await ownEtcd(search, a, "to kvd"), { running: {}, blocking: [/--config-file .*has changed since etcd read it/] });
+  t.match(await ownEtcd(search, a, "to kvd"), {
+    running: {},
+    blocking: [/--config-file .*has changed since etcd read it/],
+  });
   writeFileSync(at("other.env"), "ETCD_MAX_TXN_OPS=7\n");
   const named = await ownEtcd({ plan, etcdConfig: at("other.env") }, a, "to kvd");
   t.match(named.blocking.join(), /--max-txn-ops .*unlike the running etcd/);
@@ -63,10 +78,18 @@ t.test("a process shows its flags and the host's paths, and its record outlasts 
   await once(etcd, "exit");
   rmSync(at("volume/etcd.yml"));
   const recorded = { data_dir: at("volume/a.etcd"), settings: { "etcd.max_txn_ops": "256" } };
-  t.match(await ownEtcd(search, a, "to kvd"), { member: recorded, blocking: { length: 0 } }, "an older file does not count");
+  t.match(
+    await ownEtcd(search, a, "to kvd"),
+    { member: recorded, blocking: { length: 0 } },
+    "an older file does not count",
+  );
   writeFileSync(source, "ETCD_NAME=a\nETCD_LOG_LEVEL=warn\n");
   utimesSync(source, later, later);
   const [forth, back] = [await ownEtcd(search, a, "to kvd"), await ownEtcd(search, a, "back to etcd")];
-  t.match(forth.member.settings, { ...recorded.settings, log_level: "warn" }, "a newer one adds to the record");
+  t.match(
+    forth.member.settings,
+    { ...recorded.settings, log_level: "warn" },
+    "a newer one adds to the record",
+  );
   t.equal(back.member.settings["etcd.max_txn_ops"], undefined, "and replaces it on the way back");
 });

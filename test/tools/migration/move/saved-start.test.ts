@@ -52,7 +52,11 @@ spec:
   volumes: [{ name: data, hostPath: { path: /srv } }]
 `,
   "a manifest with a shell": podWith({
-    command: ["sh", "-c", `exec etcd --name n1 \\\n --data-dir '/srv/etcd data' --client-cert-auth --listen-client-urls ${URLS}`],
+    command: [
+      "sh",
+      "-c",
+      `exec etcd --name n1 \\\n --data-dir '/srv/etcd data' --client-cert-auth --listen-client-urls ${URLS}`,
+    ],
   }),
   "a config file": `# etcd\n${CONFIG}`,
   "an environment file": `## Note: see the manual\n#ETCD_NAME="default"\nETCD_NAME='n1'
@@ -70,16 +74,27 @@ t.test("every form of a configuration gives the same flags, however it was saved
     }
   }
   const file = saved("etcd.yml", CONFIG);
-  t.strictSame(await flagsOf(`ETCD_NAME=ignored\nETCD_CONFIG_FILE=${file}\n`), { ...FLAGS, "config-file": file });
+  t.strictSame(await flagsOf(`ETCD_NAME=ignored\nETCD_CONFIG_FILE=${file}\n`), {
+    ...FLAGS,
+    "config-file": file,
+  });
 });
 
 t.test("a config file is read by etcd's rules", async (t) => {
   const section = "client-transport-security:\n  client-cert-auth";
   t.strictSame(await flagsOf(`${section}: yes`), { "client-cert-auth": "true" });
-  t.strictSame(await flagsOf(`${section.toUpperCase()}: On\nname: a\nname: b`), { "client-cert-auth": "true", name: "b" });
-  const { flags, remarks } = await read(`client-cert-auth: true\nclient-crl-file: /a\n${section}: no\n  crl-file: /b`);
+  t.strictSame(await flagsOf(`${section.toUpperCase()}: On\nname: a\nname: b`), {
+    "client-cert-auth": "true",
+    name: "b",
+  });
+  const { flags, remarks } = await read(
+    `client-cert-auth: true\nclient-crl-file: /a\n${section}: no\n  crl-file: /b`,
+  );
   t.strictSame(Object.fromEntries(flags), { "client-cert-auth": "false" });
-  t.strictSame(remarks.map(({ flag }) => flag), ["client-cert-auth", "client-crl-file", "crl-file"]);
+  t.strictSame(
+    remarks.map(({ flag }) => flag),
+    ["client-cert-auth", "client-crl-file", "crl-file"],
+  );
 });
 
 t.test("what a shell, systemd or the kubelet might read in another way is unclear", async (t) => {
@@ -122,13 +137,17 @@ t.test("a unit is what systemd says of it", async (t) => {
     const { flags, unclear, unit } = await readSaved("store.service");
     return unclear.length > 0 ? "unclear" : { unit, ...Object.fromEntries(flags) };
   };
-  const urls = "$\{URLS}";
+  const urls = `\${URLS}`;
   for (const line of [
     `/usr/bin/etcd $DAEMON_ARGS --listen-client-urls ${urls}`,
     `/bin/bash -c GOMAXPROCS=$(nproc) /usr/bin/etcd --listen-client-urls="${urls}"`,
   ])
     t.strictSame(await unit(line), { unit: "store.service", ...FLAGS });
-  for (const line of ["/usr/local/bin/etcd.sh", "/bin/sh -c . /etc/etcd.env; etcd", "/usr/bin/etcd $(cat /flags)"])
+  for (const line of [
+    "/usr/local/bin/etcd.sh",
+    "/bin/sh -c . /etc/etcd.env; etcd",
+    "/usr/bin/etcd $(cat /flags)",
+  ])
     t.equal(await unit(line), "unclear");
 });
 

@@ -12,7 +12,10 @@ const TLS = {
 };
 
 const judged = (flags: object, ignored: readonly string[] = []) =>
-  verdictsOf({ flags: new Map(Object.entries(flags)), remarks: [] }, ignored);
+  verdictsOf(
+    { flags: new Map(Object.entries(flags)), remarks: [] },
+    { ignored_flags: ignored, settings: {} },
+  );
 const settingsOf = (flags: object) => setupOf(new Map(), judged(flags)).settings;
 const blockingOf = (flags: object, ignored: readonly string[] = []) =>
   judged(flags, ignored).flatMap(({ flag, verdict }) => (verdict === "blocking" ? flag : []));
@@ -28,6 +31,7 @@ t.test("whatever decides who gets in is carried over", async (t) => {
     "tls.cert": "/pki/n1.crt",
     "tls.key": "/pki/n1.key",
     "tls.ca": "/pki/ca.crt",
+    "tls.trust_roots": "on",
     "etcd.trust_authority": "on",
     "etcd.client_cert": "required",
     "tls.crl": "/pki/crl",
@@ -66,9 +70,35 @@ t.test("no flag can be given up if that leaves no door", async (t) => {
     t.strictSame(blockingOf({ "listen-client-urls": urls }, ["listen-client-urls"]), ["listen-client-urls"]);
 });
 
+t.test("plain HTTP beyond loopback is carried over only on request", async (t) => {
+  const flags = new Map([["listen-client-urls", "http://10.0.0.1:2379"]]);
+  const [door] = verdictsOf(
+    { flags, remarks: [] },
+    { ignored_flags: [], settings: { "etcd.plain_http": "on" } },
+  );
+  t.match(door, { verdict: "carried over", settings: { "etcd.listen": "10.0.0.1:2379" } });
+});
+
+t.test("etcd's own compaction goes on", async (t) => {
+  const kept = (mode: string, retention: string) => {
+    const { "etcd.listen": _, ...rest } = settingsOf({
+      "auto-compaction-mode": mode,
+      "auto-compaction-retention": retention,
+    });
+    return rest;
+  };
+  t.strictSame(kept("periodic", "8"), { "history.age": "8h", "history.auto_compact": "on" });
+  t.strictSame(kept("periodic", "5m"), { "history.age": "5m", "history.auto_compact": "on" });
+  t.strictSame(kept("revision", "50000"), { "history.revisions": "50000" });
+  t.strictSame(kept("periodic", "0"), {});
+});
+
 t.test("etcd's 0.0.0.0 includes IPv6", async (t) => {
   const urls = { "listen-client-urls": "https://0.0.0.0:2379", "listen-metrics-urls": "http://:2381" };
-  t.match(settingsOf({ ...TLS, ...urls }), { "etcd.listen": "[::]:2379", "etcd.metrics_listen": "[::]:2381" });
+  t.match(settingsOf({ ...TLS, ...urls }), {
+    "etcd.listen": "[::]:2379",
+    "etcd.metrics_listen": "[::]:2381",
+  });
 });
 
 t.test("the list of members needs a login from the release on that began to ask for one", async (t) => {

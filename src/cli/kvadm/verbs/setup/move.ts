@@ -55,6 +55,10 @@ const planCommand: Command = {
   options: {
     out: { type: "string", describe: "a new directory for the plan; without it, nothing is written" },
     ignore: { type: "string", describe: "move although these flags are blocking: FLAG[,FLAG...]" },
+    "plain-http": {
+      type: "boolean",
+      describe: "let the door serve without TLS beyond loopback, if etcd does",
+    },
     port: { type: "string", describe: `kvd's UDP port [${DEFAULT_PORT}]` },
     ...ETCD_LOGIN_OPTIONS,
   },
@@ -121,7 +125,10 @@ async function plan(run: Run): Promise<Result> {
   const request = {
     sources: args.texts("configurations"),
     login: await etcdLoginOf(run),
-    ignored: ignoredOf(run),
+    choices: {
+      ignored_flags: ignoredOf(run),
+      settings: args.flag("plain-http") ? { "etcd.plain_http": "on" } : {},
+    },
     port: args.integer("port", 1, 65_500) ?? DEFAULT_PORT,
     timeoutMs: namedTimeoutOf(run) ?? ETCD_TIMEOUT_MS,
   };
@@ -136,7 +143,7 @@ async function plan(run: Run): Promise<Result> {
       dir: directory ?? null,
       blocked: files === undefined,
       flags: configurations.flatMap(({ source, verdicts }) =>
-        verdicts.map((verdict) => ({ source, ...verdict })),
+        verdicts.map(({ isFinal: _, ...verdict }) => ({ source, ...verdict })),
       ),
       etcd:
         etcd === undefined
@@ -196,15 +203,20 @@ function siteLines({ etcd, members }: SiteReport): string {
 
 function nextSteps({ configurations, problems, files }: SiteReport, directory: string | undefined): Text {
   const blocking = configurations.flatMap(({ verdicts }) =>
-    verdicts.flatMap(({ flag, verdict }) => (verdict === "blocking" ? flag : [])),
+    verdicts.filter(({ verdict }) => verdict === "blocking"),
   );
-  const flags = [...new Set(blocking)];
+  const final = blocking
+    .filter(({ isFinal }) => isFinal)
+    .map(({ flag, note }) => `blocking: --${flag}: ${note}`);
+  const flags = [...new Set(blocking.flatMap(({ flag, isFinal }) => (isFinal ? [] : flag)))];
   const ofFlags =
     flags.length === 0
       ? []
       : [`blocking: --${flags.join(", --")}; mend that, or accept the difference with --ignore ${flags}`];
   if (files === undefined)
-    return [...ofFlags, ...problems.map(problemText)].map((line) => ({ note: `kvadm: ${line}\n` }));
+    return [...new Set(final), ...ofFlags, ...problems.map(problemText)].map((line) => ({
+      note: `kvadm: ${line}\n`,
+    }));
   if (directory === undefined) return "nothing blocks the move; write its plan with --out DIR\n";
   return [
     `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,

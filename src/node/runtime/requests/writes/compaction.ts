@@ -5,6 +5,8 @@ export interface HistoryWindow {
   /** In cluster time. */
   readonly ageMs: number;
   readonly revisions: number;
+  /** Whether age also ends the changes that none of etcd's clients has compacted. */
+  readonly compactsForEtcd?: boolean;
 }
 
 /** Enough for a watcher that was away for a while. */
@@ -85,7 +87,10 @@ export class Compaction {
     // Revisions that arriving shards have skipped are no changes.
     for (const { revision, skipped } of transfers.toReversed()) if (revision > tooMany) tooMany -= skipped;
     const { timeMs, keptFrom = Number.POSITIVE_INFINITY } = store;
-    const tooOld = Math.min(this.lastBefore(timeMs - this.#window.ageMs), keptFrom - 1);
+    const tooOld = Math.min(
+      this.lastBefore(timeMs - this.#window.ageMs),
+      this.#window.compactsForEtcd ? store.revision : keptFrom - 1,
+    );
     const revision = Math.max(tooMany, tooOld);
     return revision > compacted ? revision : undefined;
   }

@@ -19,6 +19,14 @@ t.test("only changes older than the window are compacted", async (t) => {
   }
 });
 
+t.test("old changes wait for a client of etcd to compact them, unless the window does that", async (t) => {
+  for (const compactsForEtcd of [false, true]) {
+    const compaction = new Compaction({ ...window, compactsForEtcd }, at(1, 50));
+    const due = compaction.due(0, { ...at(2 * HOUR_MS, 60), keptFrom: 11 }, 0);
+    t.equal(due, compactsForEtcd ? 50 : 10);
+  }
+});
+
 t.test("however young, no more changes are kept than the window has", async (t) => {
   const compaction = new Compaction(window, at(0, 0));
   t.equal(compaction.due(0, at(1, 1000), 0), undefined);
