@@ -151,7 +151,7 @@ for (const [body, detail] of [
   ['[{"key":"a","value":"1","ttl":5}]', /ttl is not a string/],
   ['[{"key":"a","value":"1","ttl":"5 moons"}]', /ttl=5 moons/],
   ['[{"key":"a","value":"1","lease":1e400}]', /lease is not a whole number/],
-  ['[{"key":"a","value":"1","lease":9007199254740993}]', /lease is not a whole number/],
+  ['[{"key":"a","value":"1","lease":9223372036854775808}]', /lease is not a whole number/],
   ['[{"key":"a","value":"1","leese":1}]', /did you mean lease/],
   [`${"[".repeat(100_000)}`, /nested deeper/],
 ] as const) {

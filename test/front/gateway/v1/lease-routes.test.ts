@@ -45,7 +45,11 @@ t.test("a lease of etcd is known by its id of 63 bits, as a number or as text", 
   await ask(`PUT /v1/kv/a?lease=${wide}`, { body: "x" });
   t.match((await ask("GET /v1/kv/a")).json, { lease: leaseId });
   const holds = async (lease: string) =>
-    (await ask("POST /v1/txn", { body: `{"if":[{"key":"a","lease":${lease}}]}` })).json;
+    (
+      await ask("POST /v1/txn", {
+        body: `{"compare":[{"key":"a","lease":${lease}}],"then":[{"op":"get","key":"a"}]}`,
+      })
+    ).json;
   for (const lease of [`${wide}`, `"${wide}"`]) t.match(await holds(lease), { succeeded: true });
   t.match(await holds(`${wide + 1n}`), { code: "condition_failed" });
   t.match(await ask(`PUT /v1/kv/a?lease=${2n ** 63n}`, { body: "x" }), { status: 400 });
