@@ -61,6 +61,11 @@ export class Answers implements ClientListener {
     return this.#model.metaAt(this.#model.watermark).clusterVersion !== undefined;
   }
 
+  /** Whether an id is bound to its principal. One from before the upgrade is not: any principal would get its result. */
+  isBound({ client, sequence }: RequestId): boolean {
+    return this.usesBindings && sequence > this.#model.lastUnboundSequence(client);
+  }
+
   /** A batch was chosen. */
   onChosen(at: Slot, batch: Batch): void {
     this.#changes.onChosen(at, batch);

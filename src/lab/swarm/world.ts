@@ -16,6 +16,7 @@ import { Clients } from "../workload/clients.ts";
 import { keysOfNodes, openEncrypted } from "../world/encrypted-transport.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
+import { amongOldMembers } from "../world/old-release.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
@@ -134,6 +135,7 @@ export class SwarmWorld {
     this.#nemesis.start();
     if (this.plan.hasLeases) this.#setLease();
     if (this.plan.hasSilences) this.#workUntilSilence();
+    if (this.plan.upgradeAtMs > 0) this.scheduler.after(this.plan.upgradeAtMs, () => this.#upgrade());
   }
 
   /** Runs until `ms` have passed or `isDone` holds. Throws the first failure. */
@@ -161,7 +163,9 @@ export class SwarmWorld {
   #makeMembers(everybody: Membership, genesis: Membership): readonly Member[] {
     const { crypto } = this.#options;
     const clusterId = this.random.bytes(32);
-    const { transport } = this.plan;
+    const { transport, upgradeAtMs } = this.plan;
+    const open = transportOf(transport);
+    const openTransport = upgradeAtMs > 0 ? amongOldMembers(open, () => this.scheduler.nowMs < upgradeAtMs) : open;
     const keys = transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
     return everybody.members.map(({ address }, index) => {
       const member = new Member(index, everybody, clusterId, {
@@ -172,7 +176,7 @@ export class SwarmWorld {
         crypto,
         oracle: this.slots,
         random: this.random.fork(),
-        openTransport: this.deliveries.tap(transportOf(transport), address),
+        openTransport: this.deliveries.tap(openTransport, address),
         keys: keys[index],
         clockRate: this.plan.clockRates[index],
         electionTimeoutMs: this.plan.electionTimeoutsMs[index],
@@ -195,6 +199,15 @@ export class SwarmWorld {
       member.storage.pace = this.plan.pace;
       return member;
     });
+  }
+
+  /** The members learn each other's release when they meet again. */
+  #upgrade(): void {
+    this.trace.add("lab", "upgrade");
+    for (const member of this.members.filter(({ isUp }) => isUp)) {
+      member.kill();
+      member.start();
+    }
   }
 
   /**

@@ -26,9 +26,10 @@ export class BorrowedIds {
   async borrow(): Promise<void> {
     const { random, count, listener } = this.#program.context;
     const last = this.#program.lastRequestId;
-    if (last === undefined || !listener.usesBindings) return;
+    if (last === undefined) return;
     this.#sequence = Math.max(this.#sequence + 1, last.sequence + random.between(-2, 20));
     const id = { client: last.client, sequence: this.#sequence, deadlineMs: last.deadlineMs };
+    if (!listener.isBound(id)) return;
     const form = random.pick(FORMS);
     const [first, second] = random.isLucky(0.5) ? GUESTS : [GUESTS[1], GUESTS[0]];
     const value = this.#program.nextTag();

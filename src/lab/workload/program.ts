@@ -73,6 +73,7 @@ export class Program {
   readonly #open = new Set<OpenOperation>();
   #calls = 0;
   #puts = 0;
+  #lastBeforeUpgrade: Uint8Array | undefined;
 
   /** To be called within an iteration of the host's process. */
   constructor(context: ProgramContext) {
@@ -144,6 +145,17 @@ export class Program {
   echo(): Promise<void> {
     const { random, members } = this.context;
     return this.call(this.#echoes.send(random, members, this.seams()));
+  }
+
+  /** Once the cluster has upgraded itself, sends the last change from before to every member, once more. */
+  async echoAcrossUpgrade(): Promise<void> {
+    const { listener, present } = this.context;
+    const command = this.#lastBeforeUpgrade;
+    this.#lastBeforeUpgrade = listener.usesBindings ? undefined : this.#echoes.last;
+    if (command === undefined || !listener.usesBindings) return;
+    await this.wait(
+      Promise.all(present().map((member) => this.#echoes.sendTo(member, command, this.seams()))),
+    );
   }
 
   /** Everything that a client needs from its surroundings, with a socket of its own. */

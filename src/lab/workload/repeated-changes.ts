@@ -52,7 +52,12 @@ export class RepeatedChanges implements ClientListener {
   ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();
     const command = random.pick(this.#answered);
-    const client = new NodeClient(random.pick(members), deps);
+    return this.sendTo(random.pick(members), command, deps, group);
+  }
+
+  /** Like `send`, with this change and this member. */
+  sendTo(member: Address, command: Uint8Array, deps: ClientSystem, group = HOME_GROUP): Promise<void> {
+    const client = new NodeClient(member, deps);
     const request: NodeCall["request"] = (id, timeoutMs) => ({
       kind: "mutate",
       id,

@@ -118,6 +118,10 @@ const CHANGE_CHANCE = 0.25;
 const JOINERS_MAX = 3;
 /** The share of the seeds in which the clients fall silent now and then. */
 const SILENCES_CHANCE = 0.3;
+/** The share of the encrypted worlds whose cluster version rises late. That rise binds requests to principals. */
+const LATE_UPGRADE_CHANCE = 0.7;
+/** The time of that rise, as a part of the time with faults. */
+const UPGRADE_PARTS = [0.15, 0.25, 0.4];
 
 /** How large a run is, and how much must have happened in it for it to prove anything. */
 export interface RunSize {
@@ -179,6 +183,8 @@ export interface SwarmPlan {
   readonly hasLeases: boolean;
   /** Whether the clients fall silent now and then, until the cluster quiesces. */
   readonly hasSilences: boolean;
+  /** Until this time the members act as the oldest release; then all restart as today's. Mostly 0. */
+  readonly upgradeAtMs: number;
 }
 
 /** How much of its log a member keeps, and how often it makes a snapshot. */
@@ -226,7 +232,7 @@ export function drawPlan(
     return rates.map((rate) => (faults.includes("drift") ? rate : 1));
   };
   const rates = drawRates(members);
-  const plan: Omit<SwarmPlan, "joiners" | "clockRates" | "electionTimeoutsMs"> = {
+  const plan: Omit<SwarmPlan, "joiners" | "clockRates" | "electionTimeoutsMs" | "upgradeAtMs"> = {
     members,
     learners,
     isOneHost: random.isLucky(0.5),
@@ -256,7 +262,10 @@ export function drawPlan(
   const joiners = faults.includes("change-members") ? random.below(JOINERS_MAX + 1) : 0;
   const clockRates = [...rates, ...drawRates(joiners)];
   const timeoutsMs = random.pick(ELECTION_TIMEOUTS_MS);
-  return { ...plan, joiners, clockRates, electionTimeoutsMs: clockRates.map(() => random.pick(timeoutsMs)) };
+  const electionTimeoutsMs = clockRates.map(() => random.pick(timeoutsMs));
+  const isLate = transport === "encrypted" && members > 1 && random.isLucky(LATE_UPGRADE_CHANCE);
+  const upgradeAtMs = isLate ? faultsForMs * random.pick(UPGRADE_PARTS) : 0;
+  return { ...plan, joiners, clockRates, electionTimeoutsMs, upgradeAtMs };
 }
 
 export function isIncident(fault: Fault): fault is Incident {

@@ -20,6 +20,8 @@ export interface TransportWatcher {
   readonly onQueued?: (payload: Uint8Array, link: LinkId, about: Withdrawable | undefined) => void;
   readonly onDatagram?: (payload: Uint8Array, link: LinkId) => void;
   readonly onUp?: (link: LinkId, from: Address) => void;
+  /** Returns what the process takes for the hello of a link that has come up. */
+  readonly editHello?: (body: Uint8Array) => Uint8Array;
   /** The link has gone down, or the process closes it. */
   readonly onDown?: (link: LinkId) => void;
   readonly onClose?: (remote: Remote | undefined) => void;
@@ -51,7 +53,7 @@ class WatchedTransport implements TransportService {
         judge: (hello, from, remote) => handler.judge(hello, from, remote),
         onUp: (link, body, from, initiator) => {
           watcher.onUp?.(link, from);
-          handler.onUp(link, body, from, initiator);
+          handler.onUp(link, watcher.editHello?.(body) ?? body, from, initiator);
         },
         onPayload: (link, payload) => {
           watcher.onPayload(payload, link);

@@ -113,6 +113,7 @@ export class Model {
   readonly #changeCounts: number[] = [0];
   /** Item `i` is the state at watermark `i + 1`. */
   readonly #metas: MachineMeta[] = [FRESH_META];
+  #repeatsAcrossUpgrade = 0;
 
   /** One past the last slot that was applied. */
   get watermark(): number {
@@ -122,6 +123,11 @@ export class Model {
   /** The executions of each slot, in order. */
   get executions(): ReadonlyMap<Slot, readonly Execution[]> {
     return this.#rows;
+  }
+
+  /** How often a principal has repeated a request in time, which was executed before requests had principals. */
+  get repeatsAcrossUpgrade(): number {
+    return this.#repeatsAcrossUpgrade;
   }
 
   keys(): IterableIterator<string> {
@@ -244,6 +250,12 @@ export class Model {
     return this.#executions.get(key);
   }
 
+  /** The highest sequence that was executed under a client's id alone, without a principal; 0 if none was. */
+  lastUnboundSequence(client: Uint8Array): number {
+    const executions = this.#ofClients.get(keyText(client)) ?? [];
+    return executions.reduce((last, { command }) => Math.max(last, command.identity.sequence), 0);
+  }
+
   /** The last execution for the same client in the slots below `watermark`. */
   lastOfClient({ client }: Execution, watermark: number): Execution | undefined {
     return lastOf(this.#ofClients.get(client), (execution) => execution.slot < watermark);
@@ -289,15 +301,14 @@ export class Model {
     const { sequence, acknowledged, deadlineMs } = command.identity;
     const { timeMs } = this.#store;
     const client = keyText(bound);
-    const ofClient = listOf(this.#ofClients, client);
-    const latest = ofClient.at(-1);
-    const known = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
-    const key = executionKey(bound, sequence);
-    const isRepeat = this.#executions.has(key);
-    if (known !== undefined && sequence <= known.acknowledged) return;
-    if (timeMs > deadlineMs) return;
-    // A repeat before its deadline gets the stored result, which is kept beyond the deadline.
-    if (isRepeat || mustWait(this.#store, command.operation)) return;
+    const known = this.#latestOf(bound);
+    if (timeMs > deadlineMs || this.#isUsed(bound, sequence)) return;
+    // Before the upgrade, a request was executed under its client's id alone. It is the same request now.
+    if (this.#isUsed(command.identity.client, sequence)) {
+      this.#repeatsAcrossUpgrade++;
+      return;
+    }
+    if (mustWait(this.#store, command.operation)) return;
     const { clearings } = this.#store;
     for (const clearing of clearings)
       this.#end(slot, withoutNamed(this.#store, clearing, command.operation), () =>
@@ -322,9 +333,21 @@ export class Model {
       acknowledged: Math.max(known?.acknowledged ?? 0, acknowledged),
       clientKeepUntilMs: Math.max(known?.clientKeepUntilMs ?? 0, keepUntilMs),
     };
-    this.#executions.set(key, execution);
-    ofClient.push(execution);
+    this.#executions.set(executionKey(bound, sequence), execution);
+    listOf(this.#ofClients, client).push(execution);
     listOf(this.#rows, slot).push(execution);
+  }
+
+  /** The client's last execution, while the cluster still remembers that client. */
+  #latestOf(client: Uint8Array): Execution | undefined {
+    const latest = this.#ofClients.get(keyText(client))?.at(-1);
+    return latest !== undefined && this.#store.timeMs <= latest.clientKeepUntilMs ? latest : undefined;
+  }
+
+  /** Whether the request was executed or acknowledged. A stored result outlasts the deadline of its request. */
+  #isUsed(client: Uint8Array, sequence: number): boolean {
+    const acknowledged = this.#latestOf(client)?.acknowledged ?? -1;
+    return sequence <= acknowledged || this.#executions.has(executionKey(client, sequence));
   }
 
   /** Adopts the store that results from one step of the slot, and records its changes. */

@@ -1,8 +1,10 @@
 import t from "tap";
-import { slot } from "../../../../src/core/base/ids.ts";
+import { CLUSTER_0_3 } from "../../../../src/core/base/cluster-version.ts";
+import { BALLOT_ZERO, slot } from "../../../../src/core/base/ids.ts";
+import { encodeBindings } from "../../../../src/core/kv/exactly-once/bindings.ts";
 import { FRESH_META } from "../../../../src/core/kv/state.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
-import { apply } from "../commands.ts";
+import { apply, command } from "../commands.ts";
 
 const CLIENT = new Uint8Array(16).fill(1);
 const resultOf = (model: Model, sequence: number): unknown =>
@@ -56,4 +58,18 @@ t.test("cluster time does not fall, and the model wants every slot in order", as
   t.equal(model.metaAt(4).timeMs, 50);
   t.throws(() => model.apply(slot(5), undefined), /^I14/);
   t.throws(() => model.metaAt(5), /^I14/);
+});
+
+t.test("a request from before the upgrade is not executed again under its principal", async (t) => {
+  const model = new Model();
+  apply(model, 10, { sequence: 2, value: "a", acknowledged: 1 });
+  const commands = [1, 2, 3].map((sequence) => command({ sequence, value: "a" }));
+  const bindings = encodeBindings(commands.map(() => ({ principal: "app.1", hash: "" })));
+  const stamp = { stampMs: 20, wallMs: 0, stampBallot: BALLOT_ZERO };
+  model.apply(slot(2), { ...stamp, clusterVersion: CLUSTER_0_3, commands, bindings });
+  t.strictSame(
+    model.executions.get(slot(2))?.map(({ command }) => command.identity.sequence),
+    [3],
+  );
+  t.equal(model.repeatsAcrossUpgrade, 2);
 });

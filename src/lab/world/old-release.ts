@@ -1,0 +1,17 @@
+import { CLUSTER_0_2 } from "../../core/base/cluster-version.ts";
+import type { TransportFactory } from "../../core/transport/service.ts";
+import { decodeHello, encodeHello } from "../../core/wire/members/hello-codec.ts";
+import { watchedTransport } from "./watched-transport.ts";
+
+/** While `isOld`, a member takes the others for nodes of the oldest release. So the cluster version cannot rise. */
+export function amongOldMembers(open: TransportFactory, isOld: () => boolean): TransportFactory {
+  return watchedTransport(open, {
+    onPayload: () => undefined,
+    editHello: (body) => {
+      const hello = isOld() ? decodeHello(body) : "";
+      return typeof hello === "string" || hello.kind !== "peer"
+        ? body
+        : encodeHello({ ...hello, version: CLUSTER_0_2 });
+    },
+  });
+}
