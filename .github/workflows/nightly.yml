@@ -74,7 +74,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: programs
-          create-args: -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 traefik
+          create-args: -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm traefik
       - run: .ci/install-programs --long
       - run: npm ci
       - run: npm run check -- ${{ matrix.check }}

@@ -51,11 +51,12 @@ export class ApiServer {
     const server = site.start(
       "apps",
       name,
-      `kube-apiserver ${flags} --secure-port=${port} --cert-dir=${name}`,
+      `kube-apiserver --secure-port=${port} --cert-dir=${name}`,
       "--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none",
       "--service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key",
       "--service-account-issuer=https://127.0.0.1 --token-auth-file=tokens.csv --authorization-mode=RBAC",
       "--service-cluster-ip-range=10.96.0.0/24 --disable-admission-plugins=ServiceAccount",
+      flags,
     );
     const wait = (what: string, look: () => Promise<boolean>) =>
       eventually(`${name} ${what}`, () => {

@@ -16,7 +16,9 @@ import {
 import { checkEtcd3gw, ETCD3GW_TESTS, PYTHON } from "./etcd3gw.ts";
 import { checkEtcdctl } from "./etcdctl.ts";
 import { checkFailedMoves } from "./failed-moves.ts";
+import { checkKubeFields } from "./kube-fields.ts";
 import { checkKubeHarm } from "./kube-harm.ts";
+import { checkKubeHelm } from "./kube-helm.ts";
 import { checkKubeUndo } from "./kube-undo.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLostCluster } from "./lost-cluster.ts";
@@ -42,6 +44,8 @@ the PATH is skipped. --keep leaves the directories and logs of the parts that pa
   lost        kubernetes-server, kubernetes-client (conda-forge)
   kube-undo   age (Debian); kubernetes-server, kubernetes-client (conda-forge)
   kube-harm   as lost; it takes KUBE_SEED and KUBE_ROUNDS, and must fail with KUBE_FORCE=1
+  kube-fields as lost, and openssl (Debian); KUBE_KINDS=Job,Service narrows it
+  kube-helm   as lost, and kubernetes-helm (conda-forge)
   kubernetes  kubernetes-server, kubernetes-client (conda-forge)
   import      the same, and etcd-server (Debian)
   swap-kube   as import, and etcd-client (Debian); root
@@ -88,6 +92,12 @@ const PARTS: readonly Part[] = [
     check: checkKubeHarm,
     lacks: () => absent("kube-apiserver", "kube-controller-manager", "kubectl"),
   },
+  {
+    name: "kube-fields",
+    check: checkKubeFields,
+    lacks: () => absent("kube-apiserver", "kubectl", "openssl"),
+  },
+  { name: "kube-helm", check: checkKubeHelm, lacks: () => absent("kube-apiserver", "kubectl", "helm") },
   {
     name: "kubernetes",
     check: checkKubernetes,

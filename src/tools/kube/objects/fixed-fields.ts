@@ -3,21 +3,27 @@ import { at, type Fields, listAt, type Tree, textAt } from "./tree.ts";
 
 type Path = readonly string[];
 
-/** By folder, the fields that the API server lets no update change once they are set. */
+/**
+ * By folder, the fields that the API server lets no update change. `!` makes an exception, and `?` marks a field that may
+ * be set once. The part `kube-fields` of the check `etcd-programs` compares this table with a real API server.
+ */
 const FIXED: Readonly<Record<string, string>> = {
   certificatesigningrequests: "spec",
   clusterrolebindings: "roleRef",
   controllerrevisions: "data",
   csidrivers: "spec.attachRequired spec.volumeLifecycleModes",
+  csistoragecapacities: "nodeTopology storageClassName",
   daemonsets: "spec.selector",
   deployments: "spec.selector",
+  endpointslices: "addressType",
   ingressclasses: "spec.controller",
-  jobs: "spec.selector spec.template spec.completionMode spec.podFailurePolicy spec.managedBy",
-  minions: "spec.podCIDR spec.podCIDRs spec.providerID",
+  minions: "?spec.podCIDR ?spec.podCIDRs ?spec.providerID",
   priorityclasses: "value preemptionPolicy",
   replicasets: "spec.selector",
   resourceclaims: "spec",
+  resourceclaimtemplates: "spec",
   resourcequotas: "spec.scopes",
+  resourceslices: "spec.driver spec.nodeName spec.pool.name",
   rolebindings: "roleRef",
   runtimeclasses: "handler",
   secrets: "type",
@@ -25,18 +31,66 @@ const FIXED: Readonly<Record<string, string>> = {
   statefulsets: "spec.selector spec.serviceName spec.volumeClaimTemplates spec.podManagementPolicy",
   storageclasses: "provisioner parameters reclaimPolicy volumeBindingMode",
   volumeattachments: "spec",
+  volumeattributesclasses: "driverName parameters",
   [DEFINITIONS]: "spec.scope spec.names.kind",
-  [SERVICES]: "spec.clusterIP spec.loadBalancerClass spec.healthCheckNodePort",
 };
 
-/** Whether the API server refuses to change this field of a built-in object. */
-export function isFixed(folder: string, current: Fields, path: Path): boolean {
-  if (isPlainData(folder) && at(current, "immutable") === true) return path[0] !== "metadata";
-  return (FIXED[folder]?.split(" ") ?? [])
-    .map((field) => field.split("."))
-    .some(
-      (field) => field.every((name, depth) => path[depth] === name) && at(current, ...field) !== undefined,
-    );
+const FIXED_IN_JOB =
+  "spec.selector spec.template spec.completionMode spec.podFailurePolicy spec.successPolicy spec.backoffLimitPerIndex spec.managedBy";
+/** A scheduler may change these while a Job waits for its first start. */
+const PLACEMENT = ["metadata.labels", "metadata.annotations"]
+  .concat(
+    ["nodeSelector", "tolerations", "schedulingGates", "affinity.nodeAffinity"].map((name) => `spec.${name}`),
+  )
+  .map((field) => `!spec.template.${field}`)
+  .join(" ");
+
+/** The first of the fields that the API server would refuse to change, in an update of a built-in object to `wanted`. */
+export function firstFixed(
+  folder: string,
+  current: Fields,
+  wanted: Fields,
+  paths: readonly Path[],
+): Path | undefined {
+  if (isPlainData(folder) && at(current, "immutable") === true)
+    return paths.find(([top]) => top !== "metadata");
+  const fields = fixedFieldsOf(folder, current, wanted).split(" ");
+  return paths.find((path) => {
+    const field = fields.findLast((one) => namesOf(one).every((name, depth) => path[depth] === name));
+    if (field === undefined || field.startsWith("!")) return false;
+    return !field.startsWith("?") || at(current, ...namesOf(field)) !== undefined;
+  });
+}
+
+function namesOf(field: string): Path {
+  return field.replace(/^[!?]/, "").split(".");
+}
+
+/** For two kinds, they depend on the other fields. */
+function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string {
+  const [is, was] = [at(current, "spec"), at(wanted, "spec")];
+  const both = (name: string, value: Tree): boolean => at(is, name) === value && at(was, name) === value;
+  const onlyIf = (fields: Readonly<Record<string, boolean>>): string =>
+    Object.keys(fields)
+      .filter((field) => fields[field])
+      .join(" ");
+  if (folder === "jobs")
+    return onlyIf({
+      [FIXED_IN_JOB]: true,
+      "spec.completions": !(
+        both("completionMode", "Indexed") && at(was, "completions") === at(was, "parallelism")
+      ),
+      [PLACEMENT]: at(is, "suspend") === true && at(current, "status", "startTime") === undefined,
+    });
+  if (folder !== SERVICES) return FIXED[folder] ?? "";
+  const hasAddress = at(is, "type") !== "ExternalName" && at(was, "type") !== "ExternalName";
+  const isBalancer = both("type", "LoadBalancer");
+  return onlyIf({
+    "spec.clusterIP": hasAddress,
+    "spec.clusterIPs.[1]": hasAddress && [is, was].every((spec) => listAt(spec, "clusterIPs").length > 1),
+    "spec.loadBalancerClass": isBalancer,
+    "spec.healthCheckNodePort": isBalancer && both("externalTrafficPolicy", "Local"),
+  });
 }
 
 /** Whether a rule in a definition's schema compares this field with its earlier value. kvd cannot evaluate such a rule. */

@@ -4,6 +4,10 @@ import { decodeEnvelope, isEnvelope, textField } from "./protobuf.ts";
 import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, type Tree, textAt } from "./tree.ts";
 
 const ENCRYPTED = /^k8s:enc:(\w+):(?:(v\d+):(?:([^:]*):)?)?/;
+/** A further part of a key's name. Nothing marks the end of the name, but ciphertext seldom looks like this. */
+const NAME_PART = /:*[^:\p{C}\ufffd]+:/guy;
+const PREFIX_BYTES_MAX = 2048;
+const AES_BLOCK_BYTES = 16;
 /** The field in which KMS v2 names the key of the service. */
 const KMS_KEY_ID = 2;
 /** The API server sorts the fields of a custom resource, and begins all other JSON with the kind. */
@@ -12,6 +16,7 @@ const START_BYTES = 300;
 const MASK = "(masked)";
 const OPEN_FIELDS = ["apiVersion", "kind", "metadata", "type", "immutable"];
 const decoder = new TextDecoder();
+const encoder = new TextEncoder();
 
 /** A value that Kubernetes has stored: its object, or the reason why that cannot be read. */
 export type Stored =
@@ -41,19 +46,39 @@ export function readStored(
   }
 }
 
-/** The provider and the key that the API server needs for this value: `aescbc key old`. Undefined if it is not encrypted. */
+/**
+ * The provider and the key that the API server needs for this value: `aescbc key old`. Undefined if it is not encrypted.
+ * A name may have colons, and so this takes the longest that can be meant; see `shorterKeyOf`.
+ */
 export function encryptionKeyOf(value: Uint8Array): string | undefined {
-  const [prefix, provider, version, name = ""] =
-    ENCRYPTED.exec(decoder.decode(value.subarray(0, START_BYTES))) ?? [];
+  if (decoder.decode(value.subarray(0, "k8s:".length)) !== "k8s:") return undefined;
+  const start = decoder.decode(value.subarray(0, PREFIX_BYTES_MAX));
+  const [prefix, provider, version, first = ""] = ENCRYPTED.exec(start) ?? [];
   if (prefix === undefined) return undefined;
+  const tails = [""];
+  // The name of a provider of KMS v2 has no colon.
+  if (version === "v1")
+    for (const [part] of start.slice(prefix.length).matchAll(NAME_PART)) tails.unshift(tails[0] + part);
+  const cipherOf = (tail: string): Uint8Array => value.subarray(encoder.encode(prefix + tail).length);
+  const fits = (tail: string): boolean =>
+    provider === "aescbc" && cipherOf(tail).length % AES_BLOCK_BYTES === 0;
+  const name = `${first}:${tails.find(fits) ?? tails[0]}`.slice(0, -1);
   if (provider !== "kms") return `${provider} key ${name}`;
   const plugin = `kms ${version} provider ${name}`;
   if (version !== "v2") return plugin;
   try {
-    return `${plugin} key ${textField(value.subarray(new TextEncoder().encode(prefix).length), KMS_KEY_ID)}`;
+    return `${plugin} key ${textField(cipherOf(""), KMS_KEY_ID)}`;
   } catch {
     return plugin;
   }
+}
+
+/**
+ * The key that is meant if the last part of this name is ciphertext, as it is in one of 400 values. Undefined if the name
+ * has one part, or if the provider's format shows where the name ends.
+ */
+export function shorterKeyOf(key: string): string | undefined {
+  return /^((?:aesgcm|secretbox) key .*[^:]):+[^:]+$/s.exec(key)?.[1];
 }
 
 export function objectIn(record: { readonly value: Uint8Array } | undefined): Fields | undefined {

@@ -1,6 +1,7 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { fieldChanges, isNoise } from "../objects/field-changes.ts";
-import { isFixed } from "../objects/fixed-fields.ts";
+import { firstFixed } from "../objects/fixed-fields.ts";
+import { helmRecordOf, helmStatusOf } from "../objects/helm.ts";
 import { manifestOf } from "../objects/manifest.ts";
 import { API_SERVICES, isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
 import { firstFieldLines } from "../objects/object-text.ts";
@@ -31,7 +32,8 @@ export interface Doubt {
     | "unknown_encoding"
     | "encrypted"
     | "fixed_field"
-    | "unknown_owner";
+    | "unknown_owner"
+    | "reinstalled";
   readonly text: string;
 }
 
@@ -41,6 +43,9 @@ export const NODE_PORT = "node port";
 
 /** These objects record their node or volume, which an older state would make them forget. */
 const BOUND_FOLDERS = ["pods", "persistentvolumeclaims", "persistentvolumes"];
+
+/** The last phases of a Pod, and the conditions after which a Job starts no Pod. */
+const ENDED_STATES = ["Succeeded", "Failed", "Complete", "SuccessCriteriaMet", "FailureTarget"];
 
 export interface RestoreMode {
   /** Whether an object that still exists gets its old state too. */
@@ -82,15 +87,26 @@ export interface Candidate extends Owned {
   readonly current: Storage | undefined;
   /** The version that a custom resource gets in place of its old one. */
   newApiVersion?: string;
+  /** The revision that wrote the old value; 0 if that is not known. */
+  readonly oldRevision: number;
   /** The time of its last change, if the history has it. */
   readonly changedMs: number | undefined;
   /** The addresses and ports of a Service. */
   readonly addresses: readonly string[];
   /** The volume of a claim. */
   readonly volume: string | undefined;
+  /** Whether it is a Job or Pod that will not run once it is back. */
+  readonly staysStill: boolean;
+  /** Whether it is a record that Helm wrote in the middle of a command. */
+  readonly isHalfway: boolean;
 }
 
-interface States extends Readonly<Record<"before" | "after", { readonly value: Uint8Array } | undefined>> {
+interface Value {
+  readonly value: Uint8Array;
+  readonly modRevision?: number;
+}
+
+interface States extends Readonly<Record<"before" | "after", Value | undefined>> {
   /** Of the last change. */
   readonly time?: Date | undefined;
 }
@@ -126,13 +142,29 @@ export function described(name: ObjectName, { before, after, time }: States, mod
     bytes: (before?.value.length ?? 0) + (after?.value.length ?? 0),
     fields: firstFieldLines(changes),
     paths,
-    fixedPath: now && paths.find((path) => isFixed(name.folder, now, path)),
+    fixedPath: written ? firstFixed(name.folder, now, written, paths) : undefined,
     old: storageOf(before?.value ?? new Uint8Array(), old),
     current: after && storageOf(after.value, now),
+    oldRevision: before?.modRevision ?? 0,
     changedMs: time?.getTime(),
     addresses: name.folder === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
     volume: textAt(old, "spec", "volumeName"),
+    staysStill: staysStill(old, fate === "terminating" ? now : old, mode),
+    isHalfway: /^(?:uninstalling$|pending-)/.test(helmStatusOf(name, old) ?? ""),
   };
+}
+
+/** `last` has the status that a restore keeps. A manifest has none, and an object that a controller owns gets no manifest. */
+function staysStill(
+  old: Fields | undefined,
+  last: Fields | undefined,
+  { asManifests }: RestoreMode,
+): boolean {
+  if (at(old, "spec", "suspend") === true) return true;
+  if (asManifests) return hasController(old);
+  const conditions = listAt(last, "status", "conditions").filter((one) => at(one, "status") === "True");
+  const states = [textAt(last, "status", "phase"), ...conditions.map((one) => textAt(one, "type"))];
+  return states.some((state) => ENDED_STATES.includes(state ?? ""));
 }
 
 function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
@@ -142,6 +174,17 @@ function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
     kind: textAt(object, "kind"),
     isOpaque: at(object, "#2") !== undefined,
   };
+}
+
+/** The records that leave their release in the middle of a command. Helm heeds only the one with the highest revision. */
+export function halfwayRecords(puts: readonly Candidate[]): readonly Candidate[] {
+  const highest = new Map<string, { readonly one: Candidate; readonly revision: number }>();
+  for (const one of puts) {
+    const { release, revision = 0 } = helmRecordOf(one.name) ?? {};
+    const key = `${one.name.namespace} ${release}`;
+    if (revision > (highest.get(key)?.revision ?? 0)) highest.set(key, { one, revision });
+  }
+  return [...highest.values()].flatMap(({ one }) => (one.isHalfway ? [one] : []));
 }
 
 export function actionOf({ fate, reason }: Candidate): "put" | "delete" | "leave" {

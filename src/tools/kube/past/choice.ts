@@ -1,26 +1,30 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { RestoreStep } from "../../../client/replies.ts";
-import {
-  DEFINITIONS,
-  definitionOf,
-  hasContents,
-  isPlainData,
-  NAMESPACES,
-  type ObjectName,
-  pathOf,
-} from "../objects/names.ts";
+import { helmRecordOf, isUninstalled } from "../objects/helm.ts";
+import { DEFINITIONS, definitionOf, hasContents, isPlainData, NAMESPACES, pathOf } from "../objects/names.ts";
 import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
-import { textAt } from "../objects/tree.ts";
-import { type Candidate, candidateOf, type Owned, ownedOf, type RestoreMode } from "./candidate.ts";
+import {
+  type Candidate,
+  candidateOf,
+  type Doubt,
+  type Owned,
+  ownedOf,
+  type RestoreMode,
+} from "./candidate.ts";
 import { Doubts } from "./doubts.ts";
 import { Ownership } from "./ownership.ts";
 import { nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
-import { releaseOfRecord, type Scope } from "./scope.ts";
+import type { Scope } from "./scope.ts";
 
 /** A plan keeps a `Candidate` in memory for each. */
 const CANDIDATES_MAX = 500_000;
 /** The garbage collector deletes the dependants of an object within this time. */
 const COLLECTION_MS = 300_000;
+
+const SEALED_RECORD: Doubt = {
+  code: "encrypted",
+  text: "Helm has written it since, but it is encrypted; if helm status says uninstalled or uninstalling, run helm rollback with the last revision",
+};
 
 export interface Wish extends RestoreMode {
   readonly scope: Scope;
@@ -79,9 +83,14 @@ async function candidatesIn(
     doubts.note(name, difference);
     // No object owns one in another namespace.
     if (scope.namespace && name.namespace && name.namespace !== scope.namespace) continue;
-    const rollsBack = mode.rollsBack || isUninstalled(name, difference.after);
+    // An uninstall that has failed, or has kept the history, has only marked its record.
+    const record = helmRecordOf(name) && difference.after;
+    const isSealed = record !== undefined && scope.release !== undefined && objectIn(record) === undefined;
+    const rollsBack =
+      mode.rollsBack || isUninstalled(name, objectIn(record)) || (isSealed && mode.isForced === true);
     const candidate = candidateOf(name, difference, { ...mode, rollsBack });
     if (candidate === undefined) continue;
+    if (isSealed && candidate.reason === "exists") candidate.reason = SEALED_RECORD;
     if (action === "leave") candidate.reason ??= "leased";
     refuseTooMany(all.push(candidate), objectsMax);
     if (scope.has(name, scope.readsValues ? objectIn(difference.before) : undefined)) meant.push(candidate);
@@ -94,14 +103,6 @@ export function refuseTooMany(count: number, objectsMax = CANDIDATES_MAX): void 
     throw misuse(
       `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX}, and kvcli restore any number`,
     );
-}
-
-/** `helm uninstall --keep-history` marks the record of a release, instead of deleting it. */
-function isUninstalled(name: ObjectName, record: { readonly value: Uint8Array } | undefined): boolean {
-  return (
-    releaseOfRecord(name) !== undefined &&
-    textAt(objectIn(record), "metadata", "labels", "status") === "uninstalled"
-  );
 }
 
 /** The encrypted objects that were deleted along with the chosen ones. kvd cannot read their owners and labels. */

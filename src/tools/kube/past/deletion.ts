@@ -7,15 +7,11 @@ import { failure, KvdError } from "../../../core/base/errors.ts";
 import { hinted } from "../../../core/base/program-error.ts";
 import { fullLabelOf, hasContents, isTransient, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
-import { isTerminating, objectIn, readStored } from "../objects/stored-object.ts";
-import { textAt } from "../objects/tree.ts";
-import { hasController, isRemade } from "./candidate.ts";
-import { type OldState, type Past, reachText, unlessCompacted, visitWrites, type Write } from "./history.ts";
+import { objectIn } from "../objects/stored-object.ts";
+import { BURST_MS, type Burst, BurstSearch, isAlive } from "./burst.ts";
+import { type OldState, type Past, reachText, type Taker, unlessCompacted, visitWrites } from "./history.ts";
 import { type Cluster, keyOf, nameOf, recordOf } from "./registry.ts";
-import { releaseOfRecord, type Scope, scopeOfTargets } from "./scope.ts";
-
-/** Deletions that follow each other within this time count as one command. */
-const BURST_MS = 60_000;
+import { type Scope, scopeOfTargets } from "./scope.ts";
 
 /** The state just before a write. Without a revision it is the state at the time, and without both a backup's last. */
 export interface Moment {
@@ -34,11 +30,6 @@ export interface Search extends Past {
   readonly skipsHistory?: boolean;
 }
 
-/** A deletion begins with the write that marks the object as terminating. The key goes only after its contents. */
-function isAlive(value: Uint8Array | undefined): boolean {
-  return value !== undefined && !isTerminating(readStored(value)?.object);
-}
-
 /**
  * Divides a scope into parts that one moment can bring back, in the order in which to restore them. Throws `bad_request`
  * if it finds no deletion.
@@ -48,7 +39,7 @@ export async function deletionsOf(
   scope: Scope,
   search: Search,
 ): Promise<readonly (readonly [Scope, Moment])[]> {
-  if (scope.targets.length === 0) return [[scope, await lastBurst(cluster, scope, search)]];
+  if (scope.targets.length === 0) return [await lastBurst(cluster, scope, search)];
   const found = new Map<ObjectName, Deletion>();
   for (const target of search.skipsHistory ? [] : scope.targets) {
     const deletion = await lastDeletion(cluster, target);
@@ -87,14 +78,14 @@ export async function lastDeletion(
     if (change.revision >= before) continue;
     const value = change.kind === "put" ? change.record.value : undefined;
     refuseUnreadable(target, value);
-    if (!isAlive(value)) first = { revision: change.revision, timeMs: change.time?.getTime() };
+    if (!isAlive(target, value)) first = { revision: change.revision, timeMs: change.time?.getTime() };
     else if (first !== undefined) return { ...first, livedAt: change.revision };
   }
   if (first?.revision === undefined) return undefined;
   const { record } =
     (await client.get(key, { revision: first.revision - 1, signal }).catch(unlessCompacted)) ?? {};
   refuseUnreadable(target, record?.value);
-  return isAlive(record?.value) ? { ...first, livedAt: record?.modRevision } : undefined;
+  return isAlive(target, record?.value) ? { ...first, livedAt: record?.modRevision } : undefined;
 }
 
 function refuseUnreadable(target: ObjectName, value: Uint8Array | undefined): void {
@@ -110,7 +101,8 @@ async function deletionsInBackup(
 ): Promise<ReadonlyMap<ObjectName, Deletion>> {
   const { backup, first, skipsHistory } = search;
   const gone = new Set<ObjectName>();
-  for (const target of targets) if (!isAlive((await recordOf(cluster, target))?.value)) gone.add(target);
+  for (const target of targets)
+    if (!isAlive(target, (await recordOf(cluster, target))?.value)) gone.add(target);
   // An old deletion of an object that exists is hardly meant, unless the user has named the backup.
   const sought = targets.filter((target) => gone.has(target) || skipsHistory);
   const byPath = new Map(sought.map((target) => [pathOf(target), target]));
@@ -129,8 +121,8 @@ async function deletionsInBackup(
       for (const { key, revision, time, value, previous } of writes) {
         const target = present(targetAt(key), "only targets are wanted");
         refuseUnreadable(target, value ?? previous);
-        if (isAlive(value)) livedAt.set(target, Math.max(revision, livedAt.get(target) ?? 0));
-        else if (isAlive(previous))
+        if (isAlive(target, value)) livedAt.set(target, Math.max(revision, livedAt.get(target) ?? 0));
+        else if (isAlive(target, previous))
           found.set(target, { revision, timeMs: time?.getTime(), livedAt: livedAt.get(target) });
       }
     });
@@ -155,27 +147,7 @@ async function deletionsInBackup(
 }
 
 /** The start of the last command that deleted objects of the scope. */
-async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promise<Moment> {
-  let burst: { readonly start: Moment; lastMs: number } | undefined;
-  let announcement: Moment | undefined;
-  const take = async (writes: readonly Write[]): Promise<void> => {
-    for (const { key, revision, time, value, previous } of writes) {
-      const name = present(nameOf(cluster, key), "only objects are wanted");
-      const [old, timeMs = 0] = [readStored(previous)?.object, time?.getTime()];
-      if (!isAlive(previous) || !scope.has(name, old) || isRemade(name, old) || hasController(old)) continue;
-      if (releaseOfRecord(name) !== undefined) {
-        // Helm marks its record before it uninstalls. It also deletes old records in an upgrade, which is no such command.
-        const status = textAt(readStored(value)?.object, "metadata", "labels", "status") ?? "uninstalling";
-        if (value !== undefined && status === "uninstalling") announcement = { revision, timeMs };
-      } else if (!isAlive(value)) {
-        const isAnnounced =
-          timeMs - (announcement?.timeMs ?? 0) <= BURST_MS &&
-          (announcement?.revision ?? 0) > (burst?.start.revision ?? 0);
-        if (burst !== undefined && timeMs - burst.lastMs <= BURST_MS && !isAnnounced) burst.lastMs = timeMs;
-        else burst = { start: (isAnnounced && announcement) || { revision, timeMs }, lastMs: timeMs };
-      }
-    }
-  };
+async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promise<readonly [Scope, Moment]> {
   const wants = (key: Uint8Array): boolean => {
     const name = nameOf(cluster, key);
     return (
@@ -184,14 +156,30 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
       (scope.namespace ?? name.namespace) === (name.namespace ?? scope.namespace)
     );
   };
+  const lastOf = async (visit: (take: Taker) => Promise<void>): Promise<Burst | undefined> => {
+    const bursts = new BurstSearch(scope);
+    await visit(async (writes) => {
+      for (const write of writes)
+        bursts.see(present(nameOf(cluster, write.key), "only objects are wanted"), write);
+    });
+    return bursts.last;
+  };
   const { backup, skipsHistory } = search;
-  if (skipsHistory && typeof backup !== "string") await backup.visit(cluster, { sinceMs: 0, wants }, take);
-  else {
-    await visitWrites(cluster, { ...search, backup: "" }, { sinceMs: 0, wants }, take);
-    if (burst === undefined && typeof backup !== "string")
-      await visitWrites(cluster, search, { sinceMs: 0, wants }, take);
+  const window = { sinceMs: 0, wants };
+  const hasBackup = typeof backup !== "string";
+  let burst = await lastOf((take) =>
+    skipsHistory && hasBackup
+      ? backup.visit(cluster, window, take)
+      : visitWrites(cluster, { ...search, backup: "" }, window, take),
+  );
+  if ((burst === undefined || burst.isCut) && hasBackup && !skipsHistory)
+    burst = await lastOf((take) => visitWrites(cluster, search, window, take));
+  if (burst?.isUnsure) {
+    const problem = "its record is encrypted, so kvd cannot tell whether a hook had begun the uninstall";
+    const doubt = `${scope.label}: ${problem}; if helm status says uninstalling, run helm rollback with the last revision`;
+    return [{ ...scope, doubt }, burst.start];
   }
-  if (burst !== undefined || skipsHistory) return burst?.start ?? {};
+  if (burst !== undefined || skipsHistory) return [scope, burst?.start ?? {}];
   throw hinted("anyState", misuse(`there is no deletion of ${scope.label}: ${reachText(search)}`));
 }
 

@@ -3,8 +3,10 @@
 // reads them, and so it has their keys and their versions. An old value without a witness is in doubt. A value tells only
 // the name of its key, and a rotation may keep that name. So the witness of a key must be unchanged since then.
 import type { Difference } from "../../../client/replies.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import { storageVersionOf, versionsOf } from "../objects/definition.ts";
 import { hasTransitionRule } from "../objects/fixed-fields.ts";
+import { helmRecordOf } from "../objects/helm.ts";
 import {
   DEFINITIONS,
   definitionOf,
@@ -15,7 +17,7 @@ import {
   SERVICES,
 } from "../objects/names.ts";
 import { pathText, visible } from "../objects/object-text.ts";
-import { encryptionKeyOf, objectIn } from "../objects/stored-object.ts";
+import { encryptionKeyOf, objectIn, shorterKeyOf, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, textAt, textsAt } from "../objects/tree.ts";
 import type { Candidate, Doubt } from "./candidate.ts";
 import { objectsOf, type Registry, recordOf } from "./registry.ts";
@@ -28,12 +30,29 @@ export class Doubts {
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
   /** The paths of the encrypted objects that were written since. */
   readonly #rewritten = new Set<string>();
+  /** By folder and key, the first and last revision of the old values that differ. */
+  readonly #keySpans = new Map<string, readonly [number, number]>();
+  /** By namespace and Helm release, the lowest revision that was installed since. */
+  readonly #installed = new Map<string, number>();
   #answers = new Map<string, Promise<unknown>>();
 
   /** Takes every difference between then and now, also those of other namespaces. */
   note(name: ObjectName, { before, after }: Difference): void {
     if (name.folder === DEFINITIONS) this.#oldDefinitions.set(name.name, objectIn(before));
     if (after && encryptionKeyOf(after.value) !== undefined) this.#rewritten.add(pathOf(name));
+    const key = before && encryptionKeyOf(before.value);
+    if (before && key !== undefined) {
+      const revisions = [before.modRevision, ...(this.#keySpans.get(`${name.folder} ${key}`) ?? [])];
+      this.#keySpans.set(`${name.folder} ${key}`, [Math.min(...revisions), Math.max(...revisions)]);
+    }
+    const record = helmRecordOf(name);
+    if (record !== undefined && isNewObject({ before, after })) {
+      const release = `${name.namespace} ${record.release}`;
+      this.#installed.set(
+        release,
+        Math.min(record.revision, this.#installed.get(release) ?? record.revision),
+      );
+    }
   }
 
   /** Gives each object in doubt that reason. It reads the witnesses anew each time. */
@@ -61,15 +80,37 @@ export class Doubts {
       if (definition !== undefined) return this.#ofCustomResource(review, one, definition);
       return name.folder === DEFINITIONS ? this.#ofDefinition(review, one) : this.#ofBuiltIn(review, one);
     };
+    const key = this.#keyOf(one);
     return (
-      (await this.#once(`${name.folder} key ${old.encryptionKey}`, () => this.#ofKey(review, one))) ??
+      (await this.#once(`${name.folder} key ${key}`, () => this.#ofKey(review, name, key))) ??
       (await ofVersion()) ??
+      this.#ofRelease(name) ??
       ofUpdate(one)
     );
   }
 
-  async #ofKey({ registry }: Review, { name, old }: Candidate): Promise<Doubt | undefined> {
-    const key = old.encryptionKey;
+  /** The end of a name is ciphertext if no other value has it, and the shorter name was written both before and after. */
+  #keyOf({ name, old: { encryptionKey: key }, oldRevision }: Candidate): string | undefined {
+    const shorter = key && shorterKeyOf(key);
+    if (shorter === undefined) return key;
+    const [own = [], [first = 0, last = 0] = []] = [key, shorter].map((one) =>
+      this.#keySpans.get(`${name.folder} ${one}`),
+    );
+    return own[0] === own[1] && first < oldRevision && oldRevision < last ? shorter : key;
+  }
+
+  /** Helm takes the record with the highest revision for the present one. */
+  #ofRelease(name: ObjectName): Doubt | undefined {
+    const record = helmRecordOf(name);
+    const lowest = this.#installed.get(`${name.namespace} ${record?.release}`);
+    if (record === undefined || lowest === undefined || lowest >= record.revision) return undefined;
+    return {
+      code: "reinstalled",
+      text: "the release was installed again since, and this record would hide that; uninstall it, and restore it with --at",
+    };
+  }
+
+  async #ofKey({ registry }: Review, name: ObjectName, key: string | undefined): Promise<Doubt | undefined> {
     const keys = new Set<string | undefined>();
     // If this kind has no objects, another kind is the witness. A site that encrypts ConfigMaps also encrypts Secrets,
     // and a site that encrypts namespaces encrypts every kind.
@@ -214,6 +255,14 @@ interface Review {
   readonly registry: Registry;
   /** The objects to put back, by path. */
   readonly plan: ReadonlyMap<string, Candidate>;
+}
+
+/** Whether the key has an object that it did not have then. */
+function isNewObject({ before, after }: Pick<Difference, "before" | "after">): boolean {
+  if (before === undefined || after === undefined) return after !== undefined;
+  const [was, is] = [uidOf(objectIn(before)), uidOf(objectIn(after))];
+  if (was !== undefined && is !== undefined) return was !== is;
+  return before.createRevision !== after.createRevision && !equalBytes(before.value, after.value);
 }
 
 function versionDoubt(text: string): Doubt {

@@ -13,7 +13,7 @@ import { fullLabelOf, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { restoredValue } from "../objects/update.ts";
-import type { Candidate } from "./candidate.ts";
+import { type Candidate, halfwayRecords } from "./candidate.ts";
 import { type Choice, choose, type Wish } from "./choice.ts";
 import { markKeyOf } from "./mark.ts";
 import { HELD_BYTES_MAX, packed, roundsOf } from "./ownership.ts";
@@ -123,7 +123,9 @@ export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests
     return fate !== "changed" && targets.has(pathOf(name)) && (puts.length === 0 || targets.size > 1);
   };
   const lacksManifest = asManifests === true && puts.some(({ old }) => old.apiVersion === undefined);
-  return { puts, left, isIncomplete: lacksManifest || left.some(isMissed) };
+  const isAskedFor = ({ name }: Candidate): boolean => scope.readsValues || targets.has(pathOf(name));
+  const isInDoubt = halfwayRecords(puts).some(isAskedFor) || (scope.doubt !== undefined && puts.length > 0);
+  return { puts, left, isIncomplete: lacksManifest || isInDoubt || left.some(isMissed) };
 }
 
 export function countsOf({ puts, left }: Outcome): Readonly<Record<"put" | "deleted" | "leave", number>> {

@@ -1,7 +1,8 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { hinted } from "../../../core/base/program-error.ts";
+import { helmRecordOf } from "../objects/helm.ts";
 import { labelTest } from "../objects/labels.ts";
-import { fullLabelOf, homesOf, isPlainData, namespaceOf, type ObjectName, pathOf } from "../objects/names.ts";
+import { fullLabelOf, homesOf, namespaceOf, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { type Fields, textAt } from "../objects/tree.ts";
 import { matches, type Registry, selectorOf } from "./registry.ts";
@@ -18,6 +19,10 @@ export interface Scope {
   readonly namespace: string | undefined;
   /** Whether it depends on the content of an object. */
   readonly readsValues: boolean;
+  /** The name of the Helm release, if it is one. */
+  readonly release?: string;
+  /** Why the moment of its deletion may be wrong, and what to do then. */
+  readonly doubt?: string;
   has(name: ObjectName, object: Fields | undefined): boolean;
 }
 
@@ -96,13 +101,9 @@ function releaseScope(release: string, namespace: string): Scope {
     targets: [],
     namespace: undefined,
     readsValues: true,
+    release,
     has: (name, object) =>
       (noted(object, "name") === release && noted(object, "namespace") === namespace) ||
-      (name.namespace === namespace && releaseOfRecord(name) === release),
+      (name.namespace === namespace && helmRecordOf(name)?.release === release),
   };
-}
-
-/** The name of the release, if this object is one of Helm's records. */
-export function releaseOfRecord({ folder, name }: ObjectName): string | undefined {
-  return isPlainData(folder) ? /^sh\.helm\.release\.v1\.(.+)\.v\d+$/.exec(name)?.[1] : undefined;
 }

@@ -2,17 +2,19 @@ import { fullLabelOf, labelOf, pathOf, SERVICES } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { textAt } from "../objects/tree.ts";
-import { addressesOf, type Candidate, NODE_PORT, type RestoreMode } from "./candidate.ts";
+import { addressesOf, type Candidate, halfwayRecords, NODE_PORT } from "./candidate.ts";
+import type { Wish } from "./choice.ts";
 import { nameOf, type Registry } from "./registry.ts";
 
 /** What the return of these objects does not bring back, or may disturb. */
 export async function warningsOf(
   registry: Registry,
   puts: readonly Candidate[],
-  { asManifests }: RestoreMode,
+  { asManifests, scope }: Wish,
 ): Promise<readonly string[]> {
   const returning = (folder: string) =>
     puts.filter((one) => one.name.folder === folder && one.fate !== "changed" && one.fate !== "created");
+  const running = (folder: string) => returning(folder).filter(({ staysStill }) => !staysStill);
   const about = ([first, ...others]: readonly Candidate[], text: string): readonly string[] =>
     first ? [`${labelOf(first.name)}${others.length > 0 ? ` and ${others.length} more` : ""}: ${text}`] : [];
   const claims = returning("persistentvolumeclaims");
@@ -41,7 +43,8 @@ export async function warningsOf(
       puts.filter(
         ({ fate, addresses, paths }) =>
           addresses.some((one) => one.startsWith(NODE_PORT)) &&
-          (fate !== "changed" || paths.some((path) => path.at(-1) === "nodePort")),
+          (fate !== "changed" ||
+            paths.some((path) => /^(node|healthCheckNode)Port$/.test(path.at(-1) ?? ""))),
       ),
       "Kubernetes needs up to three minutes to reserve the node port again, and until then may give it to a new Service",
     ),
@@ -52,8 +55,16 @@ export async function warningsOf(
       "a restore cannot bring back the content of a volume",
     ),
     ...(asManifests ? ofManifests() : await ofStoredBytes()),
-    ...about(returning("pods"), "the containers start anew, without their memory and local files"),
-    ...about(returning("jobs"), "a Job that had not finished runs again"),
+    ...about(running("pods"), "the containers start anew, without their memory and local files"),
+    ...about(
+      running("jobs"),
+      asManifests ? "a Job runs again, even if it had finished" : "a Job that had not finished runs again",
+    ),
+    ...about(
+      halfwayRecords(puts),
+      "a command of Helm was under way then, so Helm will refuse to upgrade the release; name an earlier time, or run helm rollback",
+    ),
+    ...(scope.doubt === undefined ? [] : [scope.doubt]),
     ...(await takenAddresses(registry, puts)),
   ].map(visible);
 }

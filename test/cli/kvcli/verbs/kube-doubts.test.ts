@@ -9,6 +9,7 @@ const test = testsOf(t);
 const DEFINITION = `${root}apiextensions.k8s.io/customresourcedefinitions/pools.example.com`;
 const POOL = "example.com/pools/default/a";
 const sealed = (key: string, content = "x") => `k8s:enc:aescbc:v1:${key}:${content}`;
+const boxed = (key: string) => `k8s:enc:secretbox:v1:${key}:\0`;
 const kms = (id: string) => `k8s:enc:kms:v2:vault:\n\x01x\x12${String.fromCharCode(id.length)}${id}`;
 
 /** The last version is that of the storage. */
@@ -59,6 +60,10 @@ test("a value comes back only if another object shows that its key is in use", a
     [sealed("old"), sealed("old"), "k8s:enc:aesgcm:v1:old:x", /aescbc key old/],
     [sealed("old"), sealed("old"), object("kept"), /aescbc key old/],
     [sealed("old"), sealed("old"), undefined, /aescbc key old/],
+    [sealed("10:05"), sealed("10:05"), sealed("10:05"), undefined],
+    [sealed("10:05"), sealed("10:40"), sealed("10:40"), /aescbc key 10:05, which no object/],
+    [boxed("k:2"), boxed("k"), boxed("k"), /secretbox key k:2, which no object/],
+    [boxed("k"), boxed("k:2"), boxed("k:2"), /secretbox key k, which no object/],
     [kms("1"), kms("1"), kms("2"), /kms v2 provider vault key 1/],
     [object("lost"), object("kept"), sealed("new"), /not encrypted.*identity/],
     ["\x07unknown", object("kept"), object("kept"), /an encoding that kvd does not know/],
@@ -82,6 +87,43 @@ test("a value comes back only if another object shows that its key is in use", a
   t.ok(await recordOf(client, "secrets/default/lost"));
   t.match(await kvcli(`${undo} -y`), { status: 0, stdout: /^delete secret\/lost/ });
   t.notOk(await recordOf(client, "secrets/default/lost"));
+});
+
+test("ciphertext that looks like more of a key's name does not keep a value out", async (t, client, kvcli) => {
+  await client.put(`${root}secrets/other/kept`, boxed("k"));
+  for (const [keys, status] of [
+    [["k", "k:Q", "k"], 0],
+    [["k", "k:2", "k:2", "k"], 1],
+  ] as const) {
+    for (const [index, key] of keys.entries())
+      await client.put(`${root}secrets/default/${index}`, boxed(key));
+    const at = await moment();
+    await client.deleteRange({ prefix: `${root}secrets/default/` });
+    t.match(await kvcli(`kube restore ns/default -y --at ${at}`), { status }, keys.join(" "));
+  }
+});
+
+test("only a Job or Pod that will run is said to run again", async (t, client, kvcli) => {
+  const ended = (type: string, status = "True") => ({ status: { conditions: [{ type, status }] } });
+  for (const [kind, fields, flags, runs] of [
+    ["job", {}, "--dry-run", true],
+    ["job", ended("Complete", "False"), "--dry-run", true],
+    ["job", ended("Complete"), "--dry-run", false],
+    ["job", ended("Failed"), "--dry-run", false],
+    ["job", { spec: { suspend: true } }, "--dry-run", false],
+    ["job", ended("Complete"), "--manifests", true],
+    ["pod", { status: { phase: "Running" } }, "--dry-run", true],
+    ["pod", { status: { phase: "Succeeded" } }, "--dry-run", false],
+  ] as const) {
+    await client.put(`${root}${kind}s/default/x`, JSON.stringify({ ...JSON.parse(object("x")), ...fields }));
+    await client.delete(`${root}${kind}s/default/x`);
+    const { status, stdout, stderr } = await kvcli(`kube restore ${kind}/x ${flags}`);
+    t.strictSame(
+      [status, /runs again|start anew/.test(stdout + stderr)],
+      [0, runs],
+      JSON.stringify([fields, flags]),
+    );
+  }
 });
 
 test("the key of the Secrets does not vouch for another kind", async (t, client, kvcli) => {

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { changeLines, storedText } from "../../../../src/tools/kube/objects/object-text.ts";
-import { readStored } from "../../../../src/tools/kube/objects/stored-object.ts";
+import { encryptionKeyOf, readStored } from "../../../../src/tools/kube/objects/stored-object.ts";
 import { RECORDING, valuesOf } from "../recorded.ts";
 
 const textOf = (value: Uint8Array, showsSecrets = false) => storedText(readStored(value)!, { showsSecrets });
@@ -44,6 +44,19 @@ t.test("a value that cannot be read is named, and other values are not taken for
   for (const path of ["secrets/shop/database", "example.com/widgets/shop/first"])
     t.equal(textOf(valuesOf(path)[0]!.subarray(0, 99)), "(a Kubernetes object of 99 bytes, damaged)");
   for (const text of ["", "k8s", '{"a":1}', '{"a"']) t.equal(readStored(Buffer.from(text)), undefined);
+});
+
+t.test("the name of a key may have colons", async (t) => {
+  const block = "\0".repeat(16);
+  for (const [value, key] of [
+    [`aescbc:v1:key-10:05:00Z:${block}`, "aescbc key key-10:05:00Z"],
+    [`aescbc:v1:key:Q:${block.slice(2)}`, "aescbc key key"],
+    ["aesgcm:v1:clé:é::1 2:\0Q:", "aesgcm key clé:é::1 2"],
+    ["secretbox:v1:key::\0", "secretbox key key"],
+    [`secretbox:v1:${"k".repeat(400)}:1:\0`, `secretbox key ${"k".repeat(400)}:1`],
+    ["kms:v1:vault:eu:\0\x20Q:", "kms v1 provider vault:eu"],
+  ])
+    t.equal(encryptionKeyOf(Buffer.from(`k8s:enc:${value}`)), key);
 });
 
 t.test("no damaged byte makes reading or comparing throw", async () => {

@@ -1,0 +1,31 @@
+// Helm keeps a record of each revision of a release, in a Secret or ConfigMap. A label of the record has its status.
+// `helm uninstall` writes the status `uninstalling` before each hook, and once more before it deletes the objects. At the
+// end it deletes the records, or with `--keep-history` writes `uninstalled`.
+import { isPlainData, type ObjectName } from "./names.ts";
+import { type Fields, textAt } from "./tree.ts";
+
+export interface HelmRecord {
+  readonly release: string;
+  readonly revision: number;
+}
+
+/** Undefined unless the name is that of a record. */
+export function helmRecordOf({ folder, name }: ObjectName): HelmRecord | undefined {
+  const [, release, revision] = /^sh\.helm\.release\.v1\.(.+)\.v(\d+)$/.exec(name) ?? [];
+  return release !== undefined && isPlainData(folder) ? { release, revision: Number(revision) } : undefined;
+}
+
+/** Undefined unless the object is a record. */
+export function helmStatusOf(name: ObjectName, object: Fields | undefined): string | undefined {
+  return helmRecordOf(name) && textAt(object, "metadata", "labels", "status");
+}
+
+/** Whether the object is a record of a release whose uninstall has begun or ended. */
+export function isUninstalled(name: ObjectName, object: Fields | undefined): boolean {
+  return /^uninstall(ing|ed)$/.test(helmStatusOf(name, object) ?? "");
+}
+
+/** The events at which Helm creates this object, such as `pre-delete`. Undefined unless it is a hook. */
+export function hookEventsOf(object: Fields | undefined): string | undefined {
+  return textAt(object, "metadata", "annotations", "helm.sh/hook");
+}
