@@ -24,5 +24,5 @@ t.test("the story of an undisturbed move names its steps", async (t) => {
     steps.map(({ title }) => title.replace("mover 1: ", "")).join(" "),
     "expect offer read-page copy release read-page copy change-map forget change-map",
   );
-  t.match(steps[6], { process: "group 2", effects: ["part: adopted"] });
+  t.match(steps[6], { process: "group 2", effects: ["part: adopted", "revision: 5"] });
 });
