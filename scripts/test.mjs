@@ -3,7 +3,7 @@
 //   npm test -- kv/ wire/fields     files whose path contains one of these words
 //   npm run test:long               only the long ones
 //   npm test -- --all               both
-//   npm test -- --merge             the short ones and the main long ones; CI runs the others at night
+//   npm test -- --merge             all but a few long ones, which CI runs at night
 //   npm test -- --no-skips          a skipped test fails its file
 import { availableParallelism, constants } from "node:os";
 import { chosenFiles, estimate, jobsOf, saveSeconds, sharesClusters } from "./test-runner/plan.mjs";

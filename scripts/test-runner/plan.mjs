@@ -23,21 +23,24 @@ const SLOW = new RegExp(
   ].join("|"),
 );
 const isLong = (path) => LONG.test(path) || SLOW.test(path);
-/** The long files that must pass before a merge: data, released versions, the move, and one path through each port. */
-const MERGE = new RegExp(
-  [
-    "^(?:compat|runbook|node/storage|tools/migration)/",
-    "client/calls/call-stream",
-    "lab/(?:swarm\\.|overload/service-trial)",
-    "cli/kvadm/verbs/(?:backup/backup|setup/move)",
-    "e2e/(?:catch-up|consistency|durability|etcd-door|exactly-once|failover|http|killed-leader|users|watch)\\.",
-  ].join("|"),
-);
+/**
+ * The long files that run only at night. Every other file must pass before a merge, and so must a new one. Add only a file
+ * that guards no answer, no right and no stored data.
+ */
+const NIGHTLY = [
+  /^bench\//, // the benches, which only measure
+  /^cli\/kvlab\/verbs\//, // the lab's command line; its oracles and searches run in lab/
+  /^e2e\/debugger\./, // the page of the lab's debugger
+  /^e2e\/chi-real/, // the lab's player of scenarios on real processes; lab/chi runs the scenarios themselves
+  /^e2e\/(?:live-views|prompt)\./, // drawing and line editing in a terminal
+  /^(?:cli\/kvadm\/verbs\/trial\/demo|e2e\/output-lost)\./, // the demo, whose data is thrown away
+  /^e2e\/package\./, // the contents of the npm archives
+];
 /** The files of each flag. */
 const SELECTIONS = {
   "--all": () => true,
   "--long": isLong,
-  "--merge": (path) => !isLong(path) || MERGE.test(path),
+  "--merge": (path) => !isLong(path) || !NIGHTLY.some((paths) => paths.test(path)),
 };
 /** Tests of verbs that start daemons. */
 const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;

@@ -23,7 +23,7 @@ function start(t: Test, files: Readonly<Record<string, string>>, ...words: strin
   for (const part of ["scripts", "package.json"])
     cpSync(join(REPOSITORY, part), join(cwd, part), { recursive: true });
   symlinkSync(join(REPOSITORY, "node_modules"), join(cwd, "node_modules"));
-  mkdirSync(join(cwd, "build/test/lab"), { recursive: true });
+  for (const folder of ["lab", "e2e"]) mkdirSync(join(cwd, "build/test", folder), { recursive: true });
   for (const [name, body] of Object.entries(files))
     writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
   const child = spawn(process.execPath, ["scripts/test.mjs", ...words], {
@@ -38,9 +38,9 @@ t.test("a word narrows what a flag selects", async (t) => {
   t.match(stdout, /^1 passed, 0 failed/m);
 });
 
-t.test("--merge selects only some of the long files", async (t) => {
-  const files = { "lab/swarm-shards": "t.fail();", "lab/swarm": "t.pass();" };
-  t.match((await start(t, files, "--merge").ended).stdout, /^1 passed, 0 failed/m);
+t.test("--merge runs every long file that is not listed as nightly, also a new one", async (t) => {
+  const files = { "e2e/debugger": "t.fail();", "e2e/new": "t.pass();", "lab/swarm-shards": "t.pass();" };
+  t.match((await start(t, files, "--merge").ended).stdout, /^2 passed, 0 failed/m);
 });
 
 t.test("an array in a pattern matches only an array of its length", async (t) => {
