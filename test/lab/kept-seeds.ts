@@ -48,6 +48,13 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport }) => transport === "encrypted",
   },
   {
+    seed: 42,
+    run: "swarm",
+    about: "a request is repeated across the rise of the cluster version that binds it to its principal",
+    reaches: ["situation:repeat-across-upgrade"],
+    needs: ({ upgradeAtMs }) => upgradeAtMs > 0,
+  },
+  {
     seed: 11,
     run: "storage-trial",
     about: "a damaged key sends the write of another key astray",

@@ -165,7 +165,8 @@ export class SwarmWorld {
     const clusterId = this.random.bytes(32);
     const { transport, upgradeAtMs } = this.plan;
     const open = transportOf(transport);
-    const openTransport = upgradeAtMs > 0 ? amongOldMembers(open, () => this.scheduler.nowMs < upgradeAtMs) : open;
+    const openTransport =
+      upgradeAtMs > 0 ? amongOldMembers(open, () => this.scheduler.nowMs < upgradeAtMs) : open;
     const keys = transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
     return everybody.members.map(({ address }, index) => {
       const member = new Member(index, everybody, clusterId, {
