@@ -126,6 +126,10 @@ export class EtcdCluster {
     }
   }
 
+  pid(member: number): number | undefined {
+    return this.#running.get(member)?.pid;
+  }
+
   signal(member: number, signal: NodeJS.Signals): void {
     this.#running.get(member)?.kill(signal);
   }

@@ -32,10 +32,12 @@ export function startDaemon(
   args: readonly string[],
   log: string,
   program: "kvd" | "kvadm" = "kvd",
+  user: { readonly uid?: number; readonly gid?: number } = {},
 ): ProcessIdentity {
   const descriptor = openSync(log, "a");
   try {
     const child = spawn(process.execPath, [join(BIN, program), ...args], {
+      ...user,
       detached: true,
       stdio: ["ignore", "ignore", descriptor],
       env: cleanEnvironment(),

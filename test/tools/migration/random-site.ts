@@ -1,12 +1,9 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { outputOf } from "../../../bench/systems/processes.ts";
 import { isEtcdError } from "../../../src/front/etcd/protocol/errors.ts";
 import type { GrpcClient } from "../../../src/front/etcd/protocol/grpc-client.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
-import { certificatesIn } from "../../../src/system/io/certificates.ts";
 import { settingsOfVersion } from "../../../src/tools/migration/move/verdicts.ts";
 import { RANGES } from "../../front/etcd/compare/rights.ts";
+import { HOST, Issuer } from "./issuer.ts";
 import type { Security } from "./moving-store.ts";
 
 // A site of etcd: how it checks certificates, its users and roles, and who may come to its port.
@@ -14,7 +11,6 @@ import type { Security } from "./moving-store.ts";
 export const ROOT_PASSWORD = "root's";
 export const ROLES = ["r1", "r2", "équipe"];
 const USERS = ["ada", "bo b@x", "cy.1", "admin"];
-const HOST = "app.example.org";
 /** The last one is Latin-1, as the codec gives it. */
 const PASSWORDS = [undefined, "", "secret", "with a space ", "x".repeat(72), "żółć", "caf\udce9"];
 
@@ -60,7 +56,7 @@ export async function drawSite(
     name: "root",
     tls: await issuer.issue("far", "root", "DNS:far.example.org"),
   });
-  shown.set("a self-signed one", { name: "root", tls: await issuer.issue("self", "root", undefined, false) });
+  shown.set("a self-signed one", { name: "root", tls: await issuer.issue("self", "root", undefined, "") });
   const identities: Identity[] = [...shown].map(([title, one]) => ({ ...one, title }));
   for (const [name, right] of [["root", ROOT_PASSWORD], ...users] as const)
     for (const [index, password] of [right ?? "", right ?? "", `wrong${right}`.slice(0, 72)].entries()) {
@@ -119,71 +115,4 @@ export async function addUsers(client: GrpcClient, site: Site, random: SeededRan
       await client.call("Auth.UserGrantRole", { user: name, role });
   }
   if (site.isAuthEnabled) await client.call("Auth.AuthEnable", {});
-}
-
-/** An authority that is run with openssl. Each `NAME.pem` holds a certificate and its key. */
-class Issuer {
-  readonly #dir: string;
-
-  constructor(dir: string) {
-    this.#dir = dir;
-  }
-
-  path(name: string): string {
-    return join(this.#dir, name);
-  }
-
-  async begin(): Promise<void> {
-    writeFileSync(
-      this.path("ca.crt"),
-      certificatesIn(`${await this.#request("ca", "authority", [])}`).join(""),
-    );
-    writeFileSync(this.path("index"), "");
-    const settings = `database=${this.path("index")}\ndefault_md=sha256\ndefault_crl_days=9`;
-    writeFileSync(this.path("ca.cnf"), `[ca]\ndefault_ca=own\n[own]\n${settings}\n`);
-  }
-
-  async issue(file: string, name: string, hosts = `DNS:${HOST}`, isSigned = true) {
-    const pem = await this.#request(file, name, [
-      ...(isSigned ? ["-CA", this.path("ca.pem")] : []),
-      ...["-addext", "basicConstraints=CA:FALSE", "-addext", `subjectAltName=${hosts}`],
-    ]);
-    return { ca: readFileSync(this.path("ca.crt")), cert: pem, key: pem };
-  }
-
-  /** Returns the path of the list. */
-  async revoke(file: string): Promise<string> {
-    const ca = [
-      "openssl",
-      "ca",
-      "-config",
-      this.path("ca.cnf"),
-      "-cert",
-      this.path("ca.pem"),
-      "-keyfile",
-      this.path("ca.pem"),
-    ] as const;
-    await outputOf([...ca, "-revoke", this.path(`${file}.pem`)]);
-    await outputOf([...ca, "-gencrl", "-out", this.path("list")]);
-    // Later versions of etcd read only DER.
-    await outputOf(["openssl", "crl", "-in", this.path("list"), "-outform", "der", "-out", this.path("crl")]);
-    return this.path("crl");
-  }
-
-  async #request(file: string, name: string, options: readonly string[]): Promise<Buffer> {
-    const path = this.path(`${file}.pem`);
-    const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", path];
-    await outputOf([
-      "openssl",
-      "req",
-      "-x509",
-      ...key,
-      "-out",
-      path,
-      "-subj",
-      name ? `/CN=${name}` : "/O=nameless",
-      ...options,
-    ]);
-    return readFileSync(path);
-  }
 }

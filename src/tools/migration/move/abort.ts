@@ -6,6 +6,7 @@ import { hinted } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
+import { endRehearsal } from "./rehearsal.ts";
 import { startBackup, untilServing } from "./serving.ts";
 
 const ANSWER_MS = 3_000;
@@ -18,6 +19,7 @@ export type Aborted =
 /** Gives up a half-done move in either direction on this machine. Without `force`, it rejects if writes may be lost. */
 export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   const { plan, machine } = move;
+  await endRehearsal(machine);
   const journal = machine.journal();
   const hasEnded = journal?.stage === "returned" && !existsSync(machine.fileForEtcd());
   if (journal === undefined || hasEnded) return { outcome: "nothing_begun" };

@@ -3,19 +3,22 @@ import { dirname, join } from "node:path";
 import type { GrpcOptions } from "../../../front/etcd/protocol/grpc-client.ts";
 import { certificatesIn } from "../../../system/io/certificates.ts";
 import { type EtcdAccess, EtcdSource } from "../import/source.ts";
-import type { Configuration, EtcdFlags } from "./etcd-flags.ts";
+import type { EtcdFlags } from "./etcd-flags.ts";
 import { readPem } from "./tls-setup.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
 
 /** What the operator has named. The rest is looked for beside the configuration. */
 export type Login = Omit<EtcdAccess, "urls">;
 
-/** A client of the member with this configuration. Rejects with a ProgramError. */
-export async function sourceOf(
-  { flags }: Configuration,
-  login: Login,
-  options: GrpcOptions,
-): Promise<EtcdSource> {
+/** Adds the password that some installations leave among etcd's variables. */
+export function loginOf(given: Login, variables: ReadonlyMap<string, string> = new Map()): Login {
+  const root = variables.get("ETCD_ROOT_PASSWORD");
+  const [name, password] = variables.get("ETCDCTL_USER")?.split(/:(.*)/s) ?? (root ? ["root", root] : []);
+  return { ...given, user: given.user ?? (name && password ? { name, password } : undefined) };
+}
+
+/** A client of the member with these flags. Rejects with a ProgramError. */
+export async function sourceOf(flags: EtcdFlags, login: Login, options: GrpcOptions): Promise<EtcdSource> {
   const urls = ["advertise-client-urls", "listen-client-urls"]
     .flatMap((name) => flags.get(name)?.toLowerCase().split(",") ?? [])
     .map((url) => url.trim().replace(/\/\/(?:0\.0\.0\.0|\[::\])?:/, "//127.0.0.1:"))

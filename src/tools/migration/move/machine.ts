@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { chmod, mkdir, rename, rm } from "node:fs/promises";
+import { chmod, mkdir, rename, rm, rmdir } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -10,12 +10,14 @@ import { openClient } from "../../../client/open.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
-import { loadConfig } from "../../../node/settings/config.ts";
+import { type Config, loadConfig } from "../../../node/settings/config.ts";
+import { readInherited } from "../../../node/settings/inherited.ts";
 import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
 import { textIn } from "../../../system/files/text-file.ts";
 import { local, WholeFile } from "../../../system/files/whole-file.ts";
 import { readYaml } from "../../../system/files/yaml-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import type { Login } from "./live-etcd.ts";
 import { OFFER } from "./member-file.ts";
 import { endpointOf, PLANNED_MEMBER, type Plan, type PlannedMember } from "./plan-file.ts";
 import { execute, type Services } from "./services.ts";
@@ -69,7 +71,11 @@ export interface Move {
   readonly etcdConfig: string | undefined;
   /** How long another machine may be silent. */
   readonly patienceMs: number;
+  /** What a rehearsal shows to both stores, besides what it finds. */
+  readonly login: Login;
   readonly job: Job;
+  /** Tells the operator what to do next, while the command goes on. */
+  readonly say: (text: string) => void;
 }
 
 /** The files that a move changes on one machine. Methods reject with a ProgramError. */
@@ -136,13 +142,15 @@ export class Machine {
         else document.setIn(name.split("."), value);
       }
     const merged = problems.length === 0 ? document.toString({ lineWidth: 0 }) : (text ?? "");
-    loadConfig({
-      file: { path: this.#settingsPath, text: merged },
-      environment: {},
-      flags: {},
-      mayHaveCertificate: () => true,
-    });
+    this.configOf(merged);
     return merged;
+  }
+
+  /** Throws if kvd would refuse these settings. */
+  configOf(text: string): Config {
+    const file = { path: this.#settingsPath, text };
+    return loadConfig({ file, environment: {}, flags: {}, mayHaveCertificate: () => true, readInherited })
+      .config;
   }
 
   /** Writes a file that only root changes and the node may read. Null removes it. */
@@ -172,6 +180,24 @@ export class Machine {
     const kept = await setAside(data, `${data}.${timeStamp()}`);
     await this.writeSettings(settingsBefore);
     return kept;
+  }
+}
+
+/** Makes a directory for the duration of `use`, which gets the topmost one that was missing. */
+export async function inTemporary<Value>(
+  directory: string,
+  use: (made: string) => Promise<Value>,
+): Promise<Value> {
+  await local(directory, () => rm(directory, { recursive: true, force: true }));
+  const made =
+    (await local(directory, () => mkdir(directory, { recursive: true, mode: 0o700 }))) ?? directory;
+  try {
+    return await use(made);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+    // Another member's command may have put something there.
+    for (let at = dirname(directory); at.startsWith(made); at = dirname(at))
+      await rmdir(at).catch(() => undefined);
   }
 }
 

@@ -102,6 +102,13 @@ export class Meeting {
     this.#server = createServer({ ...TLS, pskCallback: () => options.secret }, answer);
   }
 
+  /** Rejects if this machine could not listen. */
+  static async tryPort(options: MeetingOptions): Promise<void> {
+    const meeting = new Meeting(options);
+    await meeting.#listen();
+    meeting.#server.close().closeAllConnections();
+  }
+
   /** Listens for the duration of `use`. The others learn of its end, and of its failure. */
   static async during<Value>(
     options: MeetingOptions,

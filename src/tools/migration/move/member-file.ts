@@ -115,9 +115,7 @@ export async function offerOf(
   const file = await openEtcdFile(databasePath(member));
   try {
     demandPlanned(plan, member, file);
-    const meta = [...(new BoltReader(file).bucket("meta") ?? [])];
-    const index = meta.find(({ key }) => key.toString() === "consistent_index")?.value;
-    const raftIndex = index?.length === 8 ? Number(index.readBigUInt64BE()) : 0;
+    const raftIndex = raftIndexOf(file);
     const entries = entriesAbove(raftIndex, logPath(member));
     const { index: logIndex = raftIndex, term: logTerm = 0 } = entries.at(-1) ?? {};
     const rows = entries.map(({ index, term, request }) => [index, term, request.toString("base64")]);
@@ -125,6 +123,12 @@ export async function offerOf(
   } finally {
     await file.close();
   }
+}
+
+export function raftIndexOf(file: ReadableFile): number {
+  const meta = [...(new BoltReader(file).bucket("meta") ?? [])];
+  const index = meta.find(({ key }) => key.toString() === "consistent_index")?.value;
+  return index?.length === 8 ? Number(index.readBigUInt64BE()) : 0;
 }
 
 export function choiceOf(offers: ReadonlyMap<string, Offer>): Choice {

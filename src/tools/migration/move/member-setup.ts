@@ -25,6 +25,23 @@ export function setupOf(flags: EtcdFlags, verdicts: readonly Verdict[]): Setup {
   };
 }
 
+/** The flags by which etcd serves and checks its clients as the member's settings say. */
+export function flagsOf({ settings }: PlannedMember): EtcdFlags {
+  const scheme = settings["tls.cert"] === undefined ? "http" : "https";
+  const flags = {
+    "listen-client-urls": settings["etcd.listen"] && `${scheme}://${settings["etcd.listen"]}`,
+    "cert-file": settings["tls.cert"],
+    "key-file": settings["tls.key"],
+    "trusted-ca-file": settings["tls.ca"],
+    "client-cert-auth": `${settings["etcd.client_cert"] === "required"}`,
+    "client-crl-file": settings["tls.crl"],
+    "client-cert-allowed-hostname": settings["tls.allowed_hosts"],
+  };
+  return new Map(
+    Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [[flag, value]])),
+  );
+}
+
 /** Guesses the flags of `other` from those of `known`: the same, with its own name and addresses. */
 export function assumedFlags(flags: EtcdFlags, known: EtcdMember, other: EtcdMember): EtcdFlags {
   const [from, to] = [known, other].map(({ peerURLs, clientURLs }) =>

@@ -6,12 +6,20 @@ import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
-import { type NodePlan, parseNodeFile, plannedMember } from "../../../node/settings/node-file.ts";
+import { planCluster } from "../../../node/settings/cluster-file.ts";
+import { newClusterSecrets, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
+import {
+  formatNodeFile,
+  type NodePlan,
+  parseNodeFile,
+  plannedMember,
+} from "../../../node/settings/node-file.ts";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
 import { parseYaml } from "../../../system/files/yaml-file.ts";
+import { newToken } from "../../../system/io/principal-token.ts";
 import { readPrivateFile } from "../../../system/io/private-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../system/io/system-random.ts";
 import { addressOfUrl } from "./verdicts.ts";
 
 export const PLAN_FILE = "plan.yaml";
@@ -71,6 +79,22 @@ export const endpointOf = (text: string): Address => present(parseEndpoint(text)
 
 export function formatPlan(body: PlanBody): string {
   return HEAD + stringify({ format: FORMAT, ...body }, { lineWidth: 0 });
+}
+
+/** The files of a new cluster, by name. It is encrypted if it has an `admin`. */
+export function clusterFiles(
+  planned: readonly PlannedMember[],
+  admin: string | undefined,
+): { readonly clusterId: Uint8Array; readonly files: ReadonlyMap<string, string> } {
+  const [crypto, random] = [new SystemCrypto(), new SystemRandom()];
+  const members = planned.map(({ name, endpoint }) => ({ name, ...endpointOf(endpoint) }));
+  if (admin !== undefined) return newClusterSecrets(members, { crypto, random, founder: newToken(admin) });
+  const { clusterId, genesis } = planCluster(members, random.bytes(32), crypto);
+  const files = genesis.members.map(
+    (member) =>
+      [nodeFileName(member), formatNodeFile({ clusterId, genesis, node: member.id }, crypto)] as const,
+  );
+  return { clusterId, files: new Map(files) };
 }
 
 /** Rejects with a ProgramError. */

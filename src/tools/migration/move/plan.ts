@@ -7,22 +7,19 @@ import { toHex } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Member } from "../../../front/etcd/protocol/messages.generated.ts";
-import { planCluster } from "../../../node/settings/cluster-file.ts";
-import { freeId, newClusterSecrets, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
-import { formatNodeFile } from "../../../node/settings/node-file.ts";
-import { newToken } from "../../../system/io/principal-token.ts";
-import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { freeId } from "../../../node/settings/cluster-secrets.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { receiveEtcdFile } from "../snapshot/etcd-file.ts";
 import { readEtcdStore } from "../snapshot/etcd-store.ts";
 import { ScratchFile } from "../snapshot/scratch-file.ts";
 import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-process.ts";
-import { type Login, sourceOf } from "./live-etcd.ts";
+import { type Login, loginOf, sourceOf } from "./live-etcd.ts";
 import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
 import { confirmed, formatRecord, readSource, recordName, unclearLines } from "./own-etcd.ts";
 import {
+  clusterFiles,
   endpointOf,
   formatPlan,
   PLAN_FILE,
@@ -190,7 +187,10 @@ async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" 
 
 /** The trial reads a snapshot as the move will read the real file, so it meets the same refusals. */
 async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, job: Job): Promise<LiveEtcd> {
-  const source = await sourceOf(own, login, { timeoutMs, signal: job.signal });
+  const source = await sourceOf(own.flags, loginOf(login, isObserved(own) ? own.variables : undefined), {
+    timeoutMs,
+    signal: job.signal,
+  });
   try {
     const cluster = await source.cluster();
     const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
@@ -292,25 +292,15 @@ function filesOf(
   known: Pick<PlanBody, "source" | "unit" | "ignored_flags" | "settings" | "members" | "is_encrypted">,
   etcd: LiveEtcd,
 ): ReadonlyMap<string, string> {
-  const [crypto, random] = [new SystemCrypto(), new SystemRandom()];
-  const members = known.members.map(({ name, endpoint }) => ({ name, ...endpointOf(endpoint) }));
-  const plain = () => {
-    const { clusterId, genesis } = planCluster(members, random.bytes(32), crypto);
-    const fileOf = ({ id }: (typeof genesis.members)[number]) =>
-      formatNodeFile({ clusterId, genesis, node: id }, crypto);
-    return {
-      clusterId,
-      files: new Map(genesis.members.map((member) => [nodeFileName(member), fileOf(member)])),
-    };
-  };
-  const { clusterId, files } = known.is_encrypted
-    ? newClusterSecrets(members, { crypto, random, founder: newToken(freeId(etcd.users)) })
-    : plain();
+  const { clusterId, files } = clusterFiles(
+    known.members,
+    known.is_encrypted ? freeId(etcd.users) : undefined,
+  );
   const ids = etcd.members.map(({ ID }) => idText(ID));
   const former = etcd.listedIds.filter((id) => !ids.includes(id));
   const plan = formatPlan({
     cluster_id: toHex(clusterId),
-    secret: toHex(random.bytes(32)),
+    secret: toHex(new SystemRandom().bytes(32)),
     etcd_member_ids: ids,
     ...(former.length > 0 && { etcd_former_ids: former }),
     etcd_revision: etcd.revision,

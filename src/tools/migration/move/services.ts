@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { hinted, localError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
@@ -43,6 +43,8 @@ export interface Services {
   /** Keeps each copy equal to its original while the node runs. False if nothing can do that here. */
   follow(originals: ReadonlyMap<string, string>): boolean;
   startNode(): Promise<void>;
+  /** Why the node has ended, if it has and nothing starts it again. */
+  lastWords(): string | undefined;
   restartNode(): Promise<void>;
   /** `keyFile` is undefined in a plain cluster. */
   startBackup(endpoint: string, keyFile: string | undefined): Promise<void>;
@@ -103,6 +105,7 @@ export function packagedServices(): Services {
       rmSync("/etc/kvd/first-start", { force: true });
       await systemctl("enable", "--now", "kvd.service", ...follower());
     },
+    lastWords: () => undefined,
     restartNode: () => systemctl("restart", "kvd.service"),
     async startBackup(endpoint, keyFile) {
       const key = keyFile === undefined ? "" : `KVD_KEY_FILE=${keyFile}\n`;
@@ -120,15 +123,18 @@ export function packagedServices(): Services {
   };
 }
 
-/** Everything lies in one directory, and runs in the background as this user. Nothing starts it again. */
-export function directoryServices(given: string): Services {
+/** Everything lies in one directory, and runs in the background as `owner`, or else as this user. Nothing starts it again. */
+export function directoryServices(given: string, owner?: string): Services {
   const directory = resolve(given);
   const at = (name: string): string => join(directory, name);
   const processOf = (name: string): ProcessIdentity | undefined =>
     existsSync(at(`${name}.pid`)) ? JSON.parse(readFileSync(at(`${name}.pid`), "utf8")) : undefined;
   const start = async (name: string, program: "kvd" | "kvadm", words: readonly string[]): Promise<void> => {
-    if (stateOf(processOf(name)) === "stopped")
-      writeFileSync(at(`${name}.pid`), JSON.stringify(startDaemon(words, at(`${name}.log`), program)));
+    if (stateOf(processOf(name)) !== "stopped") return;
+    // The directory has been handed over to the owner.
+    const { uid, gid } = statSync(directory);
+    const started = startDaemon(words, at(`${name}.log`), program, owner === undefined ? {} : { uid, gid });
+    writeFileSync(at(`${name}.pid`), JSON.stringify(started));
   };
   const stop = async (name: string): Promise<void> => {
     const running = processOf(name);
@@ -141,11 +147,16 @@ export function directoryServices(given: string): Services {
     dataDirectory: at("data"),
     backupDirectory: at("backup"),
     backupKey: at("backup.key"),
-    owner: undefined,
+    owner,
     logAdvice: `see ${at("kvd.log")}`,
     demandUsable: async () => undefined,
     follow: () => false,
     startNode,
+    lastWords() {
+      const started = processOf("kvd");
+      if (started === undefined || stateOf(started) !== "stopped") return undefined;
+      return readFileSync(at("kvd.log"), "utf8").trim().split("\n").at(-1);
+    },
     restartNode: () => stop("kvd").then(startNode),
     startBackup: (endpoint, keyFile) =>
       start("backup", "kvadm", [

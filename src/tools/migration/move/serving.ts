@@ -1,15 +1,14 @@
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { connect } from "node:net";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { showDuration } from "../../../system/text/duration.ts";
-import { type Move, type Origin, unsafe } from "./machine.ts";
+import { asAdmin, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
+import { accepts } from "./questions.ts";
 
 const LOOK_EVERY_MS = 100;
 const PAGE_MS = 30_000;
@@ -36,6 +35,12 @@ async function until({ job, patienceMs, machine }: Move, look: () => Promise<tru
       error instanceof KvdError ? error.message : Promise.reject(error),
     );
     if (missing === true) return;
+    const lastWords = machine.services.lastWords();
+    if (lastWords !== undefined)
+      throw new ProgramError(`the node has ended: ${lastWords}`, {
+        reason: "notApplied",
+        code: "not_serving",
+      });
     job.onProgress(undefined, "waiting until kvd serves");
     if (performance.now() - startMs < patienceMs) continue;
     const message = `after ${showDuration(patienceMs)}, ${missing}; ${machine.services.logAdvice}, and let the members reach each other's UDP port`;
@@ -50,31 +55,33 @@ export function untilServing(move: Move, client: Client): Promise<void> {
 }
 
 /**
- * Shows that the node has what etcd's file had, and that its door is open. A cluster is founded only by all of its
- * members, and its id depends on the file, so this also shows that all have started from that file.
+ * Starts the node, and shows that it has what etcd's file had, and that its door is open. A cluster is founded only by all of
+ * its members, and its id depends on the file, so this also shows that all have started from that file. Resolves to the
+ * moment at which the door served, by `performance.now`.
  */
-export async function verify(
-  move: Move,
-  client: Client,
-  member: PlannedMember,
-  origin: Origin,
-): Promise<void> {
+export async function startVerified(move: Move, member: PlannedMember, origin: Origin): Promise<number> {
+  await move.machine.services.startNode();
+  return asAdmin(move.plan, [member], async (client) => {
+    await untilOpen(move, client, member, origin);
+    const servedMs = performance.now();
+    await compareKeys(move, client, member, origin);
+    return servedMs;
+  });
+}
+
+async function untilOpen(move: Move, client: Client, member: PlannedMember, origin: Origin): Promise<void> {
   const { signal } = move.job;
   const endpoint = endpointOf(member.endpoint);
   await untilServing(move, client);
   const { clusterId } = await client.status(endpoint, { signal });
   if (toHex(clusterId) !== origin.clusterId)
     throw unsafe("foreign", `a node of another cluster answers at ${member.endpoint}`);
-  const { host, port } = endpointOf(member.settings["etcd.listen"] ?? "");
-  await until(move, async () => {
-    const socket = connect(port, host);
-    const isOpen = await once(socket, "connect").then(
-      () => true,
-      () => false,
-    );
-    socket.destroy();
-    return isOpen || `the door at port ${port} is closed`;
-  });
+  const door = endpointOf(member.settings["etcd.listen"] ?? "");
+  await until(move, async () => (await accepts(door)) || `the door at port ${door.port} is closed`);
+}
+
+async function compareKeys(move: Move, client: Client, member: PlannedMember, origin: Origin): Promise<void> {
+  const { signal } = move.job;
   move.job.onProgress(undefined, "kvd serves; comparing its keys with etcd's");
   try {
     // A store that nobody has written to has no revision to read at.

@@ -5,15 +5,17 @@ import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
-import { hinted, localError } from "../../../core/base/program-error.ts";
+import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { saveForEtcd } from "../snapshot/etcd-save.ts";
 import { NO_CHECKS, WOULD_ACCEPT } from "../snapshot/kvd-to-etcd.ts";
+import { differencesFromEtcd, trialMember } from "./back-rehearsal.ts";
 import {
   asAdmin,
+  inTemporary,
   type Journal,
   type Move,
   ownMember,
@@ -30,8 +32,8 @@ import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-f
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
 
-// The way back runs on every machine, with the meeting and the journal of the move (to-kvd.ts). Once all machines are
-// there, each closes its door. The first member then saves the cluster as a file of etcd, and each restores that with
+// The way back runs on every machine, with the meeting and the journal of the move (to-kvd.ts). Each machine rehearses
+// it first. Once all are there, each closes its door. The first member then saves the cluster as a file of etcd, and each restores that with
 // etcd's own tool. A machine stops its node only when etcd's directory is ready.
 
 const REQUEST_MS = 30_000;
@@ -42,6 +44,8 @@ export interface Returned {
   readonly member: PlannedMember;
   /** Where kvd's data directory is now; undefined if an earlier run has set it aside, or after a dry run. */
   readonly kept: string | undefined;
+  /** After a dry run: how long it took to make etcd's directory. */
+  readonly pauseMs?: number | undefined;
 }
 
 interface BackOptions {
@@ -69,12 +73,15 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
   const path = machine.fileForEtcd();
   const saver = present(members[0], "a cluster has a member").name;
   const saves = saver === member.name;
-  const check = () =>
-    journal === begun ? undefined : refuseLooser(move, journal, { tries: saves || isDryRun, force });
-  if (isDryRun) await check();
-  if (isDryRun || (journal.stage === "returned" && !existsSync(path))) return { member, kept: undefined };
+  const check = () => (journal === begun ? undefined : rehearse(move, journal, { restorer, force }));
+  const meetingOptions = meetingOf(move, members, member, "back to etcd");
+  if (isDryRun) {
+    await Meeting.tryPort(meetingOptions);
+    return { member, kept: undefined, pauseMs: await check() };
+  }
+  if (journal.stage === "returned" && !existsSync(path)) return { member, kept: undefined };
   try {
-    return await Meeting.during(meetingOf(move, members, member, "back to etcd"), async (meeting) => {
+    return await Meeting.during(meetingOptions, async (meeting) => {
       let { revision } = journal;
       if (journal.stage === "closed") {
         await check();
@@ -173,12 +180,38 @@ function returningMember({ members }: Plan, name: string, endpoint: string): Pla
   };
 }
 
-/** Rejects if etcd would let in someone whom kvd refuses. If it `tries` a file, it also reports what the conversion has to say. */
-async function refuseLooser(
+/**
+ * Takes the way back in a temporary directory while kvd serves, and returns how long that took. Without `force`, it rejects
+ * if etcd would treat a client differently.
+ */
+async function rehearse(
   move: Move,
-  { member, members }: Returning,
-  { tries, force }: { readonly tries: boolean; readonly force: boolean },
-): Promise<void> {
+  journal: Returning,
+  { restorer, force }: { readonly restorer: string; readonly force: boolean },
+): Promise<number> {
+  const { member } = journal;
+  const directory = join(member.data_dir, "rehearsal");
+  return inTemporary(directory, async () => {
+    const [path, trial, startMs] = [
+      join(directory, "etcd.db"),
+      await trialMember(member, directory),
+      performance.now(),
+    ];
+    const sink = await WholeFile.create(path, true);
+    const reasons = await saveChecked(move, journal, sink).finally(() => sink.abandon());
+    await restore(move, { member: trial, members: [trial] }, { restorer, path });
+    const pauseMs = performance.now() - startMs;
+    const ofFailure = (error: unknown) =>
+      force && error instanceof ProgramError ? [error.message] : Promise.reject(error);
+    reasons.push(...(await differencesFromEtcd(move, trial, restorer).catch(ofFailure)));
+    if (reasons.length > 0 && !force) throw hinted("looser", unsafe("looser", reasons.join("\n")));
+    for (const reason of reasons) move.job.onNote(reason);
+    return pauseMs;
+  });
+}
+
+/** Saves the cluster, and returns the ways in which etcd would let in someone whom kvd refuses. */
+async function saveChecked(move: Move, { member, members }: Returning, sink: Sink): Promise<string[]> {
   const reasons: string[] = [];
   await asAdmin(move.plan, members, async (client) => {
     const { measures } = await client.status(endpointOf(member.endpoint));
@@ -205,15 +238,9 @@ async function refuseLooser(
       note.includes(WOULD_ACCEPT) || (isChecking && note === NO_CHECKS)
         ? reasons.push(note)
         : move.job.onNote(note);
-    const nowhere = {
-      write: async () => undefined,
-      finish: async () => undefined,
-      abandon: async () => undefined,
-    };
-    if (tries) await saveTo(nowhere, client, { ...move, job: { ...move.job, onNote } });
+    await saveTo(sink, client, { ...move, job: { ...move.job, onNote } });
   });
-  if (reasons.length > 0 && !force) throw hinted("looser", unsafe("looser", reasons.join("\n")));
-  for (const reason of reasons) move.job.onNote(reason);
+  return reasons;
 }
 
 function saveTo(sink: Sink, client: Client, { machine, job }: Move): Promise<Saved> {
@@ -263,7 +290,7 @@ async function fetch(meeting: Meeting, saver: string, path: string): Promise<num
 /** Replaces the member's data. The old ones stay beside them, and each directory itself may be a mounted disk. */
 async function restore(
   { job }: Move,
-  { member, members }: Returning,
+  { member, members }: Pick<Returning, "member" | "members">,
   { restorer, path }: { readonly restorer: string; readonly path: string },
 ): Promise<void> {
   const file = await openEtcdFile(path);

@@ -1,45 +1,27 @@
-import { existsSync, statfsSync, statSync } from "node:fs";
-import { mkdir, rename, rm } from "node:fs/promises";
-import { networkInterfaces } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
-import { toHex } from "../../../core/base/bytes.ts";
-import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
-import type { NodePlan } from "../../../node/settings/node-file.ts";
-import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
-import { initDataDirectory } from "../../../node/storage/data-directory.ts";
-import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
-import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
-import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
-import { local, nearestDirectory } from "../../../system/files/whole-file.ts";
-import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { SystemRandom } from "../../../system/io/system-random.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
-import { formatBytes } from "../../monitor/status-table.ts";
 import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
-import { type EtcdStore, readEtcdStore } from "../snapshot/etcd-store.ts";
-import { stateFromEtcd } from "../snapshot/etcd-to-kvd.ts";
-import { ScratchFile } from "../snapshot/scratch-file.ts";
-import {
-  asAdmin,
-  type Journal,
-  type Move,
-  namesIn,
-  type Origin,
-  ownMember,
-  timeStamp,
-  unsafe,
-  withAdvice,
-} from "./machine.ts";
+import { type Journal, type Move, type Origin, ownMember, unsafe, withAdvice } from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
-import { choiceOf, databasePath, entriesOf, lockDatabase, type Offer, offerOf } from "./member-file.ts";
+import {
+  choiceOf,
+  databasePath,
+  entriesOf,
+  isStopped,
+  lockDatabase,
+  type Offer,
+  offerOf,
+} from "./member-file.ts";
+import { createNode, demandPorts, naming, type Prepared, prepare, scratchDirectoryOf } from "./node-setup.ts";
 import { keepRecord, type OwnEtcd, ownEtcd } from "./own-etcd.ts";
-import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
-import { digestOf, startBackup, verify } from "./serving.ts";
+import type { PlannedMember } from "./plan-file.ts";
+import { endRehearsal, type Rehearsed, rehearse, rehearsedText } from "./rehearsal.ts";
+import { RollCall } from "./roll-call.ts";
+import { startBackup, startVerified } from "./serving.ts";
 import { isEnabled, USUAL_UNIT } from "./systemd.ts";
-import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
-import { isEverywhere } from "./verdicts.ts";
 
 // The move replaces each member of etcd by a node of kvd on the same machine. One command runs on every machine, and
 // the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
@@ -47,42 +29,97 @@ import { isEverywhere } from "./verdicts.ts";
 // have started. Each machine records its stage in a journal, so a repeated command goes on where it stopped. etcd's files
 // are only read, so a move that is given up loses none of etcd's data.
 
-/** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
-const SPACE_FACTOR = 4;
-const INCARNATION_BYTES = 16;
-const BACKUP_FOLDER = /^\d{6,}-/;
+const LOOK_EVERY_MS = 100;
+const CALL_EVERY_MS = 300;
 
 export interface Moved {
   readonly member: PlannedMember;
   /** Undefined after a dry run. */
-  readonly origin: Origin | undefined;
-}
-
-/** A machine that has passed its checks. */
-interface Prepared {
-  readonly member: PlannedMember;
-  readonly node: NodePlan;
-  readonly tls: TlsSetup;
-  readonly settings: string;
-  readonly settingsBefore: string | null;
+  readonly origin?: Origin;
+  /** Only after a dry run, and only if the node has not been made yet. */
+  readonly rehearsed?: Rehearsed;
 }
 
 type Started = Extract<Journal, { stage: "started" | "moved" }>;
+type Place = Pick<OwnEtcd, "member" | "unit">;
 
-/** This machine's part in the move. A `dry-run` only checks it; `wait` first waits for etcd to stop. Rejects with a ProgramError. */
+/**
+ * This machine's part in the move. A `dry-run` only rehearses it. `wait` does that first if etcd still runs, and then waits for
+ * etcd to stop. Rejects with a ProgramError.
+ */
 export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): Promise<Moved> {
   const { plan, machine } = move;
   await machine.services.demandUsable();
   const journal = resumable(move);
-  const { member, unit } =
-    journal !== undefined && journal.stage !== "restoring"
-      ? { member: journal.member, unit: plan.unit }
-      : await ownOf(move, mode === "dry-run");
-  if (journal?.stage === "moved")
-    return mode === "dry-run" ? { member, origin: undefined } : finish(move, journal);
-  const next = journal?.stage === "started" ? journal : await prepare(move, member, journal);
-  if (mode === "dry-run") return { member, origin: undefined };
-  const unlock = await lockStopped(move, { member, unit }, mode === "wait");
+  if (journal !== undefined && journal.stage !== "restoring") {
+    const { member } = journal;
+    if (mode === "dry-run") return { member };
+    if (journal.stage === "moved") return finish(move, journal);
+    return meet(move, journal, await lockStopped(move, { member, unit: plan.unit }, mode === "wait"));
+  }
+  const check = async () => {
+    const own = await ownOf(move, mode === "dry-run");
+    const prepared = await prepare(move, own.member, journal);
+    await demandPorts(prepared, own.running);
+    return [own, prepared] as const;
+  };
+  let [own, prepared] = await check();
+  const { member } = own;
+  const isRehearsing = mode === "wait" && !isStopped(member);
+  const rehearsed = await RollCall.during(plan, member, async (call) => {
+    await endRehearsal(machine);
+    if (isRehearsing) await rehearseUntilStop(move, own, prepared, call);
+    return mode === "dry-run" ? rehearse(move, own, prepared, call) : undefined;
+  });
+  if (rehearsed !== undefined) return { member, rehearsed };
+  // The wait may have been long.
+  if (isRehearsing) [own, prepared] = await check();
+  return meet(move, prepared, await lockStopped(move, own, mode === "wait"));
+}
+
+/** Says when all machines are ready. If etcd is stopped before that, the outage has begun, and the move must not wait. */
+async function rehearseUntilStop(
+  move: Move,
+  own: OwnEtcd,
+  prepared: Prepared,
+  call: RollCall,
+): Promise<void> {
+  const { job, say } = move;
+  const stop = new AbortController();
+  const signal = AbortSignal.any([job.signal, stop.signal]);
+  const looking = setInterval(() => isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
+  try {
+    const rehearsed = await rehearse({ ...move, job: { ...job, signal } }, own, prepared, call);
+    call.isReady = true;
+    say(rehearsedText(own.member, rehearsed));
+    for (let told = ""; ; await pause(CALL_EVERY_MS, signal)) {
+      const missing = [...(await call.others(signal))].flatMap(([{ name }, state]) =>
+        state === "ready" ? [] : name,
+      );
+      const text = `do not stop etcd yet: this command has not rehearsed on ${missing.join(", ")}`;
+      if (missing.length === 0) break;
+      if (text !== told) say(text);
+      told = text;
+    }
+    say(
+      `all machines are ready: stop etcd on each now, here with ${(await starterOf(move, own))?.remedy ?? "SIGTERM"}`,
+    );
+    for (;;) await pause(LOOK_EVERY_MS, signal);
+  } catch (error) {
+    const isGone = error instanceof ProgramError && error.code === "etcd_unavailable";
+    if (job.signal.aborted || !(isGone || stop.signal.aborted)) throw error;
+    if (!call.isReady)
+      job.onNote(`the rehearsal was given up, because ${isGone ? error.message : "etcd has stopped"}`);
+    while (!stop.signal.aborted) await pause(LOOK_EVERY_MS, job.signal);
+  } finally {
+    clearInterval(looking);
+  }
+}
+
+/** `unlock` releases the member's file. */
+async function meet(move: Move, next: Prepared | Started, unlock: () => void): Promise<Moved> {
+  const { plan, machine } = move;
+  const { member } = next;
   try {
     return await Meeting.during(meetingOf(move, plan.members, member, "to kvd"), async (meeting) => {
       const { offer, log } = await naming(databasePath(member), () => offerOf(plan, member));
@@ -148,78 +185,29 @@ function resumable({ plan, machine }: Move): Extract<Journal, { stage: "restorin
   );
 }
 
-/** Checks all that can be checked while etcd runs, and changes nothing. */
-async function prepare(
-  { plan, machine }: Move,
-  member: PlannedMember,
-  begun: Journal | undefined,
-): Promise<Prepared> {
-  const { backupKey } = machine.services;
-  const node = readNodeFile(plan, member);
-  const directory = machine.dataDirectory();
-  if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
-    throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
-  lockDatabase(member)?.();
-  const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
-  const { bavail, bsize } = statfsSync(nearestDirectory(directory));
-  if (bavail * bsize < neededBytes) {
-    const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
-    throw localError("no_space", message);
-  }
-  const tls = await tlsSetupOf(settingsHere(member), machine.services);
-  const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
-  const settingsBefore = begun === undefined ? machine.settingsText() : begun.settingsBefore;
-  const settings = machine.settingsWith(settingsBefore, {
-    ...(plan.is_encrypted ? { security: "encrypted", backup_key: backupKey } : { security: "plain" }),
-    ...(!isAlone && { "http.listen": "off" }),
-    ...plan.settings,
-    ...tls.settings,
-  });
-  return { member, node, tls, settings, settingsBefore };
-}
-
-/** Leaves out an advertised address that the node finds by itself, so that it follows a change of the node's address. */
-function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["settings"] {
-  const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
-    list?.some(({ family }) => family === "IPv6"),
-  );
-  const { "etcd.advertise": advertised, ...rest } = settings;
-  const door = endpointOf(settings["etcd.listen"] ?? endpoint);
-  const host = isEverywhere(door) ? endpointOf(endpoint).host : door.host;
-  const needed = Object.entries(advertised === formatEndpoint({ ...door, host }) ? rest : settings);
-  return Object.fromEntries(
-    needed.map(([name, value]) => [name, hasIpv6 ? value : value.replace(/^\[::\]:/, "0.0.0.0:")]),
-  );
-}
-
-/** Members on one machine cannot all have the usual port for HTTP. */
-function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
-  const hostOf = ({ endpoint }: PlannedMember): string =>
-    endpointOf(endpoint).host.replace(/^127\..*/, "127");
-  return hostOf(one) === hostOf(other);
-}
-
 /** Locks the member's file once etcd has ended, and nothing would start it again. */
-async function lockStopped(
-  { plan, machine, job }: Move,
-  { member, unit = machine.services.owner && USUAL_UNIT }: Pick<OwnEtcd, "member" | "unit">,
-  waits: boolean,
-): Promise<() => void> {
-  const { source = "" } = plan;
-  const obstacle = async (): Promise<string | undefined> => {
-    if (basename(dirname(source)) === "manifests" && existsSync(source))
-      return `the kubelet runs etcd: mv ${source} ${dirname(dirname(source))}/`;
-    const isStarting = unit !== undefined && (await isEnabled(unit));
-    return isStarting ? `etcd starts with this machine: systemctl disable --now ${unit}` : undefined;
-  };
-  for (; ; await pause(100, job.signal)) {
-    const reason = await obstacle();
-    const unlock = reason === undefined ? lockDatabase(member) : undefined;
+async function lockStopped(move: Move, place: Place, waits: boolean): Promise<() => void> {
+  for (; ; await pause(LOOK_EVERY_MS, move.job.signal)) {
+    const starter = await starterOf(move, place);
+    const unlock = starter === undefined ? lockDatabase(place.member) : undefined;
     if (unlock !== undefined) return unlock;
-    const why = reason ?? "etcd runs on this machine: stop it with SIGTERM";
+    const why = starter
+      ? `${starter.what}: ${starter.remedy}`
+      : "etcd runs on this machine: stop it with SIGTERM";
     if (!waits) throw hinted("wait", unsafe("etcd_runs", `${why}; then repeat the command`));
-    job.onProgress(undefined, `waiting, because ${why}`);
+    move.job.onProgress(undefined, `waiting, because ${why}`);
   }
+}
+
+/** What would start etcd again, and the command that prevents it. */
+async function starterOf(
+  { plan: { source = "" }, machine }: Move,
+  { unit = machine.services.owner && USUAL_UNIT }: Place,
+) {
+  if (basename(dirname(source)) === "manifests" && existsSync(source))
+    return { what: "the kubelet runs etcd", remedy: `mv ${source} ${dirname(dirname(source))}/` };
+  if (unit === undefined || !(await isEnabled(unit))) return undefined;
+  return { what: "etcd starts with this machine", remedy: `systemctl disable --now ${unit}` };
 }
 
 async function restoreTogether(
@@ -228,7 +216,7 @@ async function restoreTogether(
   prepared: Prepared,
   { offer, log }: { readonly offer: Offer; readonly log: Buffer },
 ): Promise<Started> {
-  const { plan, machine, job } = move;
+  const { plan, machine } = move;
   const { member, settingsBefore } = prepared;
   const choice = choiceOf(await meeting.gather("stopped etcd and begun the move", (note) => note.offer));
   const from = choice.file;
@@ -236,101 +224,26 @@ async function restoreTogether(
     choice.log === member.name ? log : await buffer(meeting.fetch(choice.log, "log")),
     choice,
   );
-  const scratchDirectory = nearestDirectory(dirname(machine.dataDirectory()));
-  const begun = { plan: plan.cluster_id, member, settingsBefore };
-  const origin = await naming(`the file of ${from}`, async () => {
+  const { origin } = await naming(`the file of ${from}`, async () => {
     const file = await (from === member.name
       ? openEtcdFile(databasePath(member))
-      : receiveEtcdFile(meeting.fetch(from), scratchDirectory));
-    return ScratchFile.during(scratchDirectory, async (scratch) => {
-      const store = await readEtcdStore(file, scratch, job, entries);
-      store.census.demandFit();
-      if (store.keys.revision < plan.etcd_revision)
-        throw unsafe(
-          "old_file",
-          `the newest file, that of ${from}, ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} ` +
-            "when the plan was made: these are old copies of its directories",
-        );
-      await machine.record({ ...begun, stage: "restoring" });
-      return { from, ...(await createNode(move, prepared, store)) };
-    }).finally(() => file.close());
+      : receiveEtcdFile(meeting.fetch(from), scratchDirectoryOf(move)));
+    return createNode(move, prepared, { from, file, entries }).finally(() => file.close());
   });
   meeting.tell({ restored: origin.hash });
   const hashes = await meeting.gather("restored the file", (note) => note.restored);
   const others = [...hashes].flatMap(([name, hash]) => (hash === origin.hash ? [] : name));
   if (others.length > 0)
     throw unsafe("other_file", `${others.join(", ")} restored another file than the newest, that of ${from}`);
-  const started = { ...begun, stage: "started", offer, origin } as const;
+  const started = { plan: plan.cluster_id, member, settingsBefore, stage: "started", offer, origin } as const;
   await machine.record(started);
   return started;
 }
 
-async function createNode(
-  { machine, job }: Move,
-  prepared: Prepared,
-  store: EtcdStore,
-): Promise<Omit<Origin, "from">> {
-  const { keys, genesis, node } = prepared.node;
-  const crypto = new SystemCrypto();
-  const directory = machine.dataDirectory();
-  const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
-  const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
-  // Only an earlier attempt can have left these, and its node has never run.
-  for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
-  await initDataDirectory(
-    directory,
-    { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
-    crypto,
-    { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
-  ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
-  await machine.handOver(directory);
-  const { copies, pem } = prepared.tls;
-  for (const [path, { content }] of copies) await machine.write(path, content);
-  const originals = new Map([...copies].map(([path, { original }]) => [path, original]));
-  if (originals.size > 0 && !machine.services.follow(originals))
-    for (const [path, original] of originals)
-      job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
-  if (pem !== undefined) job.onNote("kubeadm no longer renews the door's certificate: kvadm cert renew does");
-  await machine.writeSettings(prepared.settings);
-  await setAsideBackup(machine.services.backupDirectory);
-  return {
-    hash: toHex(store.hash),
-    clusterId: toHex(clusterId),
-    revision: store.keys.revision,
-    keys: store.census.keys,
-    digest: await digestOf(store.keys.current("hashed")),
-  };
-}
-
-/** A backup continues only its own cluster. The directory itself may be a mounted disk. */
-async function setAsideBackup(directory: string): Promise<void> {
-  const earlier = join(directory, `before-${timeStamp()}`);
-  for (const name of namesIn(directory).filter((one) => BACKUP_FOLDER.test(one)))
-    await local(earlier, async () => {
-      await mkdir(earlier, { recursive: true });
-      await rename(join(directory, name), join(earlier, name));
-    });
-}
-
 async function finish(move: Move, journal: Started): Promise<Moved> {
   const { member, origin } = journal;
-  await move.machine.services.startNode();
-  await asAdmin(move.plan, [member], (client) => verify(move, client, member, origin));
+  await startVerified(move, member, origin);
   await startBackup(move, member);
   await move.machine.record({ ...journal, stage: "moved" });
   return { member, origin };
-}
-
-/** Says which file a damage is in. */
-async function naming<Value>(file: string, read: () => Promise<Value>): Promise<Value> {
-  try {
-    return await read();
-  } catch (error) {
-    if (!(error instanceof SnapshotFileError)) throw error;
-    throw new ProgramError(`${file}: ${error.message}`, {
-      reason: "unhealthy",
-      code: error.code,
-      cause: error,
-    });
-  }
 }

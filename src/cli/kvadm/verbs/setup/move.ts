@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { DEFAULT_PORT } from "../../../../client/endpoint-text.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
 import { shortened } from "../../../../system/text/shortened.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import type { Aborted } from "../../../../tools/migration/move/abort.ts";
@@ -11,6 +12,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { namedTimeoutOf } from "../../../shared/session/session.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
@@ -38,7 +40,8 @@ const MACHINE_OPTIONS = {
     type: "string",
     describe: "this machine's configuration of etcd, in place of what the plan says",
   },
-  "dry-run": { type: "boolean", describe: "only check this machine, without an outage" },
+  "dry-run": { type: "boolean", describe: "only rehearse on this machine, without an outage" },
+  ...ETCD_LOGIN_OPTIONS,
 } as const;
 
 const planCommand: Command = {
@@ -78,12 +81,18 @@ const runCommand: Command = {
   positionals: PLAN,
   options: {
     ...MACHINE_OPTIONS,
-    wait: { type: "boolean", describe: "wait until etcd has stopped" },
-    ignore: { type: "string", describe: "move although these flags are blocking: FLAG[,FLAG...]" },
+    wait: { type: "boolean", describe: "rehearse while etcd runs, say when to stop it, and wait for that" },
+    ignore: {
+      type: "string",
+      describe: "move although these flags or differences are blocking: NAME[,NAME...]",
+    },
   },
   examples: [
-    ["$0 move run prod --dry-run", "while etcd runs"],
-    ["$0 move run prod --wait", "repeat it on all machines if it fails"],
+    [
+      "$0 move run prod --dry-run",
+      "while etcd runs: start a trial node, and compare its answers with etcd's",
+    ],
+    ["$0 move run prod --wait", "on all machines; repeat it if it fails"],
     ["$0 move run prod --timeout 10m", "wait longer than 2m for the other machines"],
   ],
   run: toKvd,
@@ -105,7 +114,7 @@ const backCommand: Command = {
   options: {
     ...MACHINE_OPTIONS,
     etcdutl: { type: "string", describe: "etcd's program etcdutl [that of the PATH]" },
-    force: { type: "boolean", describe: "go back even if etcd would let in someone whom kvd refuses" },
+    force: { type: "boolean", describe: "go back even if etcd would treat a client differently" },
   },
   examples: [["$0 move back prod", "then start etcd on every machine"]],
   run: toEtcd,
@@ -220,7 +229,7 @@ function nextSteps({ configurations, problems, files }: SiteReport, directory: s
   if (directory === undefined) return "nothing blocks the move; write its plan with --out DIR\n";
   return [
     `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,
-    `then, on each machine: stop etcd for good, and run kvadm move run ${directory} --wait\n`,
+    `then run kvadm move run ${directory} --wait on each machine: it rehearses, and says when to stop etcd\n`,
   ];
 }
 
@@ -230,6 +239,7 @@ async function onMachine<Value>(
   work: (move: Move) => Promise<Value>,
 ): Promise<readonly [Value, Plan]> {
   const { args } = run;
+  const { etcdLoginOf } = await import("./etcd-options.ts");
   const { readPlan } = await import("../../../../tools/migration/move/plan-file.ts");
   const { Machine } = await import("../../../../tools/migration/move/machine.ts");
   const { directoryServices, packagedServices } = await import(
@@ -243,20 +253,37 @@ async function onMachine<Value>(
     node: args.optionalText("node"),
     etcdConfig: args.optionalPath("etcd-config"),
     patienceMs: namedTimeoutOf(run) ?? PATIENCE_MS,
+    login: await etcdLoginOf(run),
   };
   const consequence = "repeat the command on all machines, or run kvadm move abort";
-  return [await runJob(run, consequence, (job) => work({ ...move, job })), move.plan];
+  const value = await runJob(run, consequence, (job, clearProgress) => {
+    const say = (text: string): void => {
+      clearProgress();
+      print(run, { note: `${text}\n` });
+    };
+    return work({ ...move, job, say });
+  });
+  return [value, move.plan];
 }
 
 async function toKvd(run: Run): Promise<Result> {
   const { moveToKvd } = await import("../../../../tools/migration/move/to-kvd.ts");
+  const { rehearsedText } = await import("../../../../tools/migration/move/rehearsal.ts");
   const mode = (["dry-run", "wait"] as const).find((flag) => run.args.flag(flag)) ?? "now";
-  const [{ member, origin, backup }, plan] = await onMachine(run, async (move) => ({
+  const [{ member, origin, rehearsed, backup }, plan] = await onMachine(run, async (move) => ({
     ...(await moveToKvd(move, mode)),
     backup: move.machine.services.backupDirectory,
   }));
   const json = { dry_run: origin === undefined, node: member.name, settings: member.settings };
-  if (origin === undefined) return { kind: "move_run", json, text: `${member.name} is ready for the move\n` };
+  if (origin === undefined)
+    return {
+      kind: "move_run",
+      json: { ...json, pause_ms: rehearsed ? Math.round(rehearsed.pauseMs) : null },
+      text: [
+        rehearsed ? `${rehearsedText(member, rehearsed)}\n` : "",
+        `${member.name} is ready for the move\n`,
+      ],
+    };
   const { from, keys, revision, hash, clusterId } = origin;
   const key = plan.is_encrypted ? ` --key-file ${join(plan.directory, "admin.key")}` : "";
   return {
@@ -298,11 +325,15 @@ async function toEtcd(run: Run): Promise<Result> {
     isDryRun: run.args.flag("dry-run"),
     force: run.args.flag("force"),
   };
-  const [{ member, kept }] = await onMachine(run, (move) => moveToEtcd(move, options));
+  const [{ member, kept, pauseMs = 0 }] = await onMachine(run, (move) => moveToEtcd(move, options));
   const { name, etcd_name, peer_url, data_dir } = member;
   const json = { dry_run: options.isDryRun, node: name, etcd_name, peer_url, data_dir, kept: kept ?? null };
   if (options.isDryRun)
-    return { kind: "move_back", json, text: `${name} is ready to go back, into ${data_dir}\n` };
+    return {
+      kind: "move_back",
+      json: { ...json, pause_ms: Math.round(pauseMs) },
+      text: `${name} is ready to go back, into ${data_dir}; making that directory takes about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}\n`,
+    };
   return {
     kind: "move_back",
     json,

@@ -1,0 +1,107 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { hinted, localError } from "../../../core/base/program-error.ts";
+import { tlsOf } from "../../../node/settings/tls-config.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { freePorts } from "../../dev/ports.ts";
+import type { Move } from "./machine.ts";
+import { flagsOf } from "./member-setup.ts";
+import type { PlannedMember } from "./plan-file.ts";
+import { accepts, callersOf, differencesOf } from "./questions.ts";
+import { execute } from "./services.ts";
+import { isEverywhere } from "./verdicts.ts";
+
+// The way back is rehearsed while kvd serves: a real etcd starts from the restored file, alone, on spare ports of loopback,
+// and with the member's checks of clients. Both stores then get the same questions (questions.ts).
+
+const LOOK_EVERY_MS = 50;
+const LAST_WORDS_MAX = 400;
+
+/** The member as it runs in the rehearsal. */
+export async function trialMember(member: PlannedMember, directory: string): Promise<PlannedMember> {
+  const [client, peer] = await freePorts(2, "tcp");
+  const settings = { ...member.settings, "etcd.listen": `127.0.0.1:${client}` };
+  return {
+    ...member,
+    settings,
+    data_dir: directory,
+    wal_dir: undefined,
+    peer_url: `http://127.0.0.1:${peer}`,
+  };
+}
+
+/** Starts etcd as the `trial` member, and describes where it differs from kvd. Rejects with a ProgramError if it does not start. */
+export async function differencesFromEtcd(
+  { machine, login, job, patienceMs }: Move,
+  trial: PlannedMember,
+  restorer: string,
+): Promise<readonly string[]> {
+  const beside = join(dirname(restorer), "etcd");
+  const program = restorer.includes("/") && existsSync(beside) ? beside : "etcd";
+  const config = machine.configOf(machine.settingsText() ?? "");
+  const door = config.etcd;
+  if (door === undefined || !(await execute(program, ["--version"], "").catch(() => ""))) {
+    job.onNote(
+      `${door ? "etcd is not on the PATH" : "the door is closed"}, so the answers of etcd and kvd were not compared`,
+    );
+    return [];
+  }
+  const flags = flagsOf(trial);
+  const url = new URL(flags.get("listen-client-urls") ?? "");
+  const own = {
+    name: trial.etcd_name,
+    "data-dir": trial.data_dir,
+    "advertise-client-urls": url.origin,
+    "listen-peer-urls": trial.peer_url,
+  };
+  const quick = { "heartbeat-interval": 10, "election-timeout": 100, "quota-backend-bytes": -1 };
+  const words = [...flags, ...Object.entries({ ...own, ...quick })].map(
+    ([flag, value]) => `--${flag}=${value}`,
+  );
+  const etcd = spawn(program, words, {
+    env: { PATH: process.env["PATH"] },
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  const ended = once(etcd, "close");
+  let said = "";
+  etcd.stderr.on("data", (piece) => {
+    said = `${said}${piece}`.slice(-64 * LAST_WORDS_MAX);
+  });
+  const ports = {
+    etcd: { host: url.hostname, port: Number(url.port), isTls: url.protocol === "https:" },
+    kvd: {
+      ...door.listen,
+      ...(isEverywhere(door.listen) && { host: "127.0.0.1" }),
+      isTls: !door.isPlain && tlsOf(config) !== undefined,
+    },
+  };
+  try {
+    for (
+      const startMs = performance.now();
+      !(await accepts(ports.etcd));
+      await pause(LOOK_EVERY_MS, job.signal)
+    )
+      if (etcd.stderr.closed || performance.now() - startMs > patienceMs) {
+        const last =
+          said.split("\n").findLast((line) => /fatal|panic|"error"| [CE] \| /.test(line)) ?? said.trim();
+        throw hinted(
+          "etcdConfig",
+          localError(
+            "etcd_start",
+            `etcd does not start: ${last.slice(0, LAST_WORDS_MAX)}; mend its configuration, or name it`,
+          ),
+        );
+      }
+    const ofScheme =
+      ports.etcd.isTls === ports.kvd.isTls
+        ? []
+        : [`only ${ports.kvd.isTls ? "kvd" : "etcd"} serves with TLS`];
+    const differences = await differencesOf(ports, callersOf(flags, login), [], job);
+    return [...ofScheme, ...differences.map(({ text }) => text)];
+  } finally {
+    etcd.kill("SIGKILL");
+    await ended;
+  }
+}

@@ -1,0 +1,245 @@
+import { once } from "node:events";
+import { statfsSync, statSync } from "node:fs";
+import { mkdir, rename, rm } from "node:fs/promises";
+import { createServer } from "node:net";
+import { networkInterfaces } from "node:os";
+import { dirname, join } from "node:path";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { localError, ProgramError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import type { AuthStore } from "../../../front/etcd/services/auth-store.ts";
+import type { Config } from "../../../node/settings/config.ts";
+import type { NodePlan } from "../../../node/settings/node-file.ts";
+import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
+import { initDataDirectory } from "../../../node/storage/data-directory.ts";
+import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
+import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
+import { local, nearestDirectory } from "../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../system/io/system-random.ts";
+import { formatBytes } from "../../monitor/status-table.ts";
+import type { EtcdFile } from "../snapshot/etcd-file.ts";
+import type { LogEntry } from "../snapshot/etcd-log.ts";
+import { type EtcdStore, readEtcdStore } from "../snapshot/etcd-store.ts";
+import { stateFromEtcd } from "../snapshot/etcd-to-kvd.ts";
+import { ScratchFile } from "../snapshot/scratch-file.ts";
+import { listeningSockets, type Observed } from "./etcd-process.ts";
+import { type Journal, type Move, namesIn, type Origin, timeStamp, unsafe } from "./machine.ts";
+import { databasePath, isStopped, lockDatabase } from "./member-file.ts";
+import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
+import { digestOf } from "./serving.ts";
+import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
+import { isEverywhere } from "./verdicts.ts";
+
+// The steps that make a node of a member. The move and its rehearsal both take them.
+
+/** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
+const SPACE_FACTOR = 4;
+const INCARNATION_BYTES = 16;
+const BACKUP_FOLDER = /^\d{6,}-/;
+
+/** A machine that has passed its checks. */
+export interface Prepared {
+  readonly member: PlannedMember;
+  readonly node: NodePlan;
+  readonly tls: TlsSetup;
+  readonly settings: string;
+  readonly settingsBefore: string | null;
+  readonly config: Config;
+}
+
+/** etcd's data: the file of the member `from`, and the entries of the log that follow it. */
+interface Data {
+  readonly from: string;
+  readonly file: EtcdFile;
+  readonly entries: readonly LogEntry[];
+}
+
+/** Checks the machine, and changes nothing. Rejects with a ProgramError. */
+export async function prepare(
+  { plan, machine }: Move,
+  member: PlannedMember,
+  begun: Journal | undefined,
+): Promise<Prepared> {
+  const { backupKey } = machine.services;
+  const node = readNodeFile(plan, member);
+  const directory = machine.dataDirectory();
+  if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
+    throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
+  lockDatabase(member)?.();
+  const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
+  const { bavail, bsize } = statfsSync(nearestDirectory(directory));
+  if (bavail * bsize < neededBytes) {
+    const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
+    throw localError("no_space", message);
+  }
+  const tls = await tlsSetupOf(settingsHere(member), machine.services);
+  const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
+  const settingsBefore = begun === undefined ? machine.settingsText() : begun.settingsBefore;
+  const settings = machine.settingsWith(settingsBefore, {
+    ...(plan.is_encrypted ? { security: "encrypted", backup_key: backupKey } : { security: "plain" }),
+    ...(!isAlone && { "http.listen": "off" }),
+    ...plan.settings,
+    ...tls.settings,
+  });
+  return { member, node, tls, settings, settingsBefore, config: machine.configOf(settings) };
+}
+
+/** Leaves out an advertised address that the node finds by itself, so that it follows a change of the node's address. */
+function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["settings"] {
+  const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
+    list?.some(({ family }) => family === "IPv6"),
+  );
+  const { "etcd.advertise": advertised, ...rest } = settings;
+  const door = endpointOf(settings["etcd.listen"] ?? endpoint);
+  const host = isEverywhere(door) ? endpointOf(endpoint).host : door.host;
+  const needed = Object.entries(advertised === formatEndpoint({ ...door, host }) ? rest : settings);
+  return Object.fromEntries(
+    needed.map(([name, value]) => [name, hasIpv6 ? value : value.replace(/^\[::\]:/, "0.0.0.0:")]),
+  );
+}
+
+/** Members on one machine cannot all have the usual port for HTTP. */
+function sharesLoopback(one: PlannedMember, other: PlannedMember): boolean {
+  const hostOf = ({ endpoint }: PlannedMember): string =>
+    endpointOf(endpoint).host.replace(/^127\..*/, "127");
+  return hostOf(one) === hostOf(other);
+}
+
+/** The node's TCP ports by their settings. One that is off has no address. */
+export function listenersOf({ etcd, http }: Config): readonly (readonly [string, Address | undefined])[] {
+  return Object.entries({
+    "etcd.listen": etcd?.listen,
+    "etcd.metrics_listen": etcd?.metricsListen,
+    "http.listen": http?.listen,
+  });
+}
+
+/** Rejects with a ProgramError unless each of these ports is free, or will be once etcd has stopped. */
+export async function demandPorts(
+  { member, config }: Prepared,
+  running: Observed | undefined,
+): Promise<void> {
+  // A container's ports are held for it by other programs.
+  const known = running?.process.hasOwnNetwork === false ? running.sockets : undefined;
+  const others = listeningSockets("self", "others").filter(
+    (one) => known?.some(({ host, port }) => host === one.host && port === one.port) === false,
+  );
+  for (const [setting, address] of listenersOf(config)) {
+    if (address === undefined) continue;
+    const meets = (one: Address) =>
+      one.port === address.port && (one.host === address.host || isEverywhere(one) || isEverywhere(address));
+    const isEtcds = !isStopped(member) && (known?.some(meets) ?? setting !== "http.listen");
+    const code =
+      isEtcds && others.some(meets)
+        ? "EADDRINUSE"
+        : await bindFailure(isEtcds ? { ...address, port: 0 } : address);
+    if (code === undefined) continue;
+    const remedy =
+      setting === "http.listen" ? "or set another http.listen in kvd.yaml" : "or change etcd's URLs";
+    throw localError(
+      "port",
+      `kvd cannot listen at ${formatEndpoint(address)} for ${setting}: ${code}; free that address, ${remedy}`,
+    );
+  }
+}
+
+/** The system's code, unless one can listen there. */
+async function bindFailure(address: Address): Promise<string | undefined> {
+  const server = createServer((socket) => socket.destroy());
+  try {
+    await once(server.listen(address), "listening");
+    await once(server.close(), "close");
+    return undefined;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code;
+  }
+}
+
+/** Writes the node's directory and settings. Rejects with a ProgramError. */
+export function createNode(
+  move: Move,
+  prepared: Prepared,
+  { from, file, entries }: Data,
+): Promise<{ readonly origin: Origin; readonly auth: AuthStore }> {
+  const { plan, machine, job } = move;
+  return ScratchFile.during(scratchDirectoryOf(move), async (scratch) => {
+    const store = await readEtcdStore(file, scratch, job, entries);
+    store.census.demandFit();
+    if (store.keys.revision < plan.etcd_revision)
+      throw unsafe(
+        "old_file",
+        `the newest file, that of ${from}, ends at revision ${store.keys.revision}, but etcd had ${plan.etcd_revision} ` +
+          "when the plan was made: these are old copies of its directories",
+      );
+    const { member, settingsBefore } = prepared;
+    await machine.record({ plan: plan.cluster_id, member, settingsBefore, stage: "restoring" });
+    return { origin: { from, ...(await writeNode(move, prepared, store)) }, auth: store.auth };
+  });
+}
+
+export const scratchDirectoryOf = ({ machine }: Move): string =>
+  nearestDirectory(dirname(machine.dataDirectory()));
+
+async function writeNode(
+  { machine, job }: Move,
+  prepared: Prepared,
+  store: EtcdStore,
+): Promise<Omit<Origin, "from">> {
+  const { keys, genesis, node } = prepared.node;
+  const crypto = new SystemCrypto();
+  const directory = machine.dataDirectory();
+  const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
+  const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
+  // Only an earlier attempt can have left these, and its node has never run.
+  for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
+  await initDataDirectory(
+    directory,
+    { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
+    crypto,
+    { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
+  ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
+  await machine.handOver(directory);
+  const { copies, pem } = prepared.tls;
+  for (const [path, { content }] of copies) await machine.write(path, content);
+  const originals = new Map([...copies].map(([path, { original }]) => [path, original]));
+  if (originals.size > 0 && !machine.services.follow(originals))
+    for (const [path, original] of originals)
+      job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
+  if (pem !== undefined) job.onNote("kubeadm no longer renews the door's certificate: kvadm cert renew does");
+  await machine.writeSettings(prepared.settings);
+  await setAsideBackup(machine.services.backupDirectory);
+  return {
+    hash: toHex(store.hash),
+    clusterId: toHex(clusterId),
+    revision: store.keys.revision,
+    keys: store.census.keys,
+    digest: await digestOf(store.keys.current("hashed")),
+  };
+}
+
+/** A backup continues only its own cluster. The directory itself may be a mounted disk. */
+async function setAsideBackup(directory: string): Promise<void> {
+  const earlier = join(directory, `before-${timeStamp()}`);
+  for (const name of namesIn(directory).filter((one) => BACKUP_FOLDER.test(one)))
+    await local(earlier, async () => {
+      await mkdir(earlier, { recursive: true });
+      await rename(join(directory, name), join(earlier, name));
+    });
+}
+
+/** Says which file a damage is in. */
+export async function naming<Value>(file: string, read: () => Promise<Value>): Promise<Value> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!(error instanceof SnapshotFileError)) throw error;
+    throw new ProgramError(`${file}: ${error.message}`, {
+      reason: "unhealthy",
+      code: error.code,
+      cause: error,
+    });
+  }
+}

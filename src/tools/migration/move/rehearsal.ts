@@ -1,0 +1,221 @@
+import { createReadStream } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { present } from "../../../core/base/assert.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import type { Config } from "../../../node/settings/config.ts";
+import { WholeFile } from "../../../system/files/whole-file.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import { freePorts } from "../../dev/ports.ts";
+import { type EtcdFile, openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
+import { entriesAbove } from "../snapshot/etcd-log.ts";
+import type { EtcdFlags } from "./etcd-flags.ts";
+import { loginOf, sourceOf } from "./live-etcd.ts";
+import { inTemporary, Machine, type Move } from "./machine.ts";
+import { databasePath, demandPlanned, isStopped, logPath, raftIndexOf } from "./member-file.ts";
+import { flagsOf } from "./member-setup.ts";
+import { createNode, listenersOf, naming, type Prepared, prepare } from "./node-setup.ts";
+import type { OwnEtcd } from "./own-etcd.ts";
+import { clusterFiles, type PlannedMember } from "./plan-file.ts";
+import { accepts, callersOf, type Difference, differencesOf, notServing } from "./questions.ts";
+import type { RollCall } from "./roll-call.ts";
+import { directoryServices } from "./services.ts";
+import { startVerified } from "./serving.ts";
+import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
+
+// A rehearsal is the move itself, made while etcd serves: the same code restores a live snapshot, and starts a real node with
+// the final settings and as the final user. Only its directory and its ports differ, and it is a cluster of one. Both stores
+// then get the same questions (questions.ts).
+
+export interface Rehearsed {
+  /** From the stop of etcd until kvd would serve. */
+  readonly pauseMs: number;
+  /** How many callers have got the same answers from both stores. */
+  readonly callers: number;
+}
+
+const ETCD_MS = 10_000;
+const ATTEMPTS = 6;
+const RETRY_MS = 200;
+const ROLE_KEYS_MAX = 4;
+/** A busy etcd goes on writing, and its newest entries show nothing new. */
+const ENTRIES_MAX = 200;
+
+/** Leaves nothing behind. Rejects with a ProgramError that names each difference. */
+export async function rehearse(
+  move: Move,
+  own: OwnEtcd,
+  prepared: Prepared,
+  call: RollCall,
+): Promise<Rehearsed> {
+  const { plan, machine, job } = move;
+  const { member } = own;
+  const flags = own.running?.flags ?? flagsOf(member);
+  const login = loginOf(move.login, own.running?.variables);
+  const directory = rehearsalDirectory(machine);
+  return inTemporary(directory, async (made) => {
+    const trial = await trialOf(move, prepared, directory);
+    const node = await prepare(trial, present(trial.plan.members[0], "it has one member"), undefined);
+    const file = await liveFile({ ...move, login }, own, flags, directory);
+    const startMs = performance.now();
+    const { origin, auth } = await naming(databasePath(member), async () => {
+      demandPlanned(plan, member, file);
+      const later = async () => entriesAbove(raftIndexOf(file), logPath(member)).slice(0, ENTRIES_MAX);
+      // etcd may be in the middle of a record.
+      return createNode(trial, node, { from: member.name, file, entries: await later().catch(later) });
+    }).finally(() => file.close());
+    await trial.machine.handOver(made);
+    try {
+      const pauseMs = (await startVerified(trial, node.member, origin)) - startMs;
+      const keys = auth.isEnabled ? auth.roles.flatMap(({ permissions }) => permissions[0]?.key ?? []) : [];
+      const callers = isStopped(member) ? [] : callersOf(flags, login);
+      if (callers.length === 0)
+        job.onNote("etcd does not run here, so its answers were not compared with kvd's");
+      const differences = await unreached(call, move);
+      if (callers.length > 0) {
+        const { ports, closed } = await portsOf(own, flags, node.config);
+        const asked = keys.filter(({ length }) => length > 0).slice(0, ROLE_KEYS_MAX);
+        differences.push(...closed, ...(await differencesOf(ports, callers, asked, job)));
+      }
+      demandNone(differences, move);
+      return { pauseMs, callers: callers.length };
+    } finally {
+      await trial.machine.services.stopNode();
+    }
+  });
+}
+
+export function rehearsedText({ name }: PlannedMember, { pauseMs, callers }: Rehearsed): string {
+  const compared =
+    callers === 0
+      ? ""
+      : `, and has answered ${callers === 1 ? "one kind" : `${callers} kinds`} of client as etcd does`;
+  return `${name} has rehearsed the move${compared}; once etcd has stopped, kvd will serve in about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}`;
+}
+
+const rehearsalDirectory = (machine: Machine): string => `${machine.dataDirectory()}.rehearsal`;
+
+/** Removes what a rehearsal has left, if its command was killed. */
+export async function endRehearsal(machine: Machine): Promise<void> {
+  const directory = rehearsalDirectory(machine);
+  await directoryServices(directory).stopNode();
+  await rm(directory, { recursive: true, force: true });
+}
+
+/** The same move with a machine and a plan of its own, both in `directory`. */
+async function trialOf(
+  move: Move,
+  { member, node, config, settingsBefore }: Prepared,
+  directory: string,
+): Promise<Move> {
+  const [[udp = 0], spare] = await Promise.all([freePorts(1), freePorts(3, "tcp")]);
+  const endpoint = formatEndpoint({ host: "127.0.0.1", port: udp });
+  const elsewhere = listenersOf(config).map(([setting, address], index) => [
+    setting,
+    address === undefined ? "off" : formatEndpoint({ host: address.host, port: spare[index] ?? 0 }),
+  ]);
+  const own = { ...Object.fromEntries(elsewhere), listen: endpoint, trace: "off", key_log: "off" };
+  const members = [{ ...member, endpoint, settings: { ...member.settings, ...own } }];
+  const { clusterId, files } = clusterFiles(members, node.keys?.founder?.id);
+  for (const [name, text] of files) await WholeFile.save(join(directory, name), Buffer.from(text), true);
+  const machine = new Machine(directoryServices(directory, move.machine.services.owner));
+  await machine.writeSettings(machine.settingsWith(settingsBefore, { security: config.security }));
+  const plan = { ...move.plan, directory, members, cluster_id: toHex(clusterId) };
+  return { ...move, plan, machine, job: { ...move.job, onNote: () => undefined } };
+}
+
+/** A snapshot, or without the right to one a copy of the member's file between two writes. */
+async function liveFile(
+  { login, job }: Move,
+  { member }: OwnEtcd,
+  flags: EtcdFlags,
+  directory: string,
+): Promise<EtcdFile> {
+  const path = databasePath(member);
+  let refusal: unknown;
+  if (!isStopped(member)) {
+    const source = await sourceOf(flags, login, { timeoutMs: ETCD_MS, signal: job.signal });
+    try {
+      await source.cluster();
+      return await receiveEtcdFile(source.snapshot(job), directory);
+    } catch (error) {
+      if (!(error instanceof ProgramError && error.code.startsWith("etcd_"))) throw error;
+      refusal = error;
+    } finally {
+      source.close();
+    }
+  }
+  for (let attempts = 1; ; attempts++) {
+    const original = await openEtcdFile(path);
+    const copy = await receiveEtcdFile(createReadStream(path, { signal: job.signal }), directory);
+    try {
+      await original.demandUnchanged?.();
+      return copy;
+    } catch (error) {
+      await copy.close();
+      if (attempts === ATTEMPTS) throw refusal ?? error;
+    } finally {
+      await original.close();
+    }
+    await pause(RETRY_MS * Math.random(), job.signal);
+  }
+}
+
+/** Where both stores are asked, and at which of etcd's addresses only etcd answers. */
+async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: Config) {
+  const { listen, isPlain } = present(door, "a move opens the door");
+  const isPublished = running?.process.hasOwnNetwork === true;
+  const urls = (
+    flags.get(isPublished ? "advertise-client-urls" : "listen-client-urls") ?? DEFAULT_CLIENT_URL
+  ).split(",");
+  const isTls = !isPlain && urls.some((url) => /https:/i.test(url));
+  const addresses = urls
+    .flatMap((url) => (/https:/i.test(url) === isTls && addressOfUrl(url)) || [])
+    .flatMap((one) => (isEverywhere(one) ? ["127.0.0.1", "::1"].map((host) => ({ ...one, host })) : one));
+  const open: Address[] = [];
+  const closed: Difference[] = [];
+  for (const address of addresses) {
+    if (!(await accepts(address))) continue;
+    open.push(address);
+    if (!(await accepts({ ...address, port: listen.port })))
+      closed.push({ name: "listen-client-urls", text: `etcd answers at ${address.host}, and kvd does not` });
+  }
+  const [first] = open;
+  if (first === undefined) throw notServing("etcd", `nothing answers at ${urls}`);
+  return {
+    ports: {
+      etcd: { ...first, isTls },
+      kvd: { host: isEverywhere(listen) ? "127.0.0.1" : listen.host, port: listen.port, isTls },
+    },
+    closed,
+  };
+}
+
+/** A firewall may also drop the refusals, and the kernel sends only one a second. */
+async function unreached(call: RollCall, { job }: Move): Promise<Difference[]> {
+  let silent = [...(await call.others(job.signal))].flatMap(([member, presence]) =>
+    presence === "unreached" ? member : [],
+  );
+  for (let attempts = 1; attempts < ATTEMPTS && silent.length > 0; attempts++) {
+    const answers = await call.others(job.signal);
+    silent = silent.filter((member) => answers.get(member) === "unreached");
+  }
+  return silent.map(({ name, endpoint }) => ({
+    name: "udp",
+    text: `no datagram comes back from ${name} at ${endpoint}: open that UDP port in the firewalls, and rehearse on both machines at once`,
+  }));
+}
+
+function demandNone(differences: readonly Difference[], { plan, job }: Move): void {
+  const blocking = differences.filter(({ name }) => !plan.ignored_flags.includes(name));
+  for (const one of differences) if (!blocking.includes(one)) job.onNote(one.text);
+  if (blocking.length === 0) return;
+  const names = new Set(blocking.map(({ name }) => name));
+  const advice = `nothing was changed; mend that, or accept the difference with kvadm move run ${plan.directory} --ignore ${[...names]}`;
+  const message = [...blocking.map(({ text }) => `blocking: ${text}`), advice].join("\n");
+  throw new ProgramError(message, { reason: "refused", code: "blocked" });
+}
