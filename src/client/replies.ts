@@ -115,6 +115,11 @@ export interface PutChange extends ChangeAt {
 /** The key was deleted or has expired. */
 export interface DeleteChange extends ChangeAt {
   readonly kind: "delete";
+  /**
+   * A watch reports a large range delete over several revisions. The later ones name the first here: reads show the key as
+   * gone from then on.
+   */
+  readonly effective?: Pick<ChangeAt, "revision" | "time">;
 }
 
 /** An event of a watch. `kind` is put, delete or progress. */

@@ -35,6 +35,32 @@ t.test("the node's process loads no web framework, client library or tool", asyn
   );
 });
 
+t.test(
+  "outside the state machine, readers learn of an unfinished range delete in one place each",
+  async (t) => {
+    const importers = (target: string) =>
+      SOURCES.filter(({ path }) => !/^src\/(?:core\/kv|lab)\//.test(path))
+        .filter(({ path, text }) =>
+          importsOf(text).some(({ specifier }) => resolveImport(path, specifier) === target),
+        )
+        .map(({ path }) => path)
+        .sort();
+    t.strictSame(importers("src/core/kv/clearings.ts"), [
+      "src/node/runtime/requests/reads/hidden-steps.ts",
+      "src/node/storage/format/state-mark.ts",
+      "src/node/storage/format/visible-row.ts",
+    ]);
+    const rawReaders = SOURCES.filter(
+      ({ path, text }) => !path.startsWith("src/node/") && text.includes("decodeStoredRow"),
+    );
+    t.strictSame(
+      rawReaders.map(({ path }) => path),
+      [],
+      "a tool reads a saved state through visibleRow",
+    );
+  },
+);
+
 t.test("a folder of src/ without a row in the table is a breach", async (t) => {
   t.equal(importBreaches(file("src/magic/wand.ts", 'import "../core/base/ids.ts";')).length, 1);
   t.equal(importBreaches(file("src/loose.ts", 'import { slot } from "./base/ids.ts";')).length, 1);

@@ -80,7 +80,17 @@ export function eventsOf(items: readonly EventItem[], next: number): readonly Wa
 export function changeOf(item: EventItem): KeyChange {
   const { key, revision, previousRevision, record, wallMs, author, timeLeftMs } = item;
   const time = wallMs === undefined ? undefined : new Date(wallMs);
-  if (record === undefined) return { kind: "delete", key, revision, previousRevision, time, author };
+  if (record === undefined) {
+    const change = { kind: "delete", key, revision, previousRevision, time, author } as const;
+    const { effectiveRevision, effectiveMs = 0 } = item;
+    if (effectiveRevision === undefined) return change;
+    return { ...change, effective: { revision: effectiveRevision, time: new Date(effectiveMs) } };
+  }
   const put = { kind: "put", key, revision, previousRevision, time, author, record } as const;
   return timeLeftMs === undefined ? put : { ...put, timeLeftMs };
+}
+
+/** The revision and the time from which reads show a watched change. */
+export function momentOfChange(change: KeyChange): Pick<KeyChange, "revision" | "time"> {
+  return (change.kind === "delete" ? change.effective : undefined) ?? change;
 }

@@ -134,6 +134,18 @@ export function compacted(revision: number, oldest: number): Failure {
   return { ...failure("compacted", "not_applied", message), oldest };
 }
 
+/** For a read that has waited in vain for a range delete to end. */
+export const STILL_DELETING = failure(
+  "behind",
+  "not_applied",
+  "the cluster is still removing the keys of a large range delete; try again in a moment",
+);
+
+/** Whether a request has failed only because of that delete, which ends by itself. */
+export function isStillDeleting(error: unknown): boolean {
+  return error instanceof KvdError && error.failure.message.startsWith(STILL_DELETING.message);
+}
+
 /** The client library throws this, and the programs map it to an exit status. */
 export class KvdError extends Error {
   override readonly name = "KvdError";

@@ -1,14 +1,18 @@
+// A range delete is one moment: the revision R of its own slot. But a huge range does not fit into one slot, so most of its
+// keys stay stored for a while. They are *doomed*, and later slots remove them. Three rules hide that from everybody:
+//
+// - A write of one key first removes that key, and a write over a range is refused for now (`operations/execute.ts`).
+// - A read of R or later waits until its keys are removed (`node/runtime/requests/reads/hidden-steps.ts`).
+// - Each such *late removal* names R, and the history shows it there (`history/event-history.ts`).
+//
+// A saved state may have doomed keys too. Programs read it through `node/storage/format/visible-row.ts`.
+
 import { compareBytes } from "../base/bytes.ts";
 import { BYTES, listOf, optional, struct, TEXT, WHOLE } from "../base/shape.ts";
 import { isInInterval, type KeyHead, type KeyInterval } from "./key-record.ts";
 import { isInScope, SCOPE, type Scope } from "./shards/shard.ts";
 
-/**
- * The remainder of a range delete that was too large for one slot. It is part of the replicated state, so any leader finishes
- * it. Its keys are *doomed*: they count as deleted since the delete's own slot, although later slots remove them. No
- * request may see one. So a read waits, a write of one key removes that key first, and a write over a range is refused for
- * now.
- */
+/** The remainder of a range delete. It is part of the replicated state, so any leader finishes it. */
 export interface Clearing extends KeyInterval {
   /** It rises with each step. */
   readonly start: Uint8Array;

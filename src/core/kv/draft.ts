@@ -4,7 +4,7 @@ import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion } from "../base/cluster-v
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { AuditTrail } from "./audit/trail.ts";
-import type { Clearing } from "./clearings.ts";
+import { type Clearing, dooms } from "./clearings.ts";
 import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
@@ -314,7 +314,10 @@ export class Draft {
     this.expiries.set(text, undefined);
     this.#note(key, hash, changed, undefined);
     this.#setTombstone(text, { table: "tombstones", key, revision });
-    this.#addEvent({ key, revision, record: undefined, previousRevision });
+    // Whatever removes a doomed key, also its expiry, is late.
+    const late = this.clearings.find((clearing) => dooms(clearing, key, { modRevision: previousRevision }));
+    const change = { key, revision, record: undefined, previousRevision };
+    this.#addEvent(late === undefined ? change : { ...change, effectiveRevision: late.revision });
   }
 
   /** Sets the time at which a key ends. */
@@ -367,8 +370,18 @@ export class Draft {
   #addEvent(change: ChangeRecord, expiry?: Expiry): void {
     const { wallMs } = this;
     if (wallMs === 0) return void this.#events.push(change);
-    const { key, revision, record, previousRevision } = change;
+    const { key, revision, record, previousRevision, effectiveRevision } = change;
     const author = this.#authors.numberOf(this.author);
+    if (effectiveRevision !== undefined)
+      return void this.#events.push({
+        key,
+        revision,
+        record,
+        previousRevision,
+        wallMs,
+        author,
+        effectiveRevision,
+      });
     if (expiry === undefined)
       return void this.#events.push({ key, revision, record, previousRevision, wallMs, author });
     const { expiresMs = 0 } = (expiry.kind === "ttl" ? expiry : this.expiries.lease(expiry.leaseId)) ?? {};

@@ -5,8 +5,8 @@ import type { Failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
 import { isPrincipalRow } from "../../core/kv/access/principals.ts";
 import type { Batch, Command } from "../../core/kv/command.ts";
-import type { KeyRecord } from "../../core/kv/key-record.ts";
-import { keyText } from "../../core/kv/key-text.ts";
+import { isInInterval, type KeyInterval, type KeyRecord } from "../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type {
   LeaseItem,
@@ -19,9 +19,9 @@ import type { Consistency, ReadLevel, Request } from "../../core/wire/request-me
 import { Changes } from "./changes.ts";
 import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
-import { checkHistory, checkPastRefusal, revisionShownAt } from "./past-answers.ts";
+import { checkDifferences, checkHistory, checkPastRefusal, revisionShownAt } from "./past-answers.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
-import { isDoomed } from "./reference/reference-clearing.ts";
+import { ShownPast } from "./reference/shown-past.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
 import { demand } from "./violation.ts";
 
@@ -42,11 +42,13 @@ type RangeRequest = Extract<Request, { kind: "range" }>;
  */
 export class Answers implements ClientListener {
   readonly #model: Model;
+  readonly #past: ShownPast;
   readonly #bounds: StaleBounds;
   readonly #changes: Changes;
 
   constructor(model: Model, bounds: StaleBounds) {
     this.#model = model;
+    this.#past = new ShownPast(model);
     this.#bounds = bounds;
     this.#changes = new Changes(model);
   }
@@ -120,10 +122,11 @@ export class Answers implements ClientListener {
         if (command !== undefined) this.#changes.onFailure(command, principal, body.failure);
         return;
       case "history": {
+        if (request.kind === "range") return checkDifferences(this.#past, request, body, reply);
         if (request.kind !== "history") return;
         this.#checkRead(asked, request.consistency, reply);
         const floor = this.#floorOf(asked, request.consistency, reply);
-        return checkHistory(this.#model, { request, floor, ...body }, reply);
+        return checkHistory(this.#model, this.#past, { request, floor, ...body }, reply);
       }
       case "events":
         return this.#checkStart(request, reply, body.next);
@@ -158,13 +161,29 @@ export class Answers implements ClientListener {
     return { ...request, revision: revisionShownAt(this.#model, request.atMs, reply) };
   }
 
-  #checkStart({ atMs }: Request, reply: Reply, next: number): void {
-    if (atMs === undefined) return;
+  #checkStart(request: Request, reply: Reply, next: number): void {
+    const { atMs } = request;
+    if (atMs === undefined)
+      return request.kind === "watch" && request.from === 0 ? this.#checkNow(request, reply) : undefined;
     const right = revisionShownAt(this.#model, atMs, reply);
     demand(
       next === right + 1,
       "I22 a read shows its time",
       () => `${reply.servedBy} found revision ${next - 1} for the time ${atMs}; expected ${right}`,
+    );
+  }
+
+  /** A watch from now would report the removal of each key that is still stored, although it counts as deleted. */
+  #checkNow({ start, end }: KeyInterval, { revision, servedBy }: Reply): void {
+    const left = [...this.#model.keys()].find(
+      (key) =>
+        isInInterval(textBytes(key), { start, end }) &&
+        this.#model.recordAtRevision(key, revision) !== this.#past.recordAt(key, revision),
+    );
+    demand(
+      left === undefined,
+      "I22 no watch begins inside a range delete",
+      () => `${servedBy} began one after revision ${revision}, where ${left} was not removed yet`,
     );
   }
 
@@ -209,21 +228,11 @@ export class Answers implements ClientListener {
     { record, timeLeftMs }: Extract<ReplyBody, { kind: "record" }>,
   ): void {
     const key = keyText(request.key);
-    const right = this.#model.recordAtRevision(key, this.#revisionOf(request, reply));
+    const right = this.#past.recordAt(key, this.#revisionOf(request, reply));
     demand(equalRecords(record, right), "I22 a read shows its revision", () =>
       describeRead(reply, key, record, right),
     );
-    if (request.revision !== undefined) return;
-    this.#checkEnd(request.key, reply, timeLeftMs);
-    if (record !== undefined) this.#checkNotDoomed(key, record.modRevision, reply);
-  }
-
-  #checkNotDoomed(key: string, modRevision: number, { applied, servedBy }: Reply): void {
-    demand(
-      !isDoomed(this.#model.metaAt(applied).clearings ?? [], key, modRevision),
-      "I22 no read shows a key of a range that was deleted",
-      () => `${servedBy} showed ${key} at watermark ${applied}`,
-    );
+    if (request.revision === undefined) this.#checkEnd(request.key, reply, timeLeftMs);
   }
 
   /** The revision that the read shows. */
@@ -314,7 +323,7 @@ export class Answers implements ClientListener {
   ): void {
     const start = keyText(request.start);
     const end = request.end === undefined ? undefined : keyText(request.end);
-    const right = this.#keysBetween(start, end, this.#revisionOf(request, reply));
+    const right = this.#past.between(start, end, this.#revisionOf(request, reply));
     demand(
       more ? items.length < right.length : items.length === right.length,
       "I22 a range shows its revision",
@@ -322,7 +331,6 @@ export class Answers implements ClientListener {
     );
     for (const [index, { key, record, timeLeftMs }] of items.entries()) {
       if (request.revision === undefined) this.#checkEnd(key, reply, timeLeftMs);
-      if (request.revision === undefined) this.#checkNotDoomed(keyText(key), record.modRevision, reply);
       const wanted = right[index];
       const shown =
         request.keysOnly && wanted !== undefined ? { ...record, value: wanted.record.value } : record;
@@ -344,28 +352,13 @@ export class Answers implements ClientListener {
     const { keys, revision = 0 } = counted ?? {};
     const floor = this.#model.metaAt(this.#floorOf(asked, request.consistency, reply)).revision;
     const isAsked = request.revision === undefined ? revision >= floor : revision === request.revision;
-    const right = this.#keysBetween(keyText(request.start), request.end && keyText(request.end), revision);
+    const right = this.#past.between(keyText(request.start), request.end && keyText(request.end), revision);
     demand(
       isAsked && revision <= reply.revision && keys === right.length && !more,
       "I22 a count shows its revision",
       () =>
         `${reply.servedBy} counted ${keys} of ${right.length} keys at revision ${revision}; the floor is ${floor}`,
     );
-  }
-
-  /** The keys in [start, end) with their records at `revision`, ascending. */
-  #keysBetween(
-    start: string,
-    end: string | undefined,
-    revision: number,
-  ): readonly { readonly key: string; readonly record: KeyRecord }[] {
-    const found: { key: string; record: KeyRecord }[] = [];
-    for (const key of this.#model.keys()) {
-      if (key < start || (end !== undefined && key >= end)) continue;
-      const record = this.#model.recordAtRevision(key, revision);
-      if (record !== undefined) found.push({ key, record });
-    }
-    return found.sort((left, right) => (left.key < right.key ? -1 : 1));
   }
 }
 

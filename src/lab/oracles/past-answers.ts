@@ -1,8 +1,11 @@
 import type { Failure } from "../../core/base/errors.ts";
+import { haveSameValue } from "../../core/kv/history/past-differences.ts";
 import { keyText } from "../../core/kv/key-text.ts";
-import type { EventItem, Reply } from "../../core/wire/reply-messages.ts";
+import type { AnswerOf, EventItem, Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
+import { equalData } from "./equal-data.ts";
 import { equalRecords, isSignedLike, type Model } from "./reference/model.ts";
+import type { ShownPast } from "./reference/shown-past.ts";
 import { demand } from "./violation.ts";
 
 const HISTORY_RULE = "I22 a history lists each change exactly once, newest first";
@@ -24,6 +27,7 @@ export interface HistoryPage {
  */
 export function checkHistory(
   model: Model,
+  past: ShownPast,
   { request, floor, events, more }: HistoryPage,
   reply: Reply,
 ): void {
@@ -32,14 +36,14 @@ export function checkHistory(
   const known = model.metaAt(floor);
   const { compacted } = model.metaAt(model.watermark);
   // The first change may be any from `least` on. Each of the others must be the next older one.
-  let least = model.lastChangeOf(key, Math.min(known.revision, below - 1))?.revision ?? 0;
+  let least = past.lastChangeOf(key, Math.min(known.revision, below - 1))?.revision ?? 0;
   let most = Math.min(reply.revision, below - 1);
   for (const event of events) {
     const { revision, record, previousRevision } = event;
-    const right = model.changeOf(key, revision);
+    const right = past.lastChangeOf(key, revision);
     demand(
       keyText(event.key) === key &&
-        right !== undefined &&
+        right?.revision === revision &&
         equalRecords(record, right.record) &&
         previousRevision === right.previousRevision &&
         isSignedLike(right, event.wallMs, event.author) &&
@@ -49,13 +53,38 @@ export function checkHistory(
       HISTORY_RULE,
       () => `${reply.servedBy} lists ${key}@${revision}; expected a revision in [${least}, ${most}]`,
     );
-    least = model.lastChangeOf(key, revision - 1)?.revision ?? 0;
+    least = past.lastChangeOf(key, revision - 1)?.revision ?? 0;
     most = least;
   }
   demand(
     more ? events.length > 0 && least > 0 : least <= compacted || events.at(-1)?.previousRevision === 0,
     HISTORY_RULE,
     () => `${reply.servedBy} ends the history of ${key} before ${least}, with more=${more}`,
+  );
+}
+
+/** Checks a page of the keys that differ between two revisions. */
+export function checkDifferences(
+  past: ShownPast,
+  { start, end, since = 0, revision = 0 }: Extract<Request, { kind: "range" }>,
+  { events, nextKey = end }: AnswerOf<"history">,
+  { servedBy }: Reply,
+): void {
+  const keys = [since, revision].flatMap((at) =>
+    past.between(keyText(start), nextKey && keyText(nextKey), at),
+  );
+  const right = [...new Set(keys.map(({ key }) => key))]
+    .sort()
+    .filter((key) => !haveSameValue(past.recordAt(key, since), past.recordAt(key, revision)))
+    .map((key) => [key, past.recordAt(key, since)?.modRevision, past.lastChangeOf(key, revision)?.revision]);
+  const shown = events
+    .filter(({ record, previous }) => (record ?? previous) !== undefined)
+    .map((event) => [keyText(event.key), event.previous?.modRevision, event.revision]);
+  demand(
+    equalData(shown, right),
+    "I22 a diff shows its two revisions",
+    () =>
+      `${servedBy} found ${JSON.stringify(shown)} from ${since} to ${revision}; expected ${JSON.stringify(right)}`,
   );
 }
 
@@ -117,5 +146,6 @@ function checkForgotten(model: Model, request: Request, { oldest = 0 }: Failure)
 
 function pastOf(request: Request): number | undefined {
   if (request.kind === "history") return request.before === 0 ? undefined : request.before - 1;
-  return request.kind === "get" || request.kind === "range" ? request.revision : undefined;
+  if (request.kind === "range") return request.since || request.revision;
+  return request.kind === "get" ? request.revision : undefined;
 }

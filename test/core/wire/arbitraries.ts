@@ -460,6 +460,7 @@ const event: fc.Arbitrary<EventItem> = fc
     fc.constantFrom<EventItem>(
       made,
       { ...made, wallMs: 1 },
+      { ...made, wallMs: 9, effectiveRevision: 2 ** 50, effectiveMs: 7 },
       { ...made, wallMs: 2 ** 48 - 1, author: { kind: "lease" } },
       { ...made, wallMs: 2 ** 41, author: { kind: "principal", id: "ada" } },
     ),

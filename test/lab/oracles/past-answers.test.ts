@@ -5,6 +5,7 @@ import type { EventItem, Reply } from "../../../src/core/wire/reply-messages.ts"
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 import { checkHistory, checkPastRefusal } from "../../../src/lab/oracles/past-answers.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
+import { ShownPast } from "../../../src/lab/oracles/reference/shown-past.ts";
 import { batch, command, del, put, text } from "../../core/kv/test-state.ts";
 
 const LINEARIZABLE = { level: "linearizable" } as const;
@@ -33,7 +34,13 @@ function world(forgotten = 0) {
   const reply = { servedBy: "n1", revision: 6, applied: slot(model.watermark) } as unknown as Reply;
   const told = (revisions: readonly number[], more: boolean, { before = 0, floor = 7 } = {}) => {
     const request = { kind: "history", ...ASKED, key: text("k"), before, limit: 9, bytesMax: 999 } as const;
-    return () => checkHistory(model, { request, floor, events: revisions.map(event), more }, reply);
+    return () =>
+      checkHistory(
+        model,
+        new ShownPast(model),
+        { request, floor, events: revisions.map(event), more },
+        reply,
+      );
   };
   const refused = (request: Partial<Request>, reason: Failure, watermark = model.watermark) => {
     return () => checkPastRefusal(model, { ...ASKED, ...request } as Request, watermark, reason);
@@ -69,7 +76,10 @@ t.test("a change is reported as it happened", async (t) => {
   const request = { kind: "history", ...ASKED, key: text("k"), before: 0, limit: 1, bytesMax: 999 } as const;
   for (const wrong of [{ previousRevision: 2 }, { record: undefined }, { key: text("other") }]) {
     const events = [{ ...event(6), ...wrong }];
-    t.throws(() => checkHistory(model, { request, floor: 7, events, more: true }, reply), /^I22/);
+    t.throws(
+      () => checkHistory(model, new ShownPast(model), { request, floor: 7, events, more: true }, reply),
+      /^I22/,
+    );
   }
 });
 

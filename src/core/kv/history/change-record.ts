@@ -18,6 +18,13 @@ export interface ChangeRecord {
   readonly author?: number;
   /** In a put of a key that expires: the ms that it, or its lease, had left. Absent before the upgrade. */
   readonly timeLeftMs?: number;
+  /**
+   * In a *late removal*: the earlier revision of the range delete since which the key has been gone (`kv/clearings.ts`).
+   * Release 0.5.0 neither writes nor hashes it, so the state hash leaves it out.
+   */
+  readonly effectiveRevision?: number;
+  /** The time of that revision. It is not stored; `EventReader` adds it. */
+  readonly effectiveMs?: number;
 }
 
 /** Consecutive changes. */
@@ -40,7 +47,10 @@ export interface EventReader {
   events(from: number): Iterable<ChangeRecord>;
   /** The same changes by rows, so that a reader can stop inside a huge revision, and continue at that row's `part`. */
   rows(from: number, part: number): Iterable<ChangeRow>;
-  /** A key's change at exactly `revision`, which is one of its own and above `compacted`. */
+  /**
+   * The change to which `newest`, a tombstone or a `previousRevision` of this key refers; `revision` is above `compacted`. The
+   * change has the revision and the time at which it took effect, and these may be earlier.
+   */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
   /**
    * The record that a retained change replaced or deleted; undefined when the key was absent. It is "forgotten" only if
@@ -51,6 +61,16 @@ export interface EventReader {
   newest(key: Uint8Array): number;
   /** Undefined if the change has no author, or if its name is forgotten. */
   authorOf(change: ChangeRecord): Author | undefined;
+}
+
+/** The change with the revision and the time at which it took effect. */
+export function asInEffect({ effectiveRevision, effectiveMs, ...change }: ChangeRecord): ChangeRecord {
+  if (effectiveRevision === undefined) return change;
+  return {
+    ...change,
+    revision: effectiveRevision,
+    ...(effectiveMs !== undefined && { wallMs: effectiveMs }),
+  };
 }
 
 /** Whether the key existed before the change. */

@@ -6,6 +6,9 @@
  * watch reads it forwards from a revision. A read of the past follows one key's chain: the first change above revision R leads
  * to the record that the key had at R, and a key without such a change still has it.
  *
+ * A large range delete removes most of its keys at later revisions (`kv/clearings.ts`). The list has such a late removal where it
+ * was made, because watches go on meanwhile. A key's chain shows it at the revision of the delete, so no past has a part of one.
+ *
  * Compaction raises the lowest readable revision through the log, so all replicas agree on what can be read. Each node removes
  * the rows below it later, at its own pace, and no answer depends on when.
  */
@@ -17,8 +20,9 @@ import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
 import type { Author, Authors } from "./authors.ts";
 import type { ChangeRecord, ChangeRow, EventReader } from "./change-record.ts";
-import { replacesRecord, touchedKey } from "./change-record.ts";
+import { asInEffect, replacesRecord, touchedKey } from "./change-record.ts";
 import { changeBytes } from "./event-layout.ts";
+import { firstChangeFrom } from "./revision-at.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
 /** How far the changes reach, and who their authors are, as of the last applied slot. */
@@ -52,6 +56,8 @@ export class EventHistory implements EventReader {
   /** By revision, in the order in which they were cached. */
   readonly #wide = new Map<number, WideRevision>();
   #wideBytes = 0;
+  /** The time of the revision that late removals have asked for last. */
+  #timed: { readonly revision: number; readonly wallMs: number | undefined } | undefined;
 
   /** The caller keeps `marks` as recent as `state`. */
   constructor(state: AppliedState, marks: EventMarks) {
@@ -70,7 +76,8 @@ export class EventHistory implements EventReader {
   *events(from: number): Iterable<ChangeRecord> {
     assert(from > this.compacted, "compacted revisions are never read");
     for (const { events } of this.#state.eventRows(from))
-      for (const event of events) if (event.revision >= from && touchedKey(event) === undefined) yield event;
+      for (const event of events)
+        if (event.revision >= from && touchedKey(event) === undefined) yield this.#withTime(event);
   }
 
   *rows(from: number, firstPart: number): Iterable<ChangeRow> {
@@ -79,7 +86,9 @@ export class EventHistory implements EventReader {
     for (const row of this.#state.eventRows(from, firstPart)) {
       const { revision, part } = row;
       if (revision === from && part < firstPart) continue;
-      const events = row.events.filter((event) => event.revision >= from && touchedKey(event) === undefined);
+      const events: ChangeRecord[] = [];
+      for (const event of row.events)
+        if (event.revision >= from && touchedKey(event) === undefined) events.push(this.#withTime(event));
       yield revision === last ? { events, within: { revision, part } } : { events };
       last = revision;
     }
@@ -87,10 +96,11 @@ export class EventHistory implements EventReader {
 
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord {
     assert(revision > this.compacted, "compacted revisions are never read");
-    return present(
+    const change = present(
       this.#find(key, revision, budget),
       "I18: a key's history reaches back to the compacted revision",
     );
+    return change.effectiveRevision === undefined ? change : asInEffect(this.#withTime(change));
   }
 
   replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten" {
@@ -110,6 +120,16 @@ export class EventHistory implements EventReader {
 
   authorOf({ author }: ChangeRecord): Author | undefined {
     return author === undefined ? undefined : this.#marks.authors.named(author);
+  }
+
+  /** A compacted delete gets the oldest time that the history has. */
+  #withTime(change: ChangeRecord): ChangeRecord {
+    if (change.effectiveRevision === undefined) return change;
+    const revision = Math.max(change.effectiveRevision, this.compacted + 1);
+    if (this.#timed?.revision !== revision)
+      this.#timed = { revision, wallMs: firstChangeFrom(this.#state, revision)?.wallMs };
+    const effectiveMs = this.#timed.wallMs;
+    return effectiveMs === undefined ? change : { ...change, effectiveMs };
   }
 
   #kept({ key, previousRevision }: ChangeRecord, budget: WorkBudget | undefined): KeyRecord | undefined {

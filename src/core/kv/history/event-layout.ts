@@ -12,19 +12,21 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
  *   change  flags, key, revision, previous revision
  *           for the flag TIMED: the wall-clock time in ms since 1970, 6 bytes
  *           for the flag AUTHORED: the number of its author, 6 bytes
- *           for the flag EXPIRING: the time that the key had left, in ms, 6 bytes
+ *           for the flag EXTRA, 6 bytes: in a put, the ms that the key had left; in a delete, by how many revisions it is late
  *           for the flag PUT: create revision, version, lease id, value
  *
- * Version 0.2.0 knows only the flag PUT, so a change has the others only once all members are upgraded.
+ * Version 0.2.0 knows only the flag PUT, so a change has the others only once all members are upgraded. Releases up to 0.5.0
+ * read the extra field of a delete, and ignore it.
  */
 
 const PUT = 1;
 const TIMED = 2;
 const AUTHORED = 4;
-const EXPIRING = 8;
+const EXTRA = 8;
 const OPTIONAL_FIELD_BYTES = 6;
+const OPTIONAL_FIELD_MAX = 2 ** 48 - 1;
 /** The latest time that fits, in the year 10889. */
-export const WALL_MS_MAX = 2 ** 48 - 1;
+export const WALL_MS_MAX = OPTIONAL_FIELD_MAX;
 
 /** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
 export const ROW_HEADER_BYTES = 9;
@@ -64,12 +66,15 @@ export function writeRowHead(writer: FieldWriter, events: readonly ChangeRecord[
 }
 
 export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
-  const { key, revision, previousRevision, wallMs, author, timeLeftMs, record } = change;
+  const { key, revision, previousRevision, wallMs, author, timeLeftMs, effectiveRevision, record } = change;
   writer.u8(flagsOf(change)).bytes(key);
   writer.safeInteger(revision).safeInteger(previousRevision);
   if (wallMs !== undefined) writer.u48(wallMs);
   if (author !== undefined) writer.u48(author);
   if (timeLeftMs !== undefined) writer.u48(timeLeftMs);
+  // Only the skip after a restore can exceed the field, and it compacts all revisions that it passes.
+  else if (effectiveRevision !== undefined)
+    writer.u48(Math.min(revision - effectiveRevision, OPTIONAL_FIELD_MAX));
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
   LEASE_IDS.write(writer, record);
@@ -184,10 +189,10 @@ export function readEvent(reader: FieldReader): ChangeRecord {
   const previousRevision = reader.safeInteger();
   const wallMs = flags & TIMED ? reader.u48() : undefined;
   const author = flags & AUTHORED ? reader.u48() : undefined;
-  const timeLeftMs = flags & EXPIRING ? reader.u48() : undefined;
+  const extra = flags & EXTRA ? reader.u48() : undefined;
   const record = flags & PUT ? readRecord(reader, revision) : undefined;
   // Spreading would be slow, so the usual case is spelled out.
-  if (wallMs !== undefined && author !== undefined && timeLeftMs === undefined)
+  if (wallMs !== undefined && author !== undefined && extra === undefined)
     return { key, revision, record, previousRevision, wallMs, author };
   const change: { -readonly [Name in keyof ChangeRecord]: ChangeRecord[Name] } = {
     key,
@@ -197,16 +202,17 @@ export function readEvent(reader: FieldReader): ChangeRecord {
   };
   if (wallMs !== undefined) change.wallMs = wallMs;
   if (author !== undefined) change.author = author;
-  if (timeLeftMs !== undefined) change.timeLeftMs = timeLeftMs;
+  if (extra !== undefined && record !== undefined) change.timeLeftMs = extra;
+  else if (extra !== undefined) change.effectiveRevision = revision - extra;
   return change;
 }
 
-function flagsOf({ record, wallMs, author, timeLeftMs }: ChangeRecord): number {
+function flagsOf({ record, wallMs, author, timeLeftMs, effectiveRevision }: ChangeRecord): number {
   return (
     (record === undefined ? 0 : PUT) |
     (wallMs === undefined ? 0 : TIMED) |
     (author === undefined ? 0 : AUTHORED) |
-    (timeLeftMs === undefined ? 0 : EXPIRING)
+    ((timeLeftMs ?? effectiveRevision) === undefined ? 0 : EXTRA)
   );
 }
 
@@ -216,7 +222,7 @@ function fastFlags(wallMs: number): number {
 
 function optionalBytes(flags: number): number {
   return (
-    OPTIONAL_FIELD_BYTES * ((flags & TIMED ? 1 : 0) + (flags & AUTHORED ? 1 : 0) + (flags & EXPIRING ? 1 : 0))
+    OPTIONAL_FIELD_BYTES * ((flags & TIMED ? 1 : 0) + (flags & AUTHORED ? 1 : 0) + (flags & EXTRA ? 1 : 0))
   );
 }
 

@@ -1,22 +1,36 @@
 import { assert } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import type { ChangeRecord, EventReader } from "./change-record.ts";
+import { asInEffect, type ChangeRecord, type EventReader, replacesRecord } from "./change-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 /** Scanning this many changes costs as much as finding one by its revision. */
 const STEPS_UP = 8;
 
+/** How a key stood at a revision. */
+export interface Standing {
+  /** Refers to its last change until then, for `EventReader.at`; 0 when none is known. */
+  readonly last: number;
+  /** The change that replaced the record which it had then. `absent`: it had none. `none`: it has not changed since. */
+  readonly replacedBy: ChangeRecord | "absent" | "none";
+}
+
+/** A change as it took effect, and the revision at which it is stored. */
+interface Found {
+  readonly change: ChangeRecord;
+  readonly stored: number;
+}
+
 /**
- * Finds a key's first change above a revision, over several iterations. It alternates between two searches: backwards
- * through the key's own changes, and forwards through all changes from the revision. The first is fast for a key that
- * rarely changes, the second for one that changes often.
+ * Finds how a key stood at a revision, from its first change above it, over several iterations. It alternates between two
+ * searches: backwards through the key's own changes, and forwards through all changes from the revision. The first is fast for
+ * a key that rarely changes, the second for one that changes often.
  */
 export class NextChange {
   readonly #events: EventReader;
   readonly #key: Uint8Array;
   readonly #revision: number;
-  /** The lowest of the key's changes above the revision that is known. */
-  #lowest: ChangeRecord | undefined;
+  /** The lowest of the key's changes that is known to be stored above the revision. */
+  #lowest: Found | undefined;
   /** All changes above the revision and below this are of other keys. */
   #up: number;
   /** The same holds for the rows of that revision below this part. */
@@ -30,12 +44,25 @@ export class NextChange {
     this.#up = revision + 1;
   }
 
-  /** The change, or "none"; undefined when the budget ran out first. */
-  run(budget: WorkBudget): ChangeRecord | "none" | undefined {
-    this.#lowest ??= this.#newest(budget);
-    if (this.#lowest === undefined) return "none";
+  /** Undefined when the budget ran out first. */
+  run(budget: WorkBudget): Standing | undefined {
+    if (this.#lowest === undefined) {
+      const newest = this.#events.newest(this.#key);
+      if (newest <= this.#revision) return { last: newest, replacedBy: "none" };
+      this.#lowest = this.#at(newest, budget);
+    }
+    const next = this.#search(this.#lowest, budget);
+    if (next === undefined) return undefined;
+    const { change, stored } = next;
+    // A late removal is stored above the revision at which it took effect.
+    if (change.revision <= this.#revision) return { last: stored, replacedBy: "absent" };
+    return { last: change.previousRevision, replacedBy: replacesRecord(change) ? change : "absent" };
+  }
+
+  #search(first: Found, budget: WorkBudget): Found | undefined {
+    let lowest = first;
     // Most keys have changed only once. They must not pay for reading the first row of the forward search.
-    if (this.#lowest.previousRevision <= this.#revision) return this.#lowest;
+    if (lowest.change.previousRevision <= this.#revision) return lowest;
     let steps = 0;
     for (const { events, within } of this.#events.rows(this.#up, this.#part)) {
       if (within?.revision === this.#up && steps > 0 && budget.isSpent) {
@@ -43,8 +70,8 @@ export class NextChange {
         return undefined;
       }
       for (const event of events) {
-        if (this.#lowest.previousRevision <= this.#revision) return this.#lowest;
-        if (equalBytes(event.key, this.#key)) return event;
+        if (lowest.change.previousRevision <= this.#revision) return lowest;
+        if (equalBytes(event.key, this.#key)) return { change: asInEffect(event), stored: event.revision };
         if (event.revision > this.#up) {
           this.#up = event.revision;
           this.#part = 0;
@@ -52,14 +79,13 @@ export class NextChange {
         }
         budget.spend(1 + (event.record?.value.length ?? 0) / BYTES_PER_WORK);
         if (++steps % STEPS_UP === 0)
-          this.#lowest = this.#events.at(this.#key, this.#lowest.previousRevision, budget);
+          this.#lowest = lowest = this.#at(lowest.change.previousRevision, budget);
       }
     }
     assert(false, "I18: the forward search finds the change if the backward search does not");
   }
 
-  #newest(budget: WorkBudget): ChangeRecord | undefined {
-    const newest = this.#events.newest(this.#key);
-    return newest <= this.#revision ? undefined : this.#events.at(this.#key, newest, budget);
+  #at(stored: number, budget: WorkBudget): Found {
+    return { change: this.#events.at(this.#key, stored, budget), stored };
   }
 }

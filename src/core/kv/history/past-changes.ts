@@ -20,19 +20,14 @@ export class PastChanges {
   /** Hands changes to `take`, which returns false to stop. False when the budget ran out first. */
   run(budget: WorkBudget, take: (event: ChangeRecord) => boolean): boolean {
     const { compacted } = this.#events;
-    this.#revision ??= this.#begin(budget);
+    this.#revision ??= this.#first.run(budget)?.last;
     if (this.#revision === undefined) return false;
     while (this.#revision > compacted) {
       if (budget.isSpent) return false;
       const event = this.#events.at(this.#key, this.#revision, budget);
-      if (!take(event)) return true;
+      if (event.revision <= compacted || !take(event)) return true;
       this.#revision = event.previousRevision;
     }
     return true;
-  }
-
-  #begin(budget: WorkBudget): number | undefined {
-    const next = this.#first.run(budget);
-    return next === "none" ? this.#events.newest(this.#key) : next?.previousRevision;
   }
 }

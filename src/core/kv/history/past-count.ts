@@ -1,6 +1,5 @@
 import type { KeyInterval, ListedHead } from "../key-record.ts";
 import type { Counted } from "../state.ts";
-import { replacesRecord } from "./change-record.ts";
 import { type HeadLists, knownHeads } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import type { PastSource } from "./past-record.ts";
@@ -67,6 +66,6 @@ export class PastCount {
     const search = this.#search ?? new NextChange(this.#source.events, key, revision);
     const next = search.run(budget);
     this.#search = next === undefined ? search : undefined;
-    return next && next !== "none" && replacesRecord(next);
+    return next && typeof next.replacedBy === "object";
   }
 }

@@ -100,9 +100,8 @@ export class PastDifferences {
       before: new PastRecord(this.#source, key, since),
       after: new PastRecord(this.#source, key, revision),
     };
-    const later = newest > revision ? this.#searches.later.run(budget) : "none";
-    if (later === undefined) return undefined;
-    const lastRevision = later === "none" ? newest : later.previousRevision;
+    const lastRevision = newest > revision ? this.#searches.later.run(budget)?.last : newest;
+    if (lastRevision === undefined) return undefined;
     if (lastRevision <= since) return "done";
     if (lastRevision <= events.compacted) {
       const after = this.#searches.after.run(budget);
@@ -111,6 +110,7 @@ export class PastDifferences {
       return after.record === undefined ? "done" : this.#add(last, undefined, budget);
     }
     const last = events.at(key, lastRevision, budget);
+    if (last.revision <= since) return "done";
     if (since === 0) return this.#add(last, undefined, budget);
     if (last.previousRevision <= since) {
       const replaced = events.replacedBy(last, budget);

@@ -31,9 +31,10 @@ export class PastRecord {
   /** Undefined when the budget ran out first. */
   run(budget: WorkBudget): FoundRecord | undefined {
     const { state, events } = this.#source;
-    const next = this.#next.run(budget);
+    const next = this.#next.run(budget)?.replacedBy;
     if (next === undefined) return undefined;
     if (next === "none") return { kind: "known", record: state.get(this.key) };
+    if (next === "absent") return { kind: "known", record: undefined };
     const record = events.replacedBy(next, budget);
     return record === "forgotten" ? { kind: "forgotten", since: next.revision } : { kind: "known", record };
   }

@@ -21,14 +21,14 @@ interface Correction {
   /** The next revision to read, and the last one. */
   next: number;
   readonly last: number;
-  /** The keys that the revisions so far have created, less those that they have deleted. */
+  /** By how many keys the revisions so far correct the count. */
   growth: number;
   workLeft: number;
 }
 
 /**
  * Counts the keys of an interval as of a revision, without a look at each key. The disk counts the keys as of its own
- * revision, and the changes between the two revisions correct that number. If those changes are compacted, or are more
+ * revision, and the changes since the lower of the two correct that number. If those changes are compacted, or are more
  * work than the keys, `PastCount` walks the keys instead. A key that moves with its shard leaves no change, so this
  * serves only a store without shards.
  */
@@ -50,17 +50,16 @@ export class RecentCount {
     const outcome = this.#correct(correction, budget);
     if (outcome === "given-up") this.#method = new PastCount(this.#source, this.query);
     if (outcome !== "done") return undefined;
-    const { keys, nextKey, revision } = correction.stored;
-    return { keys: keys + Math.sign(this.query.revision - revision) * correction.growth, nextKey };
+    const { keys, nextKey } = correction.stored;
+    return { keys: keys + correction.growth, nextKey };
   }
 
   #begin(budget: WorkBudget): Correction | PastCount {
     const { revision, workMax } = this.query;
     const stored = this.#source.state.countStored?.(this.query, STORED_KEYS_FACTOR * workMax);
     budget.spend((stored?.keys ?? 0) / STORED_KEYS_PER_WORK);
-    if (stored === undefined || Math.abs(revision - stored.revision) > stored.keys)
-      return new PastCount(this.#source, this.query);
-    const [first, last] = [Math.min(revision, stored.revision), Math.max(revision, stored.revision)];
+    const [first, last] = [Math.min(revision, stored?.revision ?? 0), this.#source.events.revision];
+    if (stored === undefined || last - first > stored.keys) return new PastCount(this.#source, this.query);
     return { stored, next: first + 1, last, growth: 0, workLeft: stored.keys };
   }
 
@@ -82,7 +81,10 @@ export class RecentCount {
       revisionWork += work;
       correction.workLeft -= work;
       if (revisionWork > REVISION_WORK_MAX || correction.workLeft < 0) return "given-up";
-      if (isInInterval(change.key, counted)) correction.growth += growthBy(change);
+      const isWanted = (change.effectiveRevision ?? change.revision) <= this.query.revision;
+      const isCounted = change.revision <= correction.stored.revision;
+      if (isInInterval(change.key, counted))
+        correction.growth += (Number(isWanted) - Number(isCounted)) * growthBy(change);
     }
     return "done";
   }

@@ -1,6 +1,5 @@
 import type { ChangeReader } from "../state.ts";
-import type { ChangeRecord } from "./change-record.ts";
-import type { EventMarks } from "./event-history.ts";
+import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { WALL_MS_MAX } from "./event-layout.ts";
 
 /** A time of changes that is further ahead of a node's clock proves that some clock is wrong, or was. */
@@ -27,7 +26,7 @@ export function nextWallMs(lastMs: number, leaderMs: number): number {
  */
 export function changesAround(
   rows: Rows,
-  marks: Pick<EventMarks, "revision" | "compacted">,
+  marks: Pick<EventReader, "revision" | "compacted">,
   wallMs: number,
 ): Neighbours {
   let before: ChangeRecord | undefined;

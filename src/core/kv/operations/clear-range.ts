@@ -1,6 +1,6 @@
 import { concatBytes, copyBytes } from "../../base/bytes.ts";
 import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
-import { type Failure, failure } from "../../base/errors.ts";
+import { type Failure, STILL_DELETING } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_DELETED_BYTES_MAX, TXN_KEYS_MAX } from "../../base/limits.ts";
 import { decodeShape } from "../../base/shape.ts";
 import { isOneKey } from "../access/key-access.ts";
@@ -126,11 +126,7 @@ export function clearingRefusal(
 ): Failure | undefined {
   const isBlocked = intervals.some((one) => !isOneKey(one) && meetsClearing(clearings, one));
   if (!isBlocked && !(isClearing && clearings.length >= CLEARINGS_MAX)) return undefined;
-  return failure(
-    "overloaded",
-    "not_applied",
-    "the cluster is still removing the keys of a large range delete; try again in a moment",
-  );
+  return { ...STILL_DELETING, code: "overloaded" };
 }
 
 /** Removes the doomed ones among the single keys that a request names, ahead of their clearings. */

@@ -37,11 +37,28 @@ function eventBody(event: EventItem): kvd.Event.$Properties {
   const author = event.author === undefined ? null : wordNumber(AUTHOR_KINDS, event.author.kind);
   const principal = event.author?.kind === "principal" ? event.author.id : null;
   const timeLeft = event.timeLeftMs === undefined ? null : event.timeLeftMs + 1;
-  return { key, revision, previousRevision, record, previous, wallMs, author, principal, timeLeft };
+  const { effectiveRevision = null, effectiveMs = null } = event;
+  return {
+    key,
+    revision,
+    previousRevision,
+    record,
+    previous,
+    wallMs,
+    author,
+    principal,
+    timeLeft,
+    effectiveRevision,
+    effectiveMs,
+  };
 }
 
 function eventField(body: kvd.Event.$Properties): EventItem {
   const event = changeField(body);
+  if (body.effectiveRevision) {
+    const effectiveRevision = positiveField(body.effectiveRevision, "effective revision");
+    return { ...event, effectiveRevision, effectiveMs: wallMsField(body.effectiveMs ?? 0) };
+  }
   return body.timeLeft ? { ...event, timeLeftMs: positiveField(body.timeLeft, "time left") - 1 } : event;
 }
 

@@ -2,13 +2,11 @@ import { createHash } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { present } from "../../../core/base/assert.ts";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { isPrincipalRow, principalsMeta } from "../../../core/kv/access/principals.ts";
-import { isDoomed } from "../../../core/kv/clearings.ts";
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
@@ -19,7 +17,7 @@ import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { type RowTable, readLeaseId, readUserKey, userKey } from "../../../node/storage/format/schema.ts";
 import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../node/storage/format/state-operation.ts";
-import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { visibleRow } from "../../../node/storage/format/visible-row.ts";
 import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
@@ -136,9 +134,8 @@ export class ReplayedState {
     return hash.digest("hex");
   }
 
-  /** Ascending, without the keys of a range delete that was under way during the full copy. */
+  /** Ascending. */
   *keys(): Generator<RangeItem> {
-    const { clearings = [] } = this.#base.machine;
     const expiries = this.#table("expiries");
     let next = expiries.next().value;
     for (const { key, record } of this.#table("keys")) {
@@ -147,8 +144,7 @@ export class ReplayedState {
       const ttl = expiry?.kind === "ttl" && {
         timeLeftMs: Math.max(TTL_MS_MIN, Math.ceil(expiry.expiresMs - this.#nowMs)),
       };
-      const item = { key, record: present(record, "a stored row has a record"), ...ttl };
-      if (!isDoomed(clearings, key, item.record)) yield item;
+      if (record !== undefined) yield { key, record, ...ttl };
     }
   }
 
@@ -203,7 +199,7 @@ export class ReplayedState {
     if (PAST_TABLES.has(table)) return undefined;
     if ((table === "keys" || table === "expiries") && !this.#wants(readUserKey(key))) return undefined;
     if (table === "leases" && stored.value !== undefined) this.#copiedLeases.add(readLeaseId(key));
-    const row = table === "expiries" ? decodeStoredRow(crypto, stored) : undefined;
+    const row = table === "expiries" ? visibleRow(crypto, this.#base.machine, stored) : undefined;
     if (row?.table !== "expiries" || row.expiry?.kind !== "ttl") return stored;
     const seenMs = this.#base.machine.timeMs;
     return encoded({
@@ -226,7 +222,7 @@ export class ReplayedState {
   }
 
   #recordOf(key: Uint8Array): KeyRecord | undefined {
-    return decoded([this.#rows.get("keys", userKey(HOME_GROUP, key))], "keys")[0]?.record;
+    return this.#decoded([this.#rows.get("keys", userKey(HOME_GROUP, key))], "keys")[0]?.record;
   }
 
   #applySide(entries: readonly SideEntry[]): Promise<void> {
@@ -294,7 +290,7 @@ export class ReplayedState {
     const used = new Set<number>();
     for (const { expiry } of this.#table("expiries")) if (expiry?.kind === "lease") used.add(expiry.leaseId);
     for (const page of this.#rows.pages("leases")) {
-      const rows = decoded(page, "leases");
+      const rows = this.#decoded(page, "leases");
       await this.#put(
         rows.map((row) => ({ ...row, lease: row.lease && this.#settled(row.lease, used.has(row.id)) })),
       );
@@ -329,7 +325,13 @@ export class ReplayedState {
   }
 
   *#table<Table extends StateRow["table"]>(table: Table): Generator<RowOf<Table>, undefined> {
-    for (const page of this.#rows.pages(table)) yield* decoded(page, table);
+    for (const page of this.#rows.pages(table)) yield* this.#decoded(page, table);
+  }
+
+  #decoded<Table extends StateRow["table"]>(page: readonly StoredRow[], table: Table): RowOf<Table>[] {
+    return page
+      .map((row) => visibleRow(crypto, this.#base.machine, row))
+      .filter((row): row is RowOf<Table> => row.table === table);
   }
 
   #wants(key: Uint8Array): boolean {
@@ -355,12 +357,6 @@ type RowOf<Table> = Extract<StateRow, { table: Table }>;
 
 function encoded(row: Row): StoredRow {
   return { ...stateOperation(crypto, HOME_GROUP, row), table: row.table };
-}
-
-function decoded<Table extends StateRow["table"]>(page: readonly StoredRow[], table: Table): RowOf<Table>[] {
-  return page
-    .map((row) => decodeStoredRow(crypto, row))
-    .filter((row): row is RowOf<Table> => row.table === table);
 }
 
 /** Cluster time stops while a cluster is down, so each record says how far it is from the wall clock. */

@@ -1,9 +1,10 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeyChange } from "../../../client/replies.ts";
 import { parseCursor } from "../../../client/watches/watch-cursor.ts";
+import { momentOfChange } from "../../../client/watches/watch-poll.ts";
 import { type Mark, nextRevisionOf, type WatchPosition } from "../../../client/watches/watch-position.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
-import { hasCode } from "../../../core/base/errors.ts";
+import { hasCode, isStillDeleting } from "../../../core/base/errors.ts";
 import type { Job } from "../../../core/base/job.ts";
 import type { Position } from "../format/backup-record.ts";
 import { encodeBlock, type SavedChange } from "../format/change-file.ts";
@@ -43,14 +44,18 @@ export async function passTime(client: Client, wallMs: number, signal: AbortSign
   return true;
 }
 
-/** A position after every change that is acknowledged by now. */
+/** A position after every change that is acknowledged by now. It waits as long as a large range delete takes. */
 export async function presentPosition(client: Client, signal: AbortSignal): Promise<Position> {
-  const watch = client.watch({ signal });
-  try {
-    const revision = await watch.started;
-    return watch.cursor ?? revision;
-  } finally {
-    watch.close();
+  for (;;) {
+    const watch = client.watch({ signal });
+    try {
+      const revision = await watch.started;
+      return watch.cursor ?? revision;
+    } catch (error) {
+      if (!isStillDeleting(error)) throw error;
+    } finally {
+      watch.close();
+    }
   }
 }
 
@@ -113,7 +118,8 @@ export async function copyChanges(
 }
 
 function savedChange(change: KeyChange, corrected: (timeMs: number) => number): SavedChange {
-  const { key, revision, time, author } = change;
+  const { key, author } = change;
+  const { revision, time } = momentOfChange(change);
   if (time === undefined) throw new HistoryGap("changes have no time until all members run 0.3.0 or later");
   const timeMs = corrected(time.getTime());
   const put = change.kind === "delete" ? undefined : { ...change.record, timeLeftMs: change.timeLeftMs };

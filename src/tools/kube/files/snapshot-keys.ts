@@ -1,10 +1,9 @@
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
-import { isDoomed } from "../../../core/kv/clearings.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
-import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { visibleRow } from "../../../node/storage/format/visible-row.ts";
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import type { SnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { BoltReader, type ReadableFile } from "../../migration/bolt/bolt-reader.ts";
@@ -70,16 +69,15 @@ export class SnapshotKeys implements KeyReader {
     signal: AbortSignal,
   ): Promise<SnapshotKeys> {
     const index = new SortedIndex<Span>(scratch, signal);
-    const { clearings = [] } = source.manifest.machine;
     for await (const page of source.rows()) {
       signal.throwIfAborted();
       for (const stored of page) {
-        const row = stored.table === "keys" ? decodeStoredRow(crypto, stored) : undefined;
+        const row = stored.table === "keys" ? visibleRow(crypto, source.manifest.machine, stored) : undefined;
         if (row?.table !== "keys") continue;
         const { key, record } = row;
         await index.set(
           key,
-          record?.leaseId === 0 && !isDoomed(clearings, key, record)
+          record?.leaseId === 0
             ? [await scratch.append(record.value), record.value.length, record.modRevision]
             : undefined,
         );

@@ -7,7 +7,7 @@ import { toHex } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
-import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { visibleRow } from "../../../node/storage/format/visible-row.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
@@ -168,7 +168,8 @@ class Replay {
         signal.throwIfAborted();
         onProgress(done++ / source.manifest.chunks, "reading the full copy");
         for (const stored of page) {
-          const row = stored.table === "keys" ? decodeStoredRow(crypto, stored) : undefined;
+          const row =
+            stored.table === "keys" ? visibleRow(crypto, source.manifest.machine, stored) : undefined;
           if (row?.table === "keys" && this.#window.wants(row.key))
             await this.#set(row.key, row.record?.modRevision ?? 0, row.record?.value);
         }

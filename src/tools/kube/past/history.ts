@@ -1,6 +1,7 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { RecordSource, Revisions } from "../../../client/options.ts";
 import type { KeyChange } from "../../../client/replies.ts";
+import { momentOfChange } from "../../../client/watches/watch-poll.ts";
 import { hasCode, KvdError } from "../../../core/base/errors.ts";
 import type { Cluster } from "./registry.ts";
 
@@ -111,19 +112,14 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
   for (let from = first, skip = 0; from <= last; ) {
     onProgress((from - first) / (last + 1 - first), "reading the history");
     const page = await client.changes({ prefix: root, from, skip, previous: true, signal });
-    const wanted = page.changes.filter(({ key, revision }) => revision <= last && window.wants(key));
+    const writes = page.changes.map((change): Write => {
+      const { key, author, previous } = change;
+      const { revision, time } = momentOfChange(change);
+      const value = change.kind === "put" ? change.record.value : undefined;
+      return { key, revision, time, author, value, previous: previous?.value };
+    });
     await take(
-      wanted.map((change) => {
-        const { key, revision, time, author, previous } = change;
-        return {
-          key,
-          revision,
-          time,
-          author,
-          value: change.kind === "put" ? change.record.value : undefined,
-          previous: previous?.value,
-        };
-      }),
+      writes.filter(({ key, revision }) => revision >= first && revision <= last && window.wants(key)),
     );
     [from, skip] = [page.next, page.skip];
   }

@@ -4,6 +4,7 @@ import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { EventRow, KeyRow, MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
 import { decode, encode } from "../../../front/etcd/protocol/codec.ts";
 import { keyValueOf } from "../../../front/etcd/services/key-value.ts";
+import { visibleCompacted } from "../../../node/storage/format/visible-row.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian, revisionKey } from "./buckets.ts";
 import type { ScratchFile } from "./scratch-file.ts";
@@ -34,17 +35,16 @@ export class KeyBucket implements AsyncIterable<NewRow> {
   readonly #revision: number;
   /** The history has all changes from this revision on. */
   readonly #historyFrom: number;
+  /** The last revision of a range delete that took several. etcd would show a part of that delete at earlier ones. */
+  #lastLate = 0;
   readonly #scratch: ScratchFile;
   readonly #byKey: SortedIndex<readonly [offset: number, length: number, revision: number, leaseId: number]>;
   readonly #byRevision: SortedIndex<Stored>;
 
-  constructor(
-    { revision, compacted, floor = 0, sharding }: MachineMeta,
-    scratch: ScratchFile,
-    signal: AbortSignal,
-  ) {
+  constructor(machine: MachineMeta, scratch: ScratchFile, signal: AbortSignal) {
+    const { revision, floor = 0, sharding } = machine;
     // The history lacks the changes that keys had while they were in another group.
-    const unknown = sharding === undefined ? compacted : revision;
+    const unknown = sharding === undefined ? visibleCompacted(machine) : revision;
     this.#historyFrom = Math.max(unknown + 1, floor);
     // etcd lets a watch begin at the compacted revision, so all changes of that one must be known.
     this.compacted = unknown === 0 ? floor : this.#historyFrom;
@@ -69,6 +69,7 @@ export class KeyBucket implements AsyncIterable<NewRow> {
 
   /** Call after the last row. `newLeaseOf` may attach a current key to another lease. */
   async finish(newLeaseOf: (key: Uint8Array, leaseId: number) => bigint | undefined): Promise<void> {
+    this.compacted = Math.max(this.compacted, this.#lastLate);
     for await (const [key, [offset, length, revision, leaseId]] of this.#byKey.entries()) {
       const lease = newLeaseOf(key, leaseId);
       const stored: Stored =
@@ -120,6 +121,7 @@ export class KeyBucket implements AsyncIterable<NewRow> {
   async #addEvents({ events, part }: EventRow): Promise<void> {
     for (const [index, change] of events.entries()) {
       const { key, revision, record, previousRevision } = change;
+      if (change.effectiveRevision !== undefined) this.#lastLate = Math.max(this.#lastLate, revision);
       const stored = [...(await this.#store(key, record)), part + index / events.length] as const;
       await this.#note(revision, record === undefined ? FACT.delete : FACT.put, key, stored);
       if (revision > this.compacted && previousRevision < this.#historyFrom && replacesRecord(change))

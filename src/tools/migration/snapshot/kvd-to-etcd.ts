@@ -15,7 +15,7 @@ import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
 import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
 import type { RowTable } from "../../../node/storage/format/schema.ts";
 import { STREAM_START } from "../../../node/storage/format/snapshot-chunks.ts";
-import { decodeStoredRow } from "../../../node/storage/format/stored-row.ts";
+import { visibleRow } from "../../../node/storage/format/visible-row.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { joinChunks } from "../../../node/storage/snapshots/state-build.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
@@ -56,10 +56,6 @@ export async function etcdBuckets(
     const message =
       "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
     throw new ProgramError(message, { reason: "refused", code: "sharded" });
-  }
-  if (machine.clearings !== undefined) {
-    const message = "this snapshot was made in the middle of a large range delete; save it again in a minute";
-    throw new ProgramError(message, { reason: "refused", code: "deleting" });
   }
   const keys = new KeyBucket(machine, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);
@@ -140,7 +136,7 @@ async function* rowsOf({ manifest, chunks }: SnapshotStream, job: Job): AsyncGen
     // Only compacted changes are ever removed, and those do no harm.
     for (const row of joined.rows)
       if (TABLES.includes(row.table) && (row.table !== "events" || row.value !== undefined))
-        yield decodeStoredRow(crypto, row);
+        yield visibleRow(crypto, manifest.machine, row);
     job.onProgress(progress.chunks / manifest.chunks, `${progress.chunks} of ${manifest.chunks} chunks read`);
   }
   if (!equalBytes(progress.chain, manifest.chain)) throw damaged("its hash does not match its content");

@@ -59,6 +59,24 @@ t.test("the time and the author of a change take 6 bytes each", async (t) => {
   }
 });
 
+t.test(
+  "a late removal has the bytes of a change with a time to live, which earlier releases can read",
+  async (t) => {
+    const removal = {
+      key: Uint8Array.of(1),
+      revision: 2 ** 50,
+      record: undefined,
+      previousRevision: 3,
+      wallMs: 5,
+    };
+    const late = { ...removal, effectiveRevision: 2 ** 50 - 7 };
+    t.same(encodeEvents([late]), encodeEvents([{ ...removal, timeLeftMs: 7 }]));
+    t.strictSame(decodeEvents(encodeEvents([late]).subarray(9)), [late]);
+    const [afterSkip] = decodeEvents(encodeEvents([{ ...removal, effectiveRevision: 4 }]).subarray(9));
+    t.equal(afterSkip?.effectiveRevision, 2 ** 50 - (2 ** 48 - 1));
+  },
+);
+
 t.test("a body that ends early, or late, is refused", async (t) => {
   const body = encodeEvents(EVENTS).subarray(9);
   for (let length = 0; length < body.length; length++)

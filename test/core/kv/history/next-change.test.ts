@@ -1,8 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
-import { NextChange } from "../../../../src/core/kv/history/next-change.ts";
+import { replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
+import { NextChange, type Standing } from "../../../../src/core/kv/history/next-change.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
@@ -23,14 +23,18 @@ t.test("a key's next change is found however often its search is interrupted by 
         const key = text("a");
         const expected = all.find((event) => Buffer.from(event.key).equals(key) && event.revision > revision);
         const search = new NextChange(events, key, revision);
-        let found: ChangeRecord | "none" | undefined;
+        let found: Standing | undefined;
         for (let run = 0; found === undefined; run++) {
           found = search.run(new WorkBudget(1));
           const next = later.shift();
           if (next !== undefined) recorded.apply(next.operations);
           if (run > 1000) throw new Error("it never ends");
         }
-        deepStrictEqual(found, expected ?? "none");
+        deepStrictEqual(
+          found.replacedBy,
+          expected ? (replacesRecord(expected) ? expected : "absent") : "none",
+        );
+        if (expected) deepStrictEqual(found.last, expected.previousRevision);
       },
     ),
     { numRuns: 300 },
@@ -43,7 +47,7 @@ t.test("the past of a key is found without a walk over all of it", async (t) => 
     recorded.apply([put(slot === 200 || slot === 900 ? "cold" : "hot", "x")]);
   const next = (key: string, revision: number) => {
     const budget = new WorkBudget(Number.POSITIVE_INFINITY);
-    const found = new NextChange(recorded.events, text(key), revision).run(budget);
+    const found = new NextChange(recorded.events, text(key), revision).run(budget)?.replacedBy;
     return { found: typeof found === "object" ? found.revision : found, spent: budget.spent };
   };
   t.match(next("hot", 500), { found: 501 });
@@ -57,7 +61,10 @@ t.test("a key that has changed only once since needs no forward search", async (
   const recorded = new Recorded();
   for (const key of ["a", "b", "a"]) recorded.apply([put(key, "x")]);
   const events = t.capture(recorded.events, "rows", recorded.events.rows);
-  t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(100)), { revision: 3 });
+  t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(100)), {
+    last: 1,
+    replacedBy: { revision: 3 },
+  });
   t.same(events(), []);
 });
 
@@ -69,12 +76,12 @@ t.test("the forward search pauses inside a revision of many changes, and goes on
   for (let slot = 0; slot < 1000; slot++) recorded.apply([put("hot", "x")]);
   const search = new NextChange(recorded.events, text("hot"), 0);
   const spent: number[] = [];
-  let found: ChangeRecord | "none" | undefined;
+  let found: Standing | undefined;
   while (found === undefined) {
     const budget = new WorkBudget(100);
     found = search.run(budget);
     spent.push(budget.spent);
   }
-  t.match(found, { revision: 2 });
+  t.same(found, { last: 0, replacedBy: "absent" });
   t.ok(Math.max(...spent) < 500 && spent.length < 50, `${spent}`);
 });

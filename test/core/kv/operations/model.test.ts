@@ -19,6 +19,7 @@ import { Machine } from "../../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
+import { ShownPast } from "../../../../src/lab/oracles/reference/shown-past.ts";
 import { changesOf } from "../recorded.ts";
 import { Bench } from "../test-bench.ts";
 import { batch, command, TestState, testCrypto, text } from "../test-state.ts";
@@ -247,17 +248,25 @@ function changesMade(history: EventReader) {
 
 function changesOfModel(model: Model) {
   const { revision, compacted } = model.metaAt(model.watermark);
-  const ofKeys = KEYS.map((key) => {
-    const own: string[] = [];
-    for (let at = revision; at > compacted; at--) {
-      const change = model.changeOf(key, at);
-      if (change === undefined) continue;
-      const { record, previousRevision } = change;
-      own.push(changeText({ key: text(key), revision: at, record, previousRevision }));
-    }
-    return own;
-  });
-  return { all: ofKeys.flat().sort(), ofKeys };
+  const changesBy = (lastChangeOf: Model["lastChangeOf"]) =>
+    KEYS.map((key) => {
+      const own: string[] = [];
+      for (let at = revision; at > compacted; at--) {
+        const change = lastChangeOf(key, at);
+        if (change?.revision === at)
+          own.push(changeText({ ...change, key: text(key), wallMs: 0, author: 0 }));
+      }
+      return own;
+    });
+  const past = new ShownPast(model);
+  // The history lacks the delete of a key that is not removed yet. A read waits for that.
+  const isWaiting = (key: string) => past.recordAt(key, revision) !== model.recordAtRevision(key, revision);
+  const stored = changesBy((key, at) => model.lastChangeOf(key, at));
+  const shown = changesBy((key, at) => past.lastChangeOf(key, at));
+  return {
+    all: stored.flat().sort(),
+    ofKeys: KEYS.map((key, index) => shown[index]?.slice(isWaiting(key) ? 1 : 0)),
+  };
 }
 
 function changeText({ key, revision, record, previousRevision }: ChangeRecord): string {

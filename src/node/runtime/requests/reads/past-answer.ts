@@ -31,6 +31,9 @@ import type { ReadRequest } from "./waiting-reads.ts";
 /** One request counts about this many keys, in well under a second. The client asks again for the rest. */
 const COUNT_WORK_MAX = 50_000;
 
+/** For a caller that has named no revision, a later one is as good as the compacted one. Its client asks again by itself. */
+const OVERTAKEN = failure("behind", "not_applied", "the history was compacted during the read; try again");
+
 /** The answer to a read of the past, found over several iterations: the past does not change meanwhile. */
 export interface PastAnswer {
   /** The answer; undefined when the budget was spent before it was found. */
@@ -120,19 +123,16 @@ function isList(request: RangeRequest | CountRequest | ListRequest): request is 
 /** A page, and then a count at the same revision. */
 function listAnswer(request: ListRequest, source: PastAnswerSource): PastAnswer {
   const { events, machine } = source;
-  const begin = (revision = events.revision) => ({
-    revision,
+  const { revision = events.revision } = request;
+  const search = {
     page: rangeAnswer({ ...request, revision }, source),
     count: countOf(source, { ...request.alsoCounts, revision }),
-  });
-  let search = begin(request.revision);
+  };
   let page: ReplyBody | undefined;
   return {
     run: (budget) => {
       const oldest = Math.max(machine.floor, events.compacted);
-      // The caller has named no revision, so a later one is as good as the compacted one.
-      if (request.revision === undefined && search.revision < oldest) [search, page] = [begin(), undefined];
-      const { revision } = search;
+      if (request.revision === undefined && revision < oldest) return failed(OVERTAKEN);
       const counted = { keys: 0, revision, oldest };
       if (revision < oldest || revision > events.revision)
         return { kind: "range", items: [], more: false, counted };
@@ -187,14 +187,11 @@ function countOf(source: PastAnswerSource, asked: Omit<CountQuery, "workMax">): 
 
 function countAnswer(request: CountRequest, source: PastAnswerSource): PastAnswer {
   const { events } = source;
-  const begin = () =>
-    countOf(source, { ...request, ...inScope(request), revision: request.revision ?? events.revision });
-  let count = begin();
+  const { revision = events.revision } = request;
+  const count = countOf(source, { ...request, ...inScope(request), revision });
   return {
     run: (budget) => {
-      // The caller has named no revision, so a later one is as good as the compacted one.
-      if (request.revision === undefined && count.query.revision < events.compacted) count = begin();
-      const { revision } = count.query;
+      if (request.revision === undefined && revision < events.compacted) return failed(OVERTAKEN);
       const refused = outsideReason(revision, events, request.consistency);
       if (refused !== undefined) return failed(refused);
       const found = count.run(budget);

@@ -1,11 +1,11 @@
-import { type Failure, failure } from "../../../../core/base/errors.ts";
+import { type Failure, failure, STILL_DELETING } from "../../../../core/base/errors.ts";
 import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
-import { isDoomed, meetsClearing } from "../../../../core/kv/clearings.ts";
 import type { Freshness } from "../../../../core/wire/reply-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
+import { awaitsSteps } from "./hidden-steps.ts";
 import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
 import type { PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
@@ -19,11 +19,6 @@ const BEHIND = failure(
   "behind",
   "not_applied",
   "this replica is too far behind for the read; try again, or try another node",
-);
-const DELETING = failure(
-  "behind",
-  "not_applied",
-  "the cluster is still removing the keys of a large range delete; try again in a moment",
 );
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 /** An iteration begins no further read of keys after this long, so that heartbeats and renewals do not wait. */
@@ -139,7 +134,7 @@ export class Reads {
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
         ? !this.#context.state.isMidSlot && this.#awaitsDelete(read.request)
-          ? DELETING
+          ? STILL_DELETING
           : BEHIND
         : failure("timeout", "not_applied", "no quorum confirmed the read in time");
       this.#context.replies.refuse(read.origin, reason);
@@ -176,20 +171,16 @@ export class Reads {
     this.#spentMs += clock.nowMs() - startMs;
   }
 
-  /** Whether a read of the present would see doomed keys, or would have to pass over a great many deleted ones. */
+  /** Whether a large delete is in the way: it is not finished, or a page would have to pass over a great many of its keys. */
   #awaitsDelete(request: ReadRequest): boolean {
-    const { state } = this.#context;
-    const { clearings } = state.machine;
-    if (request.kind === "leases") return clearings.length > 0;
-    if (request.kind !== "get" && request.kind !== "range") return false;
-    if (request.revision !== undefined || request.atMs !== undefined) return false;
-    if (request.kind === "range") {
-      const intervals = request.alsoCounts === undefined ? [request] : [request, request.alsoCounts];
-      if (intervals.some((one) => meetsClearing(clearings, one))) return true;
-      return !isPast(request) && state.isSlowToWalk(request);
-    }
-    const head = clearings.length === 0 ? undefined : state.reader.head(request.key);
-    return head !== undefined && isDoomed(clearings, request.key, head);
+    const { state, clock } = this.#context;
+    if (awaitsSteps(request, state, clock)) return true;
+    return (
+      request.kind === "range" &&
+      request.atMs === undefined &&
+      !isPast(request) &&
+      state.isSlowToWalk(request)
+    );
   }
 
   /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */

@@ -89,6 +89,8 @@ export function missedChanges(
   for (let revision = reader.newest(key); revision >= page.revision; ) {
     if (budget.isSpent) return undefined;
     const change = reader.at(key, revision, budget);
+    // A watch reports a change where it is stored.
+    if (change.revision !== revision) return undefined;
     changes.push(change);
     revision = change.previousRevision;
   }

@@ -22,13 +22,16 @@ export function eventItem(
   previous: KeyRecord | undefined,
   authorOf: EventReader["authorOf"],
 ): EventItem {
-  const { key, revision, record, previousRevision, wallMs, timeLeftMs } = change;
+  const { key, revision, record, previousRevision, wallMs, timeLeftMs, effectiveRevision, effectiveMs } =
+    change;
   if (wallMs === undefined) return { key, revision, record, previousRevision, previous };
   const author = authorOf(change);
   const item =
     author === undefined
       ? { key, revision, record, previousRevision, previous, wallMs }
       : { key, revision, record, previousRevision, previous, wallMs, author };
+  if (effectiveRevision !== undefined)
+    return { ...item, effectiveRevision, effectiveMs: effectiveMs ?? wallMs };
   return timeLeftMs === undefined ? item : { ...item, timeLeftMs };
 }
 

@@ -165,7 +165,7 @@ t.test(
     );
     t.equal(
       countDuring((events) => Object.assign(events, { compacted: 9 })),
-      "4 at 9",
+      "behind",
     );
   },
 );

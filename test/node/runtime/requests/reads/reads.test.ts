@@ -105,7 +105,7 @@ t.test("a linearizable read is answered when an index asked for after it is appl
 
 t.test("a read of leases waits for a large range delete, whose keys they may still hold", async (t) => {
   const bench = new Bench();
-  bench.clearings = [{}];
+  bench.clearings = [{ start: Uint8Array.of(1), end: Uint8Array.of(2), revision: 7 }];
   const read = { kind: "leases", id: 1, timeoutMs: 5_000, from: 1, limit: 1, keysMax: 1 } as const;
   bench.reads.begin({ link: 1 as LinkId, id: 1 }, { ...read, consistency: { level: "stale" } });
   bench.apply(11, 8);

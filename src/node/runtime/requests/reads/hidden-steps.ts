@@ -1,0 +1,64 @@
+// Decides which revisions a read may see. While a large range delete is under way, the store's latest revisions still have
+// some of its keys (`core/kv/clearings.ts`). Every read passes here before it is answered, and waits if it would show such a
+// key. So the code that answers reads, and every client, can take a range delete for one change.
+
+import { unreachable } from "../../../../core/base/assert.ts";
+import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
+import type { Clock } from "../../../../core/base/seams.ts";
+import { isOneKey, keyAccess } from "../../../../core/kv/access/key-access.ts";
+import { isDoomed, meetsClearing } from "../../../../core/kv/clearings.ts";
+import type { KeyInterval } from "../../../../core/kv/key-record.ts";
+import type { State } from "../../state/state.ts";
+import { revisionAt } from "./time-reads.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+type Store = Pick<State, "machine" | "reader">;
+
+/** Whether the read has to wait for the steps of a range delete. */
+export function awaitsSteps(request: ReadRequest, store: Store, clock: Pick<Clock, "wallMs">): boolean {
+  const { machine, reader } = store;
+  if (machine.clearings.length === 0) return false;
+  const revision = revisionShown(request, store, clock.wallMs());
+  const begun = machine.clearings.filter((clearing) => clearing.revision <= revision);
+  return keysShown(request).some((interval) => {
+    if (!isOneKey(interval)) return meetsClearing(begun, interval);
+    const head = reader.head(interval.start);
+    return head !== undefined && isDoomed(begun, interval.start, head);
+  });
+}
+
+/** The latest revision that the answer shows. */
+function revisionShown(request: ReadRequest, store: Store, clockMs: number): number {
+  if (request.atMs !== undefined) {
+    const found = revisionAt(request.atMs, request, store, clockMs);
+    return "code" in found ? 0 : found.revision;
+  }
+  if (request.kind === "history" && request.before > 0) return request.before - 1;
+  return ("revision" in request ? request.revision : undefined) ?? store.machine.revision;
+}
+
+/** The keys on which the answer depends. */
+function keysShown(request: ReadRequest): readonly KeyInterval[] {
+  switch (request.kind) {
+    case "get":
+    case "history":
+      return [keyAccess("read", request.key)];
+    case "range":
+      return request.alsoCounts === undefined ? [request] : [request, request.alsoCounts];
+    case "watch":
+      // A watch from now must not report the rest of an earlier delete. A question about a time only names a revision.
+      return request.atMs === undefined ? [request] : [];
+    case "leases":
+      return [{ start: EMPTY_BYTES, end: undefined }];
+    // A page of a move leaves doomed keys out, because a lost group never removes them.
+    case "copy-page":
+    case "floor":
+    case "principals":
+    case "audit":
+    case "side-log":
+    case "map":
+      return [];
+    default:
+      return unreachable(request);
+  }
+}

@@ -1,0 +1,21 @@
+// A state may be saved while a large range delete is under way (`core/kv/clearings.ts`). A node that starts from it finishes the
+// delete. Every other program reads it through this file, and sees the delete as finished.
+
+import type { Crypto } from "../../../core/base/seams.ts";
+import { isDoomed } from "../../../core/kv/clearings.ts";
+import type { Row } from "../../../core/kv/slot-effects.ts";
+import type { MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
+import type { StoredRow } from "./snapshot-chunks.ts";
+import { decodeStoredRow } from "./stored-row.ts";
+
+/** Like `decodeStoredRow`, but a key that counts as deleted has no record. `machine` belongs to the same state. */
+export function visibleRow(crypto: Crypto, machine: MachineMeta, stored: StoredRow): Row | ReplacedRow {
+  const row = decodeStoredRow(crypto, stored);
+  const isGone = row.table === "keys" && row.record && isDoomed(machine.clearings ?? [], row.key, row.record);
+  return isGone ? { ...row, record: undefined } : row;
+}
+
+/** The revision above which the saved history has every change of the visible keys. */
+export function visibleCompacted({ clearings, compacted, revision }: MachineMeta): number {
+  return clearings === undefined ? compacted : revision;
+}
