@@ -4,17 +4,19 @@ import { ClusterTimeEstimate } from "../../src/core/kv/cluster-time.ts";
 import { Draft } from "../../src/core/kv/draft.ts";
 import { ExactlyOnce } from "../../src/core/kv/exactly-once/exactly-once.ts";
 import { Expiries } from "../../src/core/kv/expiries.ts";
+import * as changeRecord from "../../src/core/kv/history/change-record.ts";
 import * as revisionAt from "../../src/core/kv/history/revision-at.ts";
 import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
 import { Machine } from "../../src/core/kv/machine.ts";
 import { Generation } from "../../src/core/kv/memtable/generation.ts";
 import * as clearRange from "../../src/core/kv/operations/clear-range.ts";
 import * as condition from "../../src/core/kv/operations/condition.ts";
+import * as hiddenSteps from "../../src/node/runtime/requests/reads/hidden-steps.ts";
 import { Compaction } from "../../src/node/runtime/requests/writes/compaction.ts";
 import { State } from "../../src/node/runtime/state/state.ts";
 import { PinnedState } from "../../src/node/storage/state/pinned-state.ts";
 import { ReplacedRecords } from "../../src/node/storage/state/replaced-records.ts";
-import { type Mutant, SWARM, testFile } from "./mutant.ts";
+import { type Mutant, SHARD_SWARM, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 /** Rules of the state machine and of what it stores. */
@@ -118,6 +120,29 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("node/runtime/clearing"), SWARM],
     apply() {
       override(clearings, "meetsClearing", () => () => false);
+    },
+  },
+  {
+    name: "past-shows-half-a-delete",
+    breaks: "the history shows a late removal at its own revision, not at that of its range delete",
+    invariants: [22],
+    detectors: [testFile("node/runtime/clearing"), SWARM, SHARD_SWARM],
+    apply() {
+      override(changeRecord, "asInEffect", () => (change) => change);
+    },
+  },
+  {
+    name: "only-the-present-awaits-a-delete",
+    breaks: "reads of a revision, and watches from now, do not wait for the steps of a range delete",
+    invariants: [22],
+    detectors: [testFile("node/runtime/clearing"), SWARM, SHARD_SWARM],
+    apply() {
+      override(
+        hiddenSteps,
+        "awaitsSteps",
+        (awaits) => (request, store, clock) =>
+          request.kind !== "watch" && !("revision" in request) && awaits(request, store, clock),
+      );
     },
   },
   {

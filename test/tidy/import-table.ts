@@ -163,7 +163,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "client",
     ],
     files: ["src/front/console/page/size.ts"],
-    exceptions: { "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
+    exceptions: {
+      "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] },
+      // It runs the real readers of the door and of backups.
+      "src/lab/workload/large-delete.ts": { folders: ["etcd", "backup"] },
+    },
   },
   // Runs in a browser.
   console: {

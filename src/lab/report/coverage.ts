@@ -3,6 +3,7 @@ import { STORAGE_PATHS } from "../../node/storage/sizes.ts";
 import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
+import { DELETE_READERS } from "../workload/large-delete.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
 import { JOURNAL_FAULTS } from "../world/disk-damage.ts";
 import { PAYLOAD_NAMES } from "../world/payload-names.ts";
@@ -46,6 +47,7 @@ const SITUATIONS = [
   "read-at-stranded-leader",
   "packets-joined",
   "large-value",
+  ...DELETE_READERS.map((reader) => `${reader}-in-large-delete`),
   "install-under-watch",
   "link-aged-while-roaming",
 ];

@@ -174,8 +174,11 @@ export class Ledger {
       followClearings((key) =>
         keysOfOperation(command.operation).some(({ start }) => equalBytes(start, key)),
       );
-      this.#execute(command, outcome, { revision, timeMs, wallMs: nextWallMs(), events });
+      const [before, wallMs] = [revision, nextWallMs()];
+      this.#execute(command, outcome, { revision, timeMs, wallMs, events });
       if (outcome.kind === "result") revision = outcome.result.revision;
+      const begun = machine.clearings.find((one) => one.revision === revision);
+      if (begun !== undefined && revision > before) this.reference.onClearing(begun, wallMs);
     }
     demand(
       revision === machine.revision,

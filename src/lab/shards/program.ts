@@ -28,6 +28,7 @@ const MIX: readonly RequestKind[] = [
   "put-ttl",
   "get",
 ];
+const OF_THE_PAST: readonly RequestKind[] = ["past", "at", "large-delete"];
 const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02 } as const;
 /** While this many requests wait, the program makes no more. */
 const OUTSTANDING_MAX = 8;
@@ -63,7 +64,12 @@ export class ShardProgram implements ClientProgram {
   constructor(name: string, options: ShardProgramOptions) {
     this.#options = options;
     this.host = options.cluster.newHost(name);
-    this.requests = new Requests({ ...options, name, reference: options.cluster.ledger.reference });
+    this.requests = new Requests({
+      ...options,
+      name,
+      reference: options.cluster.ledger.reference,
+      count: (event) => options.cluster.trace.count(event),
+    });
     this.#duplicates = this.#newListener();
   }
 
@@ -108,8 +114,7 @@ export class ShardProgram implements ClientProgram {
     await this.requests.make(client, kind, family).catch((thrown) => {
       // The clocks of the nodes differ, so one group's time may be in the future for another.
       const isOutside = hasCode(thrown, "compacted") || (kind === "at" && hasCode(thrown, "bad_request"));
-      if ((kind !== "past" && kind !== "at") || !isOutside)
-        this.#checkRefusal(`${kind} of ${family}`, thrown);
+      if (!OF_THE_PAST.includes(kind) || !isOutside) this.#checkRefusal(`${kind} of ${family}`, thrown);
       throw thrown;
     });
     this.answered++;

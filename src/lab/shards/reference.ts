@@ -1,5 +1,6 @@
 import type { KeyChange } from "../../client/replies.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { type Clearing, dooms } from "../../core/kv/clearings.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
@@ -21,6 +22,15 @@ export interface Version {
   /** Undefined before the upgrade, and for a key that was recovered from a lost group. */
   readonly wallMs: number | undefined;
   readonly isExpiry: boolean;
+  /** In a late removal: the range delete since which readers must not see the key. */
+  readonly effective: Effective | undefined;
+}
+
+type Effective = Pick<Version, "revision" | "wallMs">;
+
+/** A change as a key's history and reads of the past show it. */
+export function inEffect(version: Version): Version {
+  return { ...version, ...version.effective };
 }
 
 /** The revision and the cluster time of a group, just before it makes a change. */
@@ -46,6 +56,8 @@ export class Reference {
   readonly #moved = new Map<string, number>();
   /** For each key, the latest time at which it was read. */
   readonly #readAtMs = new Map<string, number>();
+  /** The keys that a range delete has yet to remove. */
+  readonly #doomed = new Map<string, Effective>();
   #moment = 0;
   /** The moment of the last reset of the time. The versions up to it count as older than any time. */
   #resetMoment = 0;
@@ -69,6 +81,15 @@ export class Reference {
   onMoved(scope: Scope): void {
     for (const key of this.#versions.keys())
       if (isInScope(textBytes(key), scope)) this.#moved.set(key, this.#moment);
+  }
+
+  /** A range delete has left its other keys to this clearing. */
+  onClearing(clearing: Clearing, wallMs: number | undefined): void {
+    for (const [key, versions] of this.#versions) {
+      const record = versions.at(-1)?.record;
+      if (record && dooms(clearing, textBytes(key), record))
+        this.#doomed.set(key, { revision: clearing.revision, wallMs });
+    }
   }
 
   onTimeReset(): void {
@@ -175,7 +196,7 @@ export class Reference {
   }
 
   #timeOf(version: Version | undefined): number {
-    return version === undefined || version.moment <= this.#resetMoment ? 0 : (version.wallMs ?? 0);
+    return version === undefined || version.moment <= this.#resetMoment ? 0 : (inEffect(version).wallMs ?? 0);
   }
 
   #add(
@@ -193,7 +214,16 @@ export class Reference {
       "the times of a key never fall, and stay above those that were read",
       () => `${key} was changed at ${wallMs}, before ${leastMs}`,
     );
-    versions.push({ moment: ++this.#moment, revision, record, wallMs, isExpiry: isExpiry === true });
+    const effective = this.#doomed.get(key);
+    this.#doomed.delete(key);
+    versions.push({
+      moment: ++this.#moment,
+      revision,
+      record,
+      wallMs,
+      isExpiry: isExpiry === true,
+      effective,
+    });
     this.#versions.set(key, versions);
   }
 }

@@ -4,10 +4,11 @@ import { keyText } from "../../core/kv/key-text.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";
+import { LargeDelete } from "../workload/large-delete.ts";
 import { asRefusal } from "../workload/retries.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { PREFIXES } from "./plan.ts";
-import { isSignedLike, type Reference, type Version } from "./reference.ts";
+import { inEffect, isSignedLike, type Reference, type Version } from "./reference.ts";
 
 export const REQUESTS = [
   "register",
@@ -23,6 +24,7 @@ export const REQUESTS = [
   "range",
   "count",
   "delete-range",
+  "large-delete",
 ] as const;
 export type RequestKind = (typeof REQUESTS)[number];
 
@@ -38,6 +40,8 @@ export interface RequestsOptions {
   readonly name: string;
   readonly random: SeededRandom;
   readonly reference: Reference;
+  /** Counts an event for the report. */
+  readonly count: (name: string) => void;
   /** The calls on registers, which are keys that the key checker verifies from the clients' answers alone. */
   readonly history: History;
 }
@@ -94,6 +98,10 @@ export class Requests {
         return this.#count(client, family);
       case "delete-range":
         return this.#deleteRange(client, family.startsWith(DELETED_PREFIX) ? DELETED_PREFIX : timed);
+      case "large-delete":
+        return family.startsWith(DELETED_PREFIX)
+          ? this.#deleteRange(client, DELETED_PREFIX, { stepKeys: 1 })
+          : new LargeDelete({ ...this.#options, client, prefix: `${family}l/${value}/` }).run();
     }
   }
 
@@ -189,13 +197,13 @@ export class Requests {
     for await (const change of client.history(key)) {
       const record = change.kind === "put" ? change.record : undefined;
       const versions = reference.versionsOf(key);
-      const index = versions.findIndex(({ revision }) => revision === change.revision);
+      const index = versions.findIndex((version) => inEffect(version).revision === change.revision);
       if (newer === undefined) reference.checkRead(key, record, since);
       const isNext =
         index >= 0 && (newer ?? index + 1) === index + 1 && equalData(versions[index]?.record, record);
       demand(isNext, "a history has no gaps", () => `${key} at revision ${change.revision}`);
       demand(
-        isSignedLike(versions[index] as Version, change),
+        isSignedLike(inEffect(versions[index] as Version), change),
         "a change has its time and author",
         () => `${key} at revision ${change.revision}`,
       );
@@ -203,10 +211,12 @@ export class Requests {
     }
   }
 
-  async #deleteRange(client: Client, prefix: string): Promise<void> {
+  async #deleteRange(client: Client, prefix: string, steps?: { readonly stepKeys: number }): Promise<void> {
     const { reference } = this.#options;
     const since = reference.moment;
-    await client.deleteRange({ prefix, limit: DELETED_MAX });
+    await client.deleteRange({ prefix, limit: DELETED_MAX, ...steps });
+    // The reference follows the steps, and a count waits for them.
+    if (steps !== undefined) await client.count({ prefix });
     for (const key of reference.keys(prefix)) reference.checkRead(key, undefined, since);
   }
 

@@ -13,6 +13,7 @@ import { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
 import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceObserver } from "../trace.ts";
 import { Clients } from "../workload/clients.ts";
+import { LARGE_PREFIX } from "../workload/large-delete.ts";
 import { keysOfNodes, openEncrypted } from "../world/encrypted-transport.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
@@ -237,7 +238,8 @@ export class SwarmWorld {
       clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),
       onEnded: (ended) => {
         this.trace.count("operation:ended");
-        this.calls.onEnded(ended);
+        // The log of calls has none on the keys of large deletes.
+        if (!ended.keys.some((key) => key.startsWith(LARGE_PREFIX))) this.calls.onEnded(ended);
       },
     });
   }

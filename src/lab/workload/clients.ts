@@ -170,6 +170,7 @@ export class Clients {
       if (this.#isStopping) session.stop();
       if (machine.index < workload.watchers) session.watch().catch(this.#options.scheduler.fail);
       for (const worker of machine.workers) this.#await(machine, session.work(worker));
+      if (machine.index === 0 && workload.hasLargeDeletes) this.#await(machine, session.deleteLargeRanges());
     });
   }
 

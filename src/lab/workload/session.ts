@@ -4,6 +4,7 @@ import { readAtNode } from "../node-client.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
+import { LARGE_PREFIX, LargeDelete } from "./large-delete.ts";
 import { Program, type ProgramContext } from "./program.ts";
 import { Reads } from "./reads.ts";
 import { asRefusal } from "./retries.ts";
@@ -21,6 +22,7 @@ const HURRY = 5;
 const OWN_KEY_CHANCE = 0.4;
 const ECHO_CHANCE = 0.03;
 const BORROW_CHANCE = 0.02;
+const LARGE_DELETE_PAUSE_MS_MAX = 3000;
 const ENROLL_TIMEOUT_MS = 1000;
 const ENROLL_PAUSE_MS = 100;
 /** How often two changes of the hot keys are sent at the same time. */
@@ -99,6 +101,25 @@ export class Session {
       if (principal !== "" && random.isLucky(BORROW_CHANCE)) await this.#borrowedIds.borrow();
       const pauseMs = random.fraction() * pauseMsMax;
       if (!random.isLucky(burstChance)) await host.sleep(this.#isHurried ? pauseMs / HURRY : pauseMs);
+    }
+  }
+
+  /** Makes one large delete after the other, each with a reader. After `stop` it ends with the one under way. */
+  async deleteLargeRanges(): Promise<void> {
+    const program = this.#program;
+    const { host, count } = program.context;
+    const random = program.context.random.fork();
+    await this.#enrolled;
+    while (!this.#isStopping) {
+      await program.untilSilenceEnds();
+      const round = new LargeDelete({
+        client: program.client,
+        prefix: `${LARGE_PREFIX}${program.nextTag()}/`,
+        random,
+        count,
+      });
+      await program.call(round.run()).catch(asRefusal);
+      await host.sleep(random.below(LARGE_DELETE_PAUSE_MS_MAX));
     }
   }
 

@@ -18,6 +18,8 @@ export interface Workload {
   readonly mixedChance: number;
   /** How often each kind is drawn, in relation to the others. */
   readonly mix: Readonly<Record<ChangeKind, number>>;
+  /** Whether one program also restores, compares and saves ranges while they are being deleted. */
+  readonly hasLargeDeletes: boolean;
   /** The chance that a put's value has any size up to the largest. */
   readonly largeChance: number;
   /** The chance that a worker goes on without a pause. */

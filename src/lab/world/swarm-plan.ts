@@ -325,7 +325,7 @@ export function drawSizes(random: SeededRandom): Sizes {
 
 function drawWorkload(random: SeededRandom, transport: SwarmPlan["transport"]): Workload {
   const hotKeys = random.pick([0, 0, 1, 3]);
-  return {
+  const drawn = {
     clients: random.between(1, 3),
     workersPerClient: random.pick([1, 2, 4, 6]),
     ratePerSecond: random.pick([20, 25, 30]),
@@ -339,6 +339,7 @@ function drawWorkload(random: SeededRandom, transport: SwarmPlan["transport"]): 
     burstChance: random.pick([0, 0.1, 0.5]),
     impatientChance: random.pick([0, 0.05, 0.2]),
   };
+  return { ...drawn, hasLargeDeletes: drawn.mix["clear-range"] > COMMONNESS["clear-range"] };
 }
 
 /** Some seeds do much of one thing and hardly any of another. */

@@ -1,0 +1,177 @@
+// A range delete that takes many steps, and a reader that comes in between. The keys belong to this one round, so it knows
+// what every reader must see: all of them before the delete's revision, and none from then on.
+
+import { intervalOf } from "../../client/arguments/key-bytes.ts";
+import type { Client } from "../../client/client.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import { decode, encode } from "../../front/etcd/protocol/codec.ts";
+import type { DoorCall } from "../../front/etcd/protocol/service.ts";
+import { serializableTxn } from "../../front/etcd/services/serializable-txn.ts";
+import type { Position } from "../../tools/backup/format/backup-record.ts";
+import { blocksIn } from "../../tools/backup/format/change-file.ts";
+import { copyChanges, HistoryGap, presentPosition } from "../../tools/backup/run/change-feed.ts";
+import { demand } from "../oracles/violation.ts";
+import type { SeededRandom } from "../world/seeded-random.ts";
+import { TIMEOUT_MS } from "./retries.ts";
+
+export const DELETE_READERS = ["diff", "restore", "backup", "serializable-txn", "past"] as const;
+type Reader = (typeof DELETE_READERS)[number];
+
+/** In a cluster without shards, the keys of all rounds begin with this. */
+export const LARGE_PREFIX = "large/";
+
+const KEYS = [4, 16] as const;
+const RULE = "I22 a range delete is one moment";
+const PATIENT = { timeoutMs: TIMEOUT_MS };
+
+export interface LargeDeleteOptions {
+  readonly client: Client;
+  /** No other request may change its keys. In a sharded cluster it lies within one tag. */
+  readonly prefix: string;
+  readonly random: SeededRandom;
+  /** Counts an event for the report. */
+  readonly count: (name: string) => void;
+}
+
+/** One round: it fills a range, deletes it key by key, and checks one kind of reader. */
+export class LargeDelete {
+  readonly #options: LargeDeleteOptions;
+  readonly #keys: number;
+  readonly #stop = new AbortController();
+
+  constructor(options: LargeDeleteOptions) {
+    this.#options = options;
+    this.#keys = options.random.between(...KEYS);
+  }
+
+  /** Rejects with the client's error, or with a Violation. */
+  async run(): Promise<void> {
+    const { client, prefix, random, count } = this.#options;
+    const reader = random.pick(DELETE_READERS);
+    const entries = Array.from({ length: this.#keys }, (_, index) => [`${prefix}${index}`, "v"] as const);
+    const { revision: filled } = await client.putAll(entries, PATIENT);
+    const saved = reader === "backup" ? await presentPosition(client, this.#stop.signal) : 0;
+    const deleting = client.deleteRange({ prefix, stepKeys: 1, ...PATIENT });
+    try {
+      const revision = await Promise.race([
+        this.#firstChange(filled),
+        deleting.then((reply) => reply.revision),
+      ]);
+      await this.#read(reader, { filled, revision, saved });
+      count(`situation:${reader}-in-large-delete`);
+    } finally {
+      this.#stop.abort();
+      await deleting.catch(() => undefined);
+    }
+  }
+
+  /** Learns the delete's revision long before its caller, which waits for the last step. */
+  async #firstChange(after: number): Promise<number> {
+    const { client, prefix } = this.#options;
+    for await (const { revision } of client.watch({ prefix, from: after + 1, signal: this.#stop.signal }))
+      return revision;
+    return 0;
+  }
+
+  async #read(reader: Reader, at: { filled: number; revision: number; saved: Position }): Promise<void> {
+    const { client, prefix } = this.#options;
+    const { filled, revision } = at;
+    switch (reader) {
+      case "diff": {
+        const revisions = [];
+        for await (const one of await client.diff({ prefix, from: filled, ...PATIENT }))
+          revisions.push(one.revision);
+        return this.#demand("a diff", revisions.filter((one) => one === revision).length, [this.#keys]);
+      }
+      case "restore":
+        return this.#restore(filled);
+      case "backup":
+        return this.#backUp(at.saved, revision);
+      case "serializable-txn":
+        // The node that answers may not know of the delete yet.
+        return this.#demand("a serializable transaction", await this.#countInTxn(), [0, this.#keys]);
+      case "past":
+        return this.#readPast(revision);
+      default:
+        return unreachable(reader);
+    }
+  }
+
+  async #restore(from: number): Promise<void> {
+    const { client, prefix } = this.#options;
+    let restored = 0;
+    for await (const { action } of (await client.restore({ prefix, from, ...PATIENT })).apply())
+      if (action === "put") restored++;
+    this.#demand("a restore", restored, [this.#keys]);
+    this.#demand("a count after a restore", (await client.count({ prefix, ...PATIENT })).count, [this.#keys]);
+    await client.deleteRange({ prefix, ...PATIENT });
+  }
+
+  /** A restore takes the changes up to a time. So all deletes must have that of the first. */
+  async #backUp(from: Position, revision: number): Promise<void> {
+    const { client, prefix } = this.#options;
+    const { signal } = this.#stop;
+    const blocks: Uint8Array[] = [];
+    const job = { signal, onProgress: () => undefined, onNote: () => undefined };
+    const write = async (block: Uint8Array): Promise<void> => void blocks.push(block);
+    try {
+      await copyChanges(from, await presentPosition(client, signal), {
+        client,
+        job,
+        write,
+        corrected: (ms) => ms,
+      });
+    } catch (error) {
+      if (error instanceof HistoryGap) return;
+      throw error;
+    }
+    const deletes = [];
+    for await (const { changes } of blocksIn(eachOf(blocks)))
+      deletes.push(...changes.filter(({ key }) => keyText(key).startsWith(prefix)));
+    const timeMs = deletes[0]?.timeMs;
+    const atOnce = deletes.filter((one) => one.revision === revision && one.timeMs === timeMs);
+    this.#demand("a backup", atOnce.length, [this.#keys]);
+  }
+
+  /** Runs the etcd door's own code, with the parts of a call that it uses. */
+  async #countInTxn(): Promise<number> {
+    const { client, prefix, random } = this.#options;
+    const { start: key, end: rangeEnd = EMPTY_BYTES } = intervalOf({ prefix });
+    const requestRange = { key, rangeEnd, serializable: true, countOnly: random.isLucky(0.5) };
+    const request = decode("TxnRequest", encode("TxnRequest", { success: [{ requestRange }] }));
+    const call: Partial<DoorCall> = {
+      client,
+      options: PATIENT,
+      serializable: "stale",
+      header: (revision) => ({ clusterId: 0n, memberId: 0n, revision, raftTerm: 0 }),
+      hold: () => undefined,
+    };
+    const { responses } = await serializableTxn(request, call as DoorCall);
+    return responses?.[0]?.responseRange?.count ?? 0;
+  }
+
+  /** Reads a revision between the steps, during them or afterwards. */
+  async #readPast(first: number): Promise<void> {
+    const { client, prefix, random } = this.#options;
+    const key = `${prefix}${random.below(this.#keys)}`;
+    const last = random.isLucky(0.5) ? first : (await client.get(key, PATIENT)).revision;
+    const at = { prefix, revision: random.between(first, last), ...PATIENT };
+    const [{ items }, { count }] = await Promise.all([client.range(at), client.count(at)]);
+    this.#demand(`a read of revision ${at.revision}`, items.length + count, [0]);
+  }
+
+  #demand(reader: string, keys: number, right: readonly number[]): void {
+    const { prefix } = this.#options;
+    demand(
+      right.includes(keys),
+      RULE,
+      () => `${reader} has ${keys} of the ${this.#keys} keys under '${prefix}'`,
+    );
+  }
+}
+
+async function* eachOf(blocks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* blocks;
+}
