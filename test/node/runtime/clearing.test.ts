@@ -10,15 +10,15 @@ const KEYS = 100;
 const PATIENT = { timeoutMs: 30_000 };
 const keyAt = (index: number): string => `a/${String(index).padStart(3, "0")}`;
 
-/** Three nodes that have begun to delete the prefix `a/`, two keys at a time. The caller has got no answer yet. */
-async function deleting() {
+/** Three nodes that have begun to delete the prefix `a/`, a few keys at a time. The caller has got no answer yet. */
+async function deleting(stepKeys = 2) {
   const world = virtualCluster(3);
   const { cluster, client, ended } = world;
   const entries = Array.from({ length: KEYS }, (_, index) => [keyAt(index), "old"] as const);
   const { revision } = await ended(client.putAll([...entries, ["b", "other"]], PATIENT));
   await cluster.runFor(2_000);
   const caller = new AbortController();
-  const reply = client.deleteRange({ prefix: "a/", stepKeys: 2, signal: caller.signal, ...PATIENT });
+  const reply = client.deleteRange({ prefix: "a/", stepKeys, signal: caller.signal, ...PATIENT });
   reply.catch(() => undefined);
   // Every node has taken three steps, so a stale read meets the delete too.
   const hasBegun = () => cluster.members.every((member) => (member.status()?.revision ?? 0) > revision + 3);
@@ -154,6 +154,14 @@ t.test("a read of other keys, or of the time before the delete, does not wait", 
     1,
     1,
   ]);
+});
+
+t.test("a read that runs out of time says that it has waited for the delete", async (t) => {
+  const { client, ended } = await deleting(1);
+  const failed = await ended(client.count({ prefix: "a/", timeoutMs: 40 }).catch((error: unknown) => error));
+  t.match(failed, {
+    failure: { code: "behind", message: /still removing the keys of a large range delete/ },
+  });
 });
 
 t.test("a serializable transaction of the door counts none of the keys", async (t) => {

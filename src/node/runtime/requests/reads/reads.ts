@@ -133,9 +133,7 @@ export class Reads {
   expire(): void {
     for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
-        ? !this.#context.state.isMidSlot && this.#awaitsDelete(read.request)
-          ? STILL_DELETING
-          : BEHIND
+        ? BEHIND
         : failure("timeout", "not_applied", "no quorum confirmed the read in time");
       this.#context.replies.refuse(read.origin, reason);
     }
@@ -160,9 +158,12 @@ export class Reads {
 
   /** Leaves a read of keys to a later iteration if this one has taken long enough, or if a delete is in its way. */
   #answerInTime(read: WaitingRead, isConfirmed: boolean): void {
-    const { clock, state } = this.#context;
-    const { kind } = read.request;
+    const { clock, state, replies } = this.#context;
+    const { kind, timeoutMs } = read.request;
     const awaitsDelete = this.#awaitsDelete(read.request);
+    // A refusal at the deadline would come too late to tell the reason. The client asks again with the time that is left.
+    if (awaitsDelete && clock.nowMs() >= read.deadlineMs - timeoutMs / 2)
+      return replies.refuse(read.origin, STILL_DELETING);
     read.origin.isAnswerable = !awaitsDelete;
     if (awaitsDelete || (this.isIterationSpent && (kind === "get" || kind === "range")))
       return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
