@@ -159,7 +159,8 @@ export class LargeDelete {
     const last = random.isLucky(0.5) ? first : (await client.get(key, PATIENT)).revision;
     const at = { prefix, revision: random.between(first, last), ...PATIENT };
     const [{ items }, { count }] = await Promise.all([client.range(at), client.count(at)]);
-    this.#demand(`a read of revision ${at.revision}`, items.length + count, [0]);
+    this.#demand(`a range at revision ${at.revision}`, items.length, [0]);
+    this.#demand(`a count at revision ${at.revision}`, count, [0]);
   }
 
   #demand(reader: string, keys: number, right: readonly number[]): void {

@@ -41,7 +41,9 @@ export function changeFields(
     revision: change.revision,
     previous_revision: change.previousRevision,
     ...stampFields(change),
-    ...(change.kind === "put" ? recordFields(change.record) : {}),
+    ...(change.kind === "put"
+      ? recordFields(change.record)
+      : change.effective && { effective_revision: change.effective.revision }),
     ...(previous === undefined ? {} : { previous: recordFields(previous) }),
     ...(cursor === undefined ? {} : { cursor }),
   };
@@ -49,11 +51,14 @@ export function changeFields(
 
 /** The line of a change, without its values. */
 export function changeWords(change: KeyChange): readonly string[] {
-  const version = change.kind === "put" ? [`version=${change.record.version}`] : [];
+  const detail =
+    change.kind === "put"
+      ? `version=${change.record.version}`
+      : change.effective && `effective=${change.effective.revision}`;
   return [
     `${change.kind} ${showKey(change.key)}`,
     `rev=${change.revision}`,
-    ...version,
+    ...(detail ? [detail] : []),
     ...stampWords(change),
   ];
 }

@@ -18,6 +18,7 @@ export const CHANGE = object({
   revision: COUNT,
   previous_revision: COUNT,
   ...STAMP,
+  "effective_revision?": COUNT,
   "create_revision?": COUNT,
   "version?": COUNT,
   "cursor?": TEXT,
@@ -30,7 +31,12 @@ export function changeFields(change: KeyChange): Readonly<Record<string, unknown
   const { kind, key, revision, previousRevision } = change;
   const told = { kind, ...octetsField("key", key) };
   const position = { revision, previous_revision: previousRevision, ...stampFields(change) };
-  if (change.kind === "delete") return { ...told, ...position };
+  if (change.kind === "delete")
+    return {
+      ...told,
+      ...position,
+      ...(change.effective && { effective_revision: change.effective.revision }),
+    };
   const { record } = change;
   return { ...told, ...octetsField("value", record.value), ...headOf(record), ...position };
 }
