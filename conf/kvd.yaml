@@ -94,7 +94,7 @@ security: auto
 
 # How often a node writes a local snapshot: once either amount has been written since the last one. These snapshots
 # repair damaged data and help lagging members; they are not backups. A large store takes them less often: only after
-# half its size has been written, and in a cluster of several nodes usually minutes apart.
+# half its size has been written, and one of several voters takes none of a store above 16 MiB.
 # snapshot:
   # A whole number from 1 to 1000000000; by default 100000.
   # slots: 100000

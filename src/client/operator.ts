@@ -2,6 +2,7 @@ import { CLUSTER_LATEST } from "../core/base/cluster-version.ts";
 import type { Slot } from "../core/base/ids.ts";
 import type { Address, Timers } from "../core/base/seams.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
+import { shrinkOf } from "../core/wire/disk-figures.ts";
 import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
 import type { ChangeKeysRequest, KeyChange, Request } from "../core/wire/request-messages.ts";
@@ -28,6 +29,15 @@ const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAge
 
 /** How long the leader may hold a membership change until a temporary obstacle clears. */
 const CHANGE_WAIT_MS = 3_000;
+
+const SHRINK_POLL_MS = 100;
+
+export interface ShrinkOptions extends RequestOptions {
+  /** The number of chosen slots that the log keeps; 0 by default. */
+  readonly keep?: number;
+  /** Gets the node's status while it works. */
+  readonly onStatus?: (status: NodeStatus) => void;
+}
 
 /** Administrative requests: leadership, members, logs, snapshots and keys. */
 export class Operator {
@@ -104,6 +114,31 @@ export class Operator {
     });
     return expectBody(await this.#caller.ask({ kind: "node", address }, request, options), "shortening")
       .below;
+  }
+
+  /**
+   * Like `shortenLog`, and the node then returns the unused space of all its files. Resolves when it has ended; the status
+   * says whether a file had to stay. The time limit holds for each request. A node before 0.6.0 only shortens its log.
+   */
+  async shrink(
+    address: Address,
+    { keep = 0, onStatus, ...options }: ShrinkOptions = {},
+  ): Promise<{ readonly below: Slot; readonly status: NodeStatus }> {
+    const request = (id: number, timeoutMs: number): Request => {
+      return { kind: "shorten-log", id, timeoutMs, keep, shrink: true };
+    };
+    const ask = async (): Promise<Slot> =>
+      expectBody(await this.#caller.ask(nodeAt(address), request, options), "shortening").below;
+    let { startCount } = await this.status(address, options);
+    let below = await ask();
+    for (;;) {
+      const status = await this.status(address, options);
+      // A restart has ended the work.
+      if (status.startCount !== startCount) [startCount, below] = [status.startCount, await ask()];
+      else if (shrinkOf(status).phase === "idle") return { below, status };
+      onStatus?.(status);
+      await new Promise<void>((resolve) => this.#timers.after(SHRINK_POLL_MS, resolve));
+    }
   }
 
   /** Forgets the group's changes up to a revision. Returns the greatest revision that is forgotten. */

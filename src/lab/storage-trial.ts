@@ -66,7 +66,8 @@ export class StorageTrial {
     );
     this.#disk.powerCutChance = 0.5;
     this.#disk.pace = [0.05, random.pick([0.5, 5])];
-    this.#work = new StorageWork(this.#disk.record, { random, timers: host, crypto });
+    const isDamaged = (): boolean => this.#disk.isStateDamaged;
+    this.#work = new StorageWork(this.#disk.record, { random, timers: host, crypto, isDamaged });
   }
 
   /** Returns how often each thing happened. Rejects with the rule that was broken and the last lines of the trace. */
@@ -100,7 +101,11 @@ export class StorageTrial {
       this.#work.isEnding = true;
       const isOver = (): boolean => host.state === "down" || this.#work.unfinished === 0;
       await scheduler.run(scheduler.nowMs + ENDING_MS_MAX, this.#options.settle, isOver);
-      demand(isOver(), "I42 a storage ends its work", () => "a commit, a flush or a snapshot hangs");
+      demand(
+        isOver(),
+        "I42 a storage ends its work",
+        () => "a commit, a flush, a snapshot or a shrink hangs",
+      );
     }
     host.kill();
     this.#disk.crash();

@@ -1,4 +1,5 @@
 import type { Test } from "tap";
+import { equalBytes } from "../../src/core/base/bytes.ts";
 import { CLUSTER_0_5, CLUSTER_0_6 } from "../../src/core/base/cluster-version.ts";
 import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
@@ -8,7 +9,7 @@ import { FRESH_META } from "../../src/core/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/node/storage/snapshot.ts";
 import { AbsentState } from "../../src/node/storage/state/absent-state.ts";
-import type { MarkedBatch, StateStorage, Storage } from "../../src/node/storage/storage.ts";
+import type { MarkedBatch, ShrinkOutcome, StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import { until } from "../until.ts";
 import {
   acceptedOf,
@@ -346,6 +347,81 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     },
   );
 
+  t.test("a state that shrinks under flushes stays equal to one that does not", async (t) => {
+    const [source, other] = [await make(t), await make(t)];
+    const [storage, twin] = [await source.open(), await other.open()];
+    for (const one of [storage, twin]) await learn(one, 1000);
+    const state = storage.state(HOME_GROUP);
+    const [changes, twinChanges] = [new Changes(state, 3), new Changes(twin.state(HOME_GROUP), 3)];
+    for (const [fits, expected] of [
+      [true, "shrunk"],
+      [false, "no-space"],
+      [true, "shrunk"],
+    ] as const) {
+      for (let count = 0; count < 10; count++) await changes.flushOne();
+      const shrink = shrinking(fits);
+      storage.shrinkState(HOME_GROUP, shrink);
+      while (shrink.outcomes.length === 0 && changes.watermark < 900) await changes.flushOne();
+      t.equal(await shrink.ended, expected);
+      while (twinChanges.watermark < changes.watermark) await twinChanges.flushOne();
+      t.ok(contentOf(state) === contentOf(twin.state(HOME_GROUP)));
+    }
+    await storage.close();
+    const again = await source.open();
+    t.equal(again.state(HOME_GROUP).recovered.watermark, changes.watermark);
+    t.ok(contentOf(again.state(HOME_GROUP)) === contentOf(twin.state(HOME_GROUP)));
+    for (const one of [again, twin]) await one.close();
+    for (const one of [source, other]) await one.dispose();
+  });
+
+  t.test("a log that shrinks under commits loses its free pages, and no entry", async (t) => {
+    const source = await make(t);
+    const storage = await source.open();
+    const valueAt = (at: number): Uint8Array => pattern(at % 2 === 0 ? 200_000 : 50, at);
+    let end = 1;
+    const append = (): Promise<void> =>
+      write(storage, promise(1), entryWrite(end, valueAt(end)), learned(++end));
+    while (end < 100) await append();
+    await flush(storage.state(HOME_GROUP), flushOf(1, 90, [], 0));
+    await write(storage, truncate(90));
+    while (storage.logBytes() > 5_000_000) await append();
+    t.ok(storage.logSpareBytes() > 5_000_000);
+    for (const [fits, expected] of [
+      [false, "no-space"],
+      [true, "shrunk"],
+    ] as const) {
+      const shrink = shrinking(fits);
+      storage.shrinkLog(shrink);
+      while (shrink.outcomes.length === 0) await append();
+      t.same(shrink.outcomes, [expected]);
+    }
+    t.ok(storage.logSpareBytes() < 1_000_000);
+    await append();
+    await storage.close();
+    const again = await source.open();
+    t.match(again.recoverLog(HOME_GROUP), { firstKept: 90, learned: end });
+    const isKept = (at: number): boolean => {
+      const entry = again.logReader(HOME_GROUP).read(slot(at));
+      return typeof entry === "object" && equalBytes(entry.value.bytes, valueAt(at));
+    };
+    t.ok(Array.from({ length: end - 90 }, (_, index) => 90 + index).every(isKept));
+    await again.close();
+    await source.dispose();
+  });
+
+  t.test("a storage is closed while its files shrink", async (t) => {
+    const { source, storage } = await snapshotAt(t, make, 50, 3000);
+    const [content, shrink] = [contentOf(storage.state(HOME_GROUP)), shrinking(true)];
+    storage.shrinkState(HOME_GROUP, shrink);
+    storage.shrinkLog(shrink);
+    await storage.close();
+    const again = await source.open();
+    t.same(shrink.outcomes, []);
+    t.ok(contentOf(again.state(HOME_GROUP)) === content);
+    await again.close();
+    await source.dispose();
+  });
+
   t.test("a storage is closed while a snapshot is being written", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50, 3000);
     const before = storage.snapshots(HOME_GROUP).latest?.watermark;
@@ -375,6 +451,18 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
 }
 
 const KEYS = 1500;
+
+function shrinking(fits: boolean) {
+  const outcomes: ShrinkOutcome[] = [];
+  let done = (_outcome: ShrinkOutcome): void => undefined;
+  const ended = new Promise<ShrinkOutcome>((resolve) => {
+    done = (outcome) => {
+      outcomes.push(outcome);
+      resolve(outcome);
+    };
+  });
+  return { outcomes, ended, done, fits: () => fits, onCopied: () => undefined };
+}
 
 /** Random changes of all tables, flush by flush. */
 class Changes {

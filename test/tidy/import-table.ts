@@ -135,6 +135,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: [
       "src/core/wire/reply-messages.ts",
       "src/core/wire/status-messages.ts",
+      "src/core/wire/disk-figures.ts",
       "src/core/wire/gathering-writer.ts",
       "src/core/wire/clients/etcd-page.ts",
     ],

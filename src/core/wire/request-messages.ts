@@ -180,7 +180,13 @@ type Question =
   /** Asks the node to stand for election, because no leader answers. */
   | { readonly kind: "stand"; readonly id: number; readonly timeoutMs: number }
   /** Asks the node to truncate its log to the last `keep` chosen slots, even if members still need earlier ones. */
-  | { readonly kind: "shorten-log"; readonly id: number; readonly timeoutMs: number; readonly keep: number }
+  | {
+      readonly kind: "shorten-log";
+      readonly id: number;
+      readonly timeoutMs: number;
+      readonly keep: number;
+      readonly shrink?: true;
+    }
   /** Asks for the last revision that is older than `ageMs` of cluster time. */
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest

@@ -179,6 +179,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   "shorten-log": declared(TYPE.shortenLogRequest, kvd.ShortenLogRequest, adminRefusal, {
     ...timed("shorten-log"),
     keep: count("keep"),
+    shrink: FLAG,
   }),
   age: declared(TYPE.ageRequest, kvd.AgeRequest, adminRefusal, { ...timed("age"), ageMs: amount("age") }),
   log: declared(TYPE.logRequest, kvd.LogRequest, adminRefusal, {

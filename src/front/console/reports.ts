@@ -56,8 +56,10 @@ export interface MemberFigures {
   readonly readsPerSecond: number | undefined;
   readonly writeP99Ms: number | undefined;
   readonly syncP99Ms: number | undefined;
-  /** The size of log and state, such as `1.5M`. */
+  /** The bytes of log and state in use, such as `1.5M`. */
   readonly stored: string;
+  /** The size of the data directory. Absent before 0.6.0. */
+  readonly onDisk?: string;
   readonly version: string;
   /** The URL of its etcd door, or `down`. Absent if it has none. */
   readonly door?: string | undefined;

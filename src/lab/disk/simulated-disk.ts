@@ -165,6 +165,13 @@ export class SimulatedDisk implements Disk {
     });
   }
 
+  async moveEnvironment(from: string, to: string): Promise<() => Promise<void>> {
+    await this.#drive.wait();
+    this.rename(`${from}/${DATA_FILE}`, `${to}/${DATA_FILE}`);
+    this.#drive.onUnsynced?.();
+    return () => this.#drive.wait();
+  }
+
   lacksKey(path: string, table: string, key: Uint8Array): boolean {
     const file = this.#volume.find(`${path}/${DATA_FILE}`);
     const rows = file instanceof EnvironmentFile ? file.latest?.table(table).rows : undefined;

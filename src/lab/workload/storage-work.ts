@@ -9,9 +9,10 @@ import { textBytes } from "../../core/kv/key-text.ts";
 import { Overlay } from "../../core/kv/memtable/overlay.ts";
 import type { SlotEffects } from "../../core/kv/slot-effects.ts";
 import type { Write } from "../../core/paxos/effects.ts";
-import type { Storage } from "../../node/storage/storage.ts";
+import type { Shrink, Storage } from "../../node/storage/storage.ts";
 import type { DiskRecord } from "../oracles/disk-record.ts";
 import { StateRows } from "../oracles/state-rows.ts";
+import { demand } from "../oracles/violation.ts";
 import { LoneReplica } from "../shards/lone-replica.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 
@@ -27,20 +28,26 @@ const OPEN_SLOTS = 3;
 const PAUSES_MS = [0, 2, 40];
 
 /**
- * Writes entries, flushes and snapshots at the same time, as a node does. The storage never looks into an entry, so
+ * Writes entries, flushes and snapshots, and shrinks the files, at the same time, as a node does.
+ * The storage never looks into an entry, so
  * entries are arbitrary bytes, and the effects of each slot come from a state machine beside the log.
  */
 export class StorageWork {
   readonly #random: SeededRandom;
   readonly #timers: Timers;
   readonly #record: DiskRecord;
+  readonly #isDamaged: () => boolean;
   readonly #replica: LoneReplica;
   readonly #slots: { readonly effects: SlotEffects; readonly before: StateRows }[] = [];
-  /** How many of the three kinds of work go on. Once `isEnding` is set, each stops after its present step. */
+  /** How many of the four kinds of work go on. Once `isEnding` is set, each stops after its present step. */
   unfinished = 0;
   isEnding = false;
 
-  constructor(record: DiskRecord, deps: { random: SeededRandom; timers: Timers; crypto: Crypto }) {
+  constructor(
+    record: DiskRecord,
+    deps: { random: SeededRandom; timers: Timers; crypto: Crypto; isDamaged(): boolean },
+  ) {
+    this.#isDamaged = deps.isDamaged;
     this.#random = deps.random;
     this.#timers = deps.timers;
     this.#record = record;
@@ -49,12 +56,18 @@ export class StorageWork {
 
   /** Works until the process ends. */
   begin(storage: Storage): void {
-    [this.unfinished, this.isEnding] = [3, false];
+    [this.unfinished, this.isEnding] = [4, false];
     this.#repeat((done) =>
       storage.writeLog([{ kind: "group", group: HOME_GROUP, writes: this.#drawWrites(storage) }], done),
     );
     this.#repeat((done) => this.#flush(storage, done));
-    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.snapshots(HOME_GROUP).write(done) : done()));
+    this.#repeat((done) => {
+      const draw = this.#random.below(10);
+      if (draw === 0) storage.snapshots(HOME_GROUP).write(done);
+      else if (draw === 1) storage.shrinkState(HOME_GROUP, this.#shrink(done));
+      else done();
+    });
+    this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.shrinkLog(this.#shrink(done)) : done()));
   }
 
   /** What a state with this watermark must hold. */
@@ -65,6 +78,19 @@ export class StorageWork {
   #repeat(step: (done: () => void) => void): void {
     if (this.isEnding) this.unfinished--;
     else this.#timers.after(this.#random.pick(PAUSES_MS), () => step(() => this.#repeat(step)));
+  }
+
+  #shrink(done: () => void): Shrink {
+    const noSpaceChance = this.#random.pick([0, 0, 0.2]);
+    return {
+      fits: () => !this.#random.isLucky(noSpaceChance),
+      onCopied: () => undefined,
+      done: (outcome) => {
+        const isRight = outcome !== "damaged" || this.#isDamaged();
+        demand(isRight, "I19 the copy of a sound file has all of its rows", () => "a shrink found damage");
+        done();
+      },
+    };
   }
 
   #drawWrites(storage: Storage): Write[] {

@@ -76,7 +76,7 @@ export function spoilJournal(disk: MemberDisk, earlier: Volume | undefined, rand
 
 /** Damages a row of any state or snapshot, or only of the given table of a state. */
 export function damageState(disk: MemberDisk, random: SeededRandom, table?: string): void {
-  const files = disk.environments(table && "state").filter(([path]) => path !== LOG);
+  const files = disk.environments(table && "state").filter(([path]) => !path.startsWith(LOG));
   if (files.length === 0) return;
   const [path, file] = random.pick(files);
   disk.isStateDamaged = true;

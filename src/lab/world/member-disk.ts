@@ -111,7 +111,9 @@ export class MemberDisk {
 
   /** Opens the file of home's state beside the running process, as an offline reader does. */
   openState(): Environment {
-    const [path] = present(this.environments("state")[0], "there is a state");
+    // Only the state in use has a reader.
+    const found = this.environments("state").find(([, { pins }]) => pins.length > 0);
+    const [path] = present(found, "there is a state");
     return present(this.#disk, "the disk is open").openEnvironment({
       path,
       tables: STATE_TABLES,

@@ -49,7 +49,7 @@ export interface MemberOptions extends WorldContext {
   /** The first membership, when some members join later; by default all of them are in it. */
   readonly genesis?: Membership;
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
-  readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots">;
+  readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
   readonly sizes?: Sizes;
   /** Makes the node's end of the stream to its front, if it has one. */
   readonly openFront?: (host: Host) => Pick<NodeDeps, "frontStream" | "localPrincipal">;

@@ -5,6 +5,7 @@ const PREFIX = {
   peer: "message:",
   snapshot: "message:",
   rest: "message:",
+  shrinking: "message:",
   request: "request:",
   reply: "reply:",
 } as const;

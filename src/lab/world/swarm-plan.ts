@@ -1,5 +1,5 @@
 import { ELECTION_TIMEOUT_MS, ELECTION_TIMEOUT_MS_MIN } from "../../core/base/limits.ts";
-import type { NodeOptions } from "../../node/runtime/node-deps.ts";
+import { type NodeOptions, WASTE, type WasteBounds } from "../../node/runtime/node-deps.ts";
 import { SIZES, type Sizes } from "../../node/storage/sizes.ts";
 import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
 import type { Workload } from "../workload/workload.ts";
@@ -177,6 +177,8 @@ export interface SwarmPlan {
   readonly tailSlots: number;
   /** The number of slots between a member's snapshots. */
   readonly snapshotSlots: number;
+  /** When a member shrinks its files. */
+  readonly waste: WasteBounds;
   /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
   readonly windowSlots: number;
   /** Whether an operator turns the leader's lease on, off and on again. */
@@ -192,9 +194,15 @@ export function keepingOf({
   tailSlots,
   snapshotSlots,
   windowSlots,
-}: SwarmPlan): Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots"> {
+  waste,
+}: SwarmPlan): Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste"> {
   const bytes = Number.POSITIVE_INFINITY;
-  return { tail: { slots: tailSlots, bytes }, snapshotPeriod: { slots: snapshotSlots, bytes }, windowSlots };
+  return {
+    tail: { slots: tailSlots, bytes },
+    snapshotPeriod: { slots: snapshotSlots, bytes },
+    windowSlots,
+    waste,
+  };
 }
 
 /** Faults that make a monotonic clock stand still or leap, so that no lease can rest on it. */
@@ -232,7 +240,7 @@ export function drawPlan(
     return rates.map((rate) => (faults.includes("drift") ? rate : 1));
   };
   const rates = drawRates(members);
-  const plan: Omit<SwarmPlan, "joiners" | "clockRates" | "electionTimeoutsMs" | "upgradeAtMs"> = {
+  const plan: Omit<SwarmPlan, "joiners" | "clockRates" | "electionTimeoutsMs" | "upgradeAtMs" | "waste"> = {
     members,
     learners,
     isOneHost: random.isLucky(0.5),
@@ -265,7 +273,9 @@ export function drawPlan(
   const electionTimeoutsMs = clockRates.map(() => random.pick(timeoutsMs));
   const isLate = transport === "encrypted" && members > 1 && random.isLucky(LATE_UPGRADE_CHANCE);
   const upgradeAtMs = isLate ? faultsForMs * random.pick(UPGRADE_PARTS) : 0;
-  return { ...plan, joiners, clockRates, electionTimeoutsMs, upgradeAtMs };
+  const eager = plan.isOneHost ? { bytesMin: 0, afterMs: 0 } : { bytesMin: 100_000, afterMs: 2000 };
+  const waste = plan.calmMs === 2000 ? eager : WASTE;
+  return { ...plan, joiners, clockRates, electionTimeoutsMs, upgradeAtMs, waste };
 }
 
 export function isIncident(fault: Fault): fault is Incident {

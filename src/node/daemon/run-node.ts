@@ -9,7 +9,7 @@ import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { FrontSetup } from "../../front/process/messages.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
-import { diskSpace } from "../../system/io/disk-space.ts";
+import { directoryBytes, diskSpace } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
@@ -182,9 +182,10 @@ function gauges(
   log: Log,
 ): Pick<NodeDeps, "disk" | "machine"> {
   const disk = () => diskSpace(directory);
+  const figures = () => new Map(machine()).set("disk_files_bytes", directoryBytes(directory));
   return {
     disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
-    machine: survivable(machine, new Map(), { log, event: "machine_not_measured" }),
+    machine: survivable(figures, new Map(), { log, event: "machine_not_measured" }),
   };
 }
 

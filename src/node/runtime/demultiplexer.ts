@@ -4,6 +4,7 @@ import type { LinkId } from "../../core/transport/service.ts";
 import { isStreamLink } from "../../core/transport/stream-transport.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
+import { decodeShrink } from "../../core/wire/members/shrink-codec.ts";
 import { decodeSnapshotMessage } from "../../core/wire/members/snapshot-codec.ts";
 import { payloadKind } from "../../core/wire/payload.ts";
 import type { Group } from "./group.ts";
@@ -51,6 +52,7 @@ export class Demultiplexer {
     if (from === undefined) return this.#drop("peer_message_from_stranger");
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
     if (kind === "peer") return this.#onPeerMessage(from, payload);
+    if (kind === "shrinking") return this.#onShrinking(from, payload);
     const decoded = kind === "rest" ? decodeQuiescence(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     if ("message" in decoded)
@@ -66,6 +68,12 @@ export class Demultiplexer {
     const hasRequest = this.#arrival !== undefined;
     this.#arrival = undefined;
     return hasRequest;
+  }
+
+  #onShrinking(from: NodeId, payload: Uint8Array): undefined {
+    const decoded = decodeShrink(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    this.#groups.shrinker.turns.onHeard(from, decoded.phase);
   }
 
   #onPeerMessage(from: NodeId, payload: Uint8Array): QuickMessage | undefined {

@@ -225,15 +225,15 @@ export class Loop {
 
   /** Fewer ticks only make time-outs less exact. Elections, writes and transfers of snapshots need exact ones. */
   #planTick(hasSentHeartbeat: boolean): void {
-    const { home, mayQuiesce, isAwake } = this.#groups;
+    const { home, mayQuiesce, isAwake, shrinker } = this.#groups;
     if (mayQuiesce) this.#context.quiescence.onQuiet();
     else if (this.#context.quiescence.end()) {
       home.peerSender.sendWake();
       this.#ticker.wake();
     }
     const { leftMs } = this.#context.quiescence;
-    if (!home.isIdle || isAwake || this.#context.commits.isWriting || this.#parts.router.isWaiting)
-      this.#ticker.wake();
+    const isBusy = isAwake || shrinker.isBusy || this.#context.commits.isWriting;
+    if (!home.isIdle || isBusy || this.#parts.router.isWaiting) this.#ticker.wake();
     else if (hasSentHeartbeat || leftMs > 0 || this.#context.roster.members.length === 1)
       this.#ticker.quiesce(leftMs + (home.isLeading ? LEADER_IDLE_MS : FOLLOWER_IDLE_MS));
   }

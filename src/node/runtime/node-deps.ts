@@ -90,6 +90,8 @@ export interface NodeOptions {
   /** See `ReplicaOptions`. */
   readonly windowSlots?: number;
   readonly snapshotPeriod: SnapshotPeriod;
+  /** WASTE by default. */
+  readonly waste?: WasteBounds;
   /** How long a member may be silent before this node suspects it; ELECTION_TIMEOUT_MS by default. */
   readonly electionTimeoutMs?: number | undefined;
   /** The greatest age of an encrypted link; a day by default. */
@@ -101,6 +103,16 @@ export interface NodeOptions {
   /** Where etcd's clients reach this node, if it has a door. */
   readonly doorUrl?: string | undefined;
 }
+
+/** Which unused disk space a node returns by itself. */
+export interface WasteBounds {
+  /** Less is not worth a copy. A member keeps a snapshot up to this size, although it could fetch one. */
+  readonly bytesMin: number;
+  /** Space that is unused for a shorter time will probably be used again. */
+  readonly afterMs: number;
+}
+
+export const WASTE: WasteBounds = { bytesMin: 16 * 1024 * 1024, afterMs: 30_000 };
 
 /** How much is applied before a snapshot is replaced: until either is reached. */
 export interface SnapshotPeriod {

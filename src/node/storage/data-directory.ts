@@ -39,6 +39,7 @@ import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
 import { FIRST_POSITION } from "./log/journal-layout.ts";
 import { journalFormat, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
+import { removeLogCopy } from "./log/log-copy.ts";
 import {
   countOperation,
   formatOperation,
@@ -46,6 +47,7 @@ import {
   newLogOperations,
   type OpenedLog,
   openLogDirectory,
+  pointerOperation,
   stateNumberOf,
 } from "./log/log-directory.ts";
 import { recoveredLog } from "./log/log-group.ts";
@@ -53,7 +55,7 @@ import type { StateMark } from "./snapshot.ts";
 import { removeUnfinishedSnapshots } from "./snapshots/snapshot-directory.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
 import { emptyState, type FoundingState } from "./state/founding-state.ts";
-import { createStateDirectory } from "./state/state-directory.ts";
+import { createStateDirectory, removeUnfinishedStates } from "./state/state-directory.ts";
 import type { Identity, Storage } from "./storage.ts";
 
 const CLUSTER_ID_BYTES = 32;
@@ -187,6 +189,7 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
       throw fileSystemError(path, error);
     });
   try {
+    removeLogCopy(path, disk);
     // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
     if (disk.isFull(path)) throw diskFull(path, undefined);
     const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk, mode: "write" });
@@ -202,6 +205,7 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
           await GroupDirectory.open(group, shared, {
             log: recoveredLog(found),
             stateNumber: stateNumberOf(log, group),
+            point: (number) => commitOrFail(log, deps, [pointerOperation(crypto, group, number)]),
           }),
         );
       const identity = { ...log.identity, startCount: log.identity.startCount + 1 };
@@ -239,7 +243,11 @@ async function freeSpace(path: string, disk: Disk): Promise<void> {
   if (disk.freeBytes(path) >= AMPLE_BYTES) return;
   const lock = await disk.lock(path, "unwritten");
   try {
-    for (const directory of groupPaths(path, disk)) removeUnfinishedSnapshots(directory, disk);
+    removeLogCopy(path, disk);
+    for (const directory of groupPaths(path, disk)) {
+      removeUnfinishedSnapshots(directory, disk);
+      removeUnfinishedStates(directory, disk);
+    }
   } finally {
     await lock.release();
   }

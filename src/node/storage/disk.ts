@@ -157,6 +157,11 @@ export interface Disk extends Files {
   checkEnvironment(path: string, isSound?: RowCheck): void;
   /** Throws when the environment or one of its tables cannot be opened. */
   openEnvironment(options: EnvironmentOptions): Environment;
+  /**
+   * Renames the files of an open environment to those of another, which is open too. Both stay usable. A power cut may
+   * undo that until `to` is synced. Call the result once the other is closed: it frees the space in the background.
+   */
+  moveEnvironment(from: string, to: string): Promise<() => Promise<void>>;
   /** Whether a small table of a closed environment surely lacks a key. Works on a full disk. */
   lacksKey(path: string, table: string, key: Uint8Array): boolean;
 }

@@ -10,9 +10,10 @@ import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import { type FoundSnapshots, openSnapshots } from "./snapshots/snapshot-directory.ts";
 import { AbsentState } from "./state/absent-state.ts";
 import type { GroupState } from "./state/group-state.ts";
+import { StateCopy } from "./state/state-copy.ts";
 import { StateDirectory } from "./state/state-directory.ts";
 import { openUsableState, type StateSource } from "./state/usable-state.ts";
-import type { StateStorage } from "./storage.ts";
+import type { Shrink, ShrinkOutcome, StateStorage } from "./storage.ts";
 
 /** The parts of an open data directory that all of its groups share. */
 export interface SharedParts extends Omit<GroupDeps, "dataDirectory" | "identity"> {
@@ -51,6 +52,7 @@ export class GroupDirectory {
   readonly #absent: AbsentState;
   readonly #firstNumber: number;
   #state: StateDirectory | undefined;
+  #copy: StateCopy | undefined;
   /** Resolves when the previous state is deleted. */
   #removal: Promise<void> = Promise.resolve();
 
@@ -67,7 +69,7 @@ export class GroupDirectory {
   static async open(
     group: GroupId,
     shared: SharedParts,
-    { log, stateNumber }: Pick<StateSource, "log" | "stateNumber">,
+    { log, stateNumber, point }: Pick<StateSource, "log" | "stateNumber" | "point">,
   ): Promise<GroupDirectory> {
     const path = await makeGroupPath(shared.root, group, shared.disk);
     const { identity, identityBody } = shared.log;
@@ -78,7 +80,7 @@ export class GroupDirectory {
     const found = await openSnapshots(deps, { clusterId: identity.clusterId, learned: log.learned });
     const snapshots = quarantine === undefined ? found : await withoutOwnSnapshot(found);
     try {
-      const source = { group, log, stateNumber, genesis, latest: snapshots.latest };
+      const source = { group, log, stateNumber, point, genesis, latest: snapshots.latest };
       const state = quarantine === undefined ? await openUsableState(deps, source) : undefined;
       return new GroupDirectory(deps, { state, quarantine, snapshots, stateNumber, genesis });
     } catch (error) {
@@ -94,6 +96,7 @@ export class GroupDirectory {
   /** Opens a state that was built from a snapshot. Resolves to the function to call once the log points to it. */
   prepareInstall(number: number): Promise<() => void> {
     assert(this.#state?.state.isFlushing !== true, "I19: nothing is flushed while a state is installed");
+    assert(this.#copy === undefined, "I19: no state is installed while another changes its file");
     return this.snapshots
       .built(number)
       .files.take()
@@ -103,7 +106,20 @@ export class GroupDirectory {
       });
   }
 
+  shrink(shrink: Shrink, point: StateSource["point"]): void {
+    assert(this.#copy === undefined, "one copy of a state at a time");
+    const from = present(this.#state, "only a state that exists can shrink");
+    const done = (outcome: ShrinkOutcome): void => {
+      this.#copy = undefined;
+      if (outcome === "shrunk") this.#deps.onPath?.("state-shrunk");
+      shrink.done(outcome);
+    };
+    const to = this.snapshots.newState();
+    this.#copy = new StateCopy(this.#deps, { from, to, point, shrink: { ...shrink, done } });
+  }
+
   async close(): Promise<void> {
+    await this.#copy?.stop();
     await this.snapshots.close();
     await this.#removal;
     await this.#state?.close();

@@ -86,6 +86,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     assert(this.#writing === undefined, "one snapshot at a time");
     const { crypto, timers, log, disk } = this.#deps;
     const state = this.#state();
+    assert(state.writer === undefined, "one copy of a state at a time");
     const directory = this.#create();
     this.writtenBytes = 0;
     directory.space = {
@@ -121,12 +122,17 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   readChunk(index: number): Uint8Array | undefined {
-    const whole = this.#whole;
-    const chunk = whole?.directory.chunk(index);
-    if (whole === undefined || chunk !== undefined) return chunk;
-    this.#whole = undefined;
-    this.#remove(whole.directory);
-    return undefined;
+    const chunk = this.#whole?.directory.chunk(index);
+    if (chunk === undefined) this.discard();
+    return chunk;
+  }
+
+  discard(): void {
+    this.#become(undefined);
+  }
+
+  get isRemoving(): boolean {
+    return this.#removals.size > 0;
   }
 
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined {
@@ -146,6 +152,11 @@ export class LmdbSnapshots implements SnapshotStorage {
     }
     this.#received = this.#receiver(manifest, this.#create());
     return this.#received;
+  }
+
+  /** Begins a state beside the present one, under a number that no other has. */
+  newState(): NewStateDirectory {
+    return new NewStateDirectory(++this.#lastState, this.#deps);
   }
 
   /** The state that an `install` names. Throws unless it was built and not installed yet. */
@@ -193,7 +204,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     return directory;
   }
 
-  #become(whole: Whole): void {
+  #become(whole: Whole | undefined): void {
     const before = this.#whole;
     this.#whole = whole;
     if (before !== undefined) this.#remove(before.directory);
@@ -218,7 +229,7 @@ export class LmdbSnapshots implements SnapshotStorage {
       ...this.#deps,
       remove: (unwanted) => this.#remove(unwanted),
       newState: () => {
-        this.#newState = new NewStateDirectory(++this.#lastState, this.#deps);
+        this.#newState = this.newState();
         this.#newState.files.space = this.#receivedSpace;
         return this.#newState;
       },

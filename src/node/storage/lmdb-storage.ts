@@ -15,6 +15,7 @@ import { failStop } from "./lmdb/failed-commits.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
 import type { JournalFile } from "./log/journal-file.ts";
 import { JournaledLog } from "./log/journaled-log.ts";
+import { LogCopy } from "./log/log-copy.ts";
 import {
   formatOperation,
   logRemovalOperations,
@@ -27,7 +28,7 @@ import { recoverGroup } from "./log/log-recovery.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 import { emptyState } from "./state/founding-state.ts";
 import { createStateDirectory } from "./state/state-directory.ts";
-import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./storage.ts";
+import type { Identity, LogWrite, PeerRecord, Shrink, StateStorage, Storage } from "./storage.ts";
 
 /**
  * After this long without a commit truncated rows are removed. Otherwise they would stay on disk until the
@@ -56,6 +57,7 @@ export class LmdbStorage implements Storage {
   /** Runs only while there are rows to remove. */
   #sweeping: Timer | undefined;
   #swept: Promise<unknown> = Promise.resolve();
+  #logCopy: { readonly copy: LogCopy; readonly ended: Promise<void> } | undefined;
   #isSweeping = false;
   #isClosing = false;
   #writing = false;
@@ -187,10 +189,35 @@ export class LmdbStorage implements Storage {
     }
   }
 
+  logSpareBytes(): number {
+    const { environment } = this.#log;
+    return environment.fileBytes() - environment.bytes();
+  }
+
+  shrinkLog(shrink: Shrink): void {
+    assert(this.#logCopy === undefined, "one copy of the log at a time");
+    const copy = new LogCopy(this.#parts, this.#log, shrink);
+    const ended = copy.run().then(
+      (outcome) => {
+        this.#logCopy = undefined;
+        if (outcome === "shrunk") this.#parts.onPath?.("log-shrunk");
+        if (outcome !== "stopped") shrink.done(outcome);
+      },
+      (error: unknown) => failStop("log", this.#parts.fatal, error),
+    );
+    this.#logCopy = { copy, ended: detached(this.#parts, ended) };
+  }
+
+  shrinkState(group: GroupId, shrink: Shrink): void {
+    this.#directory(group).shrink(shrink, (number) => this.#point(group, number));
+  }
+
   async close(): Promise<void> {
     assert(!this.#writing, "nothing is under way at close");
     this.#sweeping?.cancel();
     this.#isClosing = true;
+    this.#logCopy?.copy.stop();
+    await this.#logCopy?.ended;
     await this.#swept;
     await this.#regrouped;
     for (const directory of this.#parts.directories.values()) await directory.close();
@@ -198,6 +225,10 @@ export class LmdbStorage implements Storage {
     this.#parts.guard.stop();
     await this.#log.close();
     await this.#parts.lock.release();
+  }
+
+  #point(group: GroupId, number: number): Promise<void> {
+    return this.#log.checkpoint([pointerOperation(this.#parts.crypto, group, number)]);
   }
 
   #watchGarbage(): void {
@@ -253,7 +284,11 @@ export class LmdbStorage implements Storage {
     const added = new LogGroup(this.#groupParts, group, recoverGroup(this.#log.rows, crypto, group));
     directories.set(
       group,
-      await GroupDirectory.open(group, this.#parts, { log: added.recovered, stateNumber: FIRST_STATE }),
+      await GroupDirectory.open(group, this.#parts, {
+        log: added.recovered,
+        stateNumber: FIRST_STATE,
+        point: (number) => this.#point(group, number),
+      }),
     );
     this.#groups.set(group, added);
   }

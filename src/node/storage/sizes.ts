@@ -45,5 +45,8 @@ export const STORAGE_PATHS = [
   "walk-in-thread",
   "build-in-thread",
   "snapshot-without-room",
+  "log-shrunk",
+  "state-shrunk",
+  "slice-held",
 ] as const;
 export type StoragePath = (typeof STORAGE_PATHS)[number];

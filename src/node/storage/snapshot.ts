@@ -77,6 +77,10 @@ export interface SnapshotStorage {
    * latest snapshot any more.
    */
   readChunk(index: number): Uint8Array | undefined;
+  /** Deletes the latest snapshot. */
+  discard(): void;
+  /** Whether files are still being deleted. */
+  readonly isRemoving: boolean;
   /** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
   /** The snapshot that is being received, or that was when the previous process ended. */

@@ -38,7 +38,7 @@ export interface PeerRecord {
 export interface DirectoryMarks {
   /** The log is in another file than at the last start, so it may be an old copy. */
   readonly isCopy: boolean;
-  /** From the next start on, the log counts as the original. */
+  /** From the next start on, the log's present file counts as the original. */
   acceptCopy(): void;
   /** Returns the reason that `markDisagreement` has stored. The group's log must then stay unchanged. */
   disagreementOf(group: GroupId): string | undefined;
@@ -141,6 +141,19 @@ export interface StateStorage extends AppliedState {
   snapshotBytesMax(): number;
 }
 
+/** `damaged`: the old file has not yielded all of its rows. It stays in use then, as it does without space. */
+export type ShrinkOutcome = "shrunk" | "no-space" | "damaged";
+
+/** The caller's side of a shrink, which moves the rows of a file into a new one, and deletes the old one. */
+export interface Shrink {
+  /** Asked before each commit of the new file. */
+  fits(bytes: number): boolean;
+  /** So many more bytes of rows were copied. */
+  onCopied(bytes: number): void;
+  /** Runs in a later callback, once only one of the two files is left. It does not run after a close or a removal. */
+  done(outcome: ShrinkOutcome): void;
+}
+
 /**
  * A node's disk. No method returns an error: when a write fails, hangs or does something unexpected, the
  * injected `fatal` ends the process, so that it says nothing more to anyone.
@@ -174,6 +187,15 @@ export interface Storage {
   snapshots(group: GroupId): SnapshotStorage;
   /** Bytes in use in the log environment. */
   logBytes(): number;
+  /** Free bytes inside the log's file. */
+  logSpareBytes(): number;
+  /** One at a time. Commits and reads go on. The new file has another inode, so call `acceptCopy` afterwards. */
+  shrinkLog(shrink: Shrink): void;
+  /**
+   * Flushes and reads go on, and `state` returns the same object afterwards. The state must exist. No snapshot of it may be
+   * written meanwhile, and none installed.
+   */
+  shrinkState(group: GroupId, shrink: Shrink): void;
   /** The entries that the group's log holds at and above its learned watermark. */
   unlearnedEntries(group: GroupId): number;
   /** Closes the storage cleanly. Nothing may be under way. */

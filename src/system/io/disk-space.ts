@@ -2,6 +2,8 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, statfsSync, statSync } from "node:fs";
 import type { DiskSpace } from "../../core/base/seams.ts";
 
+const STAT_BLOCK_BYTES = 512;
+
 /**
  * The free space for this process on the file system of a data directory, and the size of the directory's
  * files.
@@ -20,6 +22,20 @@ export function diskSpace(dataDirectory: string): DiskSpace {
     logFileBytes: sizes(/^log$/),
     stateFileBytes: sizes(/^state-[0-9]+$/),
   };
+}
+
+/** What `du` says of a directory. A file that is deleted meanwhile counts for nothing. */
+export function directoryBytes(path: string): number {
+  try {
+    const stats = statSync(path);
+    const names = stats.isDirectory() ? readdirSync(path) : [];
+    return names.reduce(
+      (sum, name) => sum + directoryBytes(`${path}/${name}`),
+      STAT_BLOCK_BYTES * stats.blocks,
+    );
+  } catch {
+    return 0;
+  }
 }
 
 const blockBytesByDirectory = new Map<string, number>();

@@ -1,5 +1,6 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
+import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
 import type { PolledMember } from "./poll.ts";
 
@@ -19,6 +20,7 @@ export function jsonMember({
       ...(cause && { cause }),
       ...(reachedBy && { reached_by: reachedBy }),
     };
+  const disk = diskUseOf(node);
   return {
     node: name,
     endpoint,
@@ -42,6 +44,7 @@ export function jsonMember({
     time_ms: node.timeMs,
     log_bytes: node.logBytes,
     state_bytes: node.stateBytes,
+    ...(disk && { disk_bytes: disk.filesBytes, disk_unused_bytes: disk.unusedBytes }),
     start_count: node.startCount,
     damaged: node.damaged,
     version: node.version,

@@ -1,5 +1,6 @@
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { firstClientExpiry } from "../../core/kv/access/certified.ts";
+import { diskUseOf, shrinkOf } from "../../core/wire/disk-figures.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
@@ -20,7 +21,9 @@ const FILLING_MS_MIN = 10 * 60_000;
 const FILLING_TIMES_MAX = 24;
 /** Long enough to cover a weekend, and still leave time to act. */
 const FULL_SOON_MS = 72 * 3_600_000;
-/** A snapshot is due every period. After this many, and outside of a pause, something is preventing it. */
+/** Less unused space is not worth a word. */
+const WASTE_BYTES_MIN = 32 * 1024 * 1024;
+/** A snapshot is due every period. After this many, at a node that keeps one, something is preventing it. */
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
@@ -52,6 +55,8 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...smallBuffers(member, measures),
     ...littleSpace(member, measures),
     ...filling(member, measures),
+    ...waste(member),
+    ...noRoomForCopy(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
@@ -153,6 +158,43 @@ function filling({ name }: Answered, { figures }: NodeMeasures): readonly Findin
       consequence: `at this rate it reaches its reserve of ${formatBytes(reserve)} in ${roughly(leftMs)}, and then refuses writes while it leads`,
       remedy:
         "check the growth of log and state with kvadm top, and of other files with du -x; run kvadm compact --history 10m, or enlarge the disk",
+    },
+  ];
+}
+
+function waste({ name, status }: Answered): readonly Finding[] {
+  const { filesBytes = 0, unusedBytes = 0 } = diskUseOf(status) ?? {};
+  if (unusedBytes < Math.max(WASTE_BYTES_MIN, filesBytes / 3)) return [];
+  const { neededBytes } = shrinkOf(status);
+  const isStuck = neededBytes > 0;
+  return [
+    {
+      severity: isStuck ? "warning" : "advice",
+      subject: name,
+      evidence: `${formatBytes(unusedBytes)} of the ${formatBytes(filesBytes)} that it has on disk are unused`,
+      consequence: isStuck
+        ? `it cannot return them, because the copy of a file needs ${formatBytes(neededBytes)} of free space`
+        : "it reuses them, and returns them by itself once most of a file has stayed unused",
+      remedy: isStuck
+        ? "free space on its disk or enlarge it, then run kvadm compact"
+        : "kvadm compact returns them now",
+    },
+  ];
+}
+
+/** Groups are copied one at a time, so the largest state counts. */
+function noRoomForCopy({ name, status }: Answered, { figures }: NodeMeasures): readonly Finding[] {
+  const available = figures.get("disk_available_bytes");
+  const reserve = figures.get("disk_reserve_bytes") ?? 0;
+  const largest = Math.max(status.stateBytes, ...(status.groups ?? []).map(({ stateBytes }) => stateBytes));
+  if (available === undefined || largest < WASTE_BYTES_MIN || available >= largest + reserve) return [];
+  return [
+    {
+      severity: "warning",
+      subject: name,
+      evidence: `its disk is too small for a copy of its state: that needs ${formatBytes(largest + reserve)}, and ${formatBytes(available)} are free`,
+      consequence: "it may be unable to shrink its files, to serve a backup, or to send or fetch a snapshot",
+      remedy: "free space on its disk or enlarge it",
     },
   ];
 }

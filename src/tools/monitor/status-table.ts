@@ -1,3 +1,4 @@
+import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { formatTable } from "../../system/text/table.ts";
@@ -16,6 +17,7 @@ const HEADER = [
   "KEYS",
   "LOG",
   "STATE",
+  "DISK",
   "RTT",
   "LOSS",
   "VERSION",
@@ -45,6 +47,7 @@ function row(member: PolledMember, leader: NodeStatus | undefined, newest: numbe
   const loss = path?.up === true ? `${(path.loss * 100).toFixed(1)}%` : "-";
   if (status === undefined)
     return [name, endpoint, absenceOf(member), ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", "-"];
+  const disk = diskUseOf(status);
   return [
     name,
     endpoint,
@@ -58,6 +61,7 @@ function row(member: PolledMember, leader: NodeStatus | undefined, newest: numbe
     `${status.keys}`,
     formatBytes(status.logBytes),
     formatBytes(status.stateBytes),
+    disk === undefined ? "-" : formatBytes(disk.filesBytes),
     rtt,
     loss,
     status.version,

@@ -4,17 +4,13 @@ import { ShardedCluster } from "../../../src/lab/shards/cluster.ts";
 import type { Member } from "../../../src/lab/world/member.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
-import { drawPlan, FAULTS } from "../../../src/lab/world/swarm-plan.ts";
+import { drawPlan, FAULTS, type SwarmPlan } from "../../../src/lab/world/swarm-plan.ts";
+import { WASTE } from "../../../src/node/runtime/node-deps.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 /** Whole nodes and a client in virtual time. The only faults are those of `weather` and of the test. */
-export function virtualCluster(
-  members: number,
-  seed = 1,
-  weather = CALM,
-  electionTimeoutsMs: readonly number[] = [],
-) {
+export function virtualCluster(members: number, seed = 1, weather = CALM, planned: Partial<SwarmPlan> = {}) {
   const random = new SeededRandom(seed);
   const plan = {
     ...drawPlan(random, 0, FAULTS),
@@ -23,8 +19,10 @@ export function virtualCluster(
     joiners: 0,
     transport: "packets",
     weather,
-    electionTimeoutsMs,
+    electionTimeoutsMs: [],
     pace: [0.1, 1],
+    waste: WASTE,
+    ...planned,
   } as const;
   const cluster = new ShardedCluster({ plan, random, crypto: new SystemCrypto(), settle: settledPromises });
   const host = cluster.newHost("c1");

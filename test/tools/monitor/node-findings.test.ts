@@ -168,3 +168,24 @@ t.test("a node's certificate is reported 30 days before it expires, and its auth
     "warning: the certificate of its authority expires in 89 days",
   ]);
 });
+
+t.test(
+  "a directory that is largely unused is advice, and a warning if the node cannot shrink it",
+  async (t) => {
+    const sizes = { disk_files_bytes: 4 * GIB, disk_unused_bytes: 3 * GIB };
+    t.same(found(figures({ ...sizes, disk_unused_bytes: GIB })), []);
+    t.match(found(figures(sizes)), [
+      { severity: "advice", evidence: /^3.0G of the 4.0G/, remedy: /compact/ },
+    ]);
+    t.match(found(figures({ ...sizes, shrink_needed_bytes: GIB })), [
+      { severity: "warning", consequence: /1.0G/ },
+    ]);
+  },
+);
+
+t.test("a disk that is too small for a copy of the state is a warning", async (t) => {
+  const withFree = (bytes: number) =>
+    found(figures({ disk_available_bytes: bytes, disk_reserve_bytes: GIB }), { stateBytes: 5 * GIB });
+  t.same(withFree(6 * GIB), []);
+  t.match(withFree(5 * GIB), [{ severity: "warning", evidence: /needs 6.0G, and 5.0G are free/ }]);
+});

@@ -57,6 +57,7 @@ t.test("each thing that an operator looks for has its column", async (t) => {
     KEYS: "12",
     LOG: "2.0K",
     STATE: "5.0M",
+    DISK: "-",
     RTT: "-",
     LOSS: "-",
     VERSION: "1.2.3",

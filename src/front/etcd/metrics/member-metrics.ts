@@ -1,4 +1,5 @@
 import { Durations } from "../../../core/base/time-buckets.ts";
+import { databaseSizes } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import { histogram, type Metric, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
 
@@ -55,11 +56,14 @@ function serverMetrics({ status, hasLeader, members, version }: MemberFacts): re
 
 function storeMetrics({ status }: MemberFacts): readonly Metric[] {
   const figures = status.measures?.figures;
-  const usedBytes = figures?.get("disk_used_bytes");
+  const sizes = figures?.has("disk_used_bytes") === true ? databaseSizes(status) : undefined;
   return [
-    // Free pages do not count against kvd's quota, and need no defragmentation. So both sizes are the same.
-    scalar("etcd_mvcc_db_total_size_in_bytes", "bytes of log and state in use", usedBytes),
-    scalar("etcd_mvcc_db_total_size_in_use_in_bytes", "bytes of log and state in use", usedBytes),
+    scalar(
+      "etcd_mvcc_db_total_size_in_bytes",
+      "bytes in use, and those that a defragmentation returns",
+      sizes?.dbSize,
+    ),
+    scalar("etcd_mvcc_db_total_size_in_use_in_bytes", "bytes of log and state in use", sizes?.dbSizeInUse),
     scalar(
       "etcd_server_quota_backend_bytes",
       "size at which writes are refused: disk.quota, or what the disk can hold",

@@ -66,7 +66,7 @@ export class DoorServer {
     const services = openServices(door, node, callers, {
       KV: kvService(options.txnOperationsMax),
       Maintenance: {
-        ...maintenanceService(node, options.version, () => this.#measuredStatus()),
+        ...maintenanceService(node, options.version, () => this.#measuredStatus(), options.address),
         Snapshot: options.snapshot,
       },
     });

@@ -1,6 +1,8 @@
+import type { Address } from "../../../core/base/seams.ts";
+import { databaseSizes, shrinkOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
-import type { Service } from "../protocol/service.ts";
+import type { DoorCall, Service } from "../protocol/service.ts";
 import { hashKeys } from "../services/hash.ts";
 import { hasLeader, isLearner, type LocalNode, type NodeView } from "./local-node.ts";
 
@@ -27,6 +29,7 @@ export function maintenanceService(
   node: LocalNode,
   version: string,
   measuredStatus: () => Promise<NodeStatus>,
+  address: Address,
 ): Omit<Service<"Maintenance">, "Snapshot"> {
   return {
     Status: async (_request, call) => {
@@ -37,8 +40,7 @@ export function maintenanceService(
       return {
         header,
         version,
-        dbSize: status.stateBytes,
-        dbSizeInUse: status.stateBytes,
+        ...databaseSizes(measured ?? status),
         leader: BigInt(leader?.id ?? 0),
         raftIndex: status.chosen,
         raftAppliedIndex: status.applied,
@@ -75,9 +77,26 @@ export function maintenanceService(
         throw new EtcdError("Aborted", `kvd: ${target.name} did not take over, and ${leader} leads now`);
       return { header: call.header(status.revision) };
     },
-    // kvd reuses its free pages, so there is nothing to do.
-    Defragment: async (_request, call) => ({ header: call.header((await node.look()).status.revision) }),
+    Defragment: async (_request, call) => {
+      if (hasLeader((await node.look()).status)) await discardHidden(call);
+      const { status } = await call.client.operator.shrink(address, { ...call.options, signal: call.signal });
+      const { neededBytes, isDamaged } = shrinkOf(status);
+      if (isDamaged)
+        throw new EtcdError("DataLoss", "kvd: a file of this member is damaged; run kvadm check");
+      if (neededBytes === 0) return { header: call.header(status.revision) };
+      const needed = `${Math.ceil(neededBytes / 2 ** 20)} MiB`;
+      throw new EtcdError(
+        "ResourceExhausted",
+        `kvd: defragmenting needs ${needed} of free disk space; free some, and try again`,
+      );
+    },
   };
+}
+
+/** kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. */
+async function discardHidden(call: DoorCall): Promise<void> {
+  const { floor, compacted } = await call.client.floor(call.options);
+  if (floor > Math.max(1, compacted)) await call.auditedClient.operator.compact(floor, call.options);
 }
 
 function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {

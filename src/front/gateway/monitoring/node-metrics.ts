@@ -73,6 +73,16 @@ const FIGURES: readonly Figure[] = [
     value: measured("disk_used_bytes"),
   },
   {
+    name: "kvd_disk_files_bytes",
+    help: "bytes that the data directory takes on the disk",
+    value: measured("disk_files_bytes"),
+  },
+  {
+    name: "kvd_disk_unused_bytes",
+    help: "bytes of the data directory that kvadm compact would return",
+    value: measured("disk_unused_bytes"),
+  },
+  {
     name: "kvd_disk_quota_bytes",
     help: "used bytes at which writes are refused: disk.quota, or what the disk can hold",
     value: measured("disk_usable_bytes"),

@@ -15,6 +15,7 @@ import type { GroupStatus } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group } from "../group.ts";
+import { Shrinker } from "../health/shrinker.ts";
 import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "./home-quiescence.ts";
@@ -43,6 +44,7 @@ export const HOME_IS_AWAY = failure(
 /** The groups at this node: home, and those of which the map makes it a member. */
 export class Groups {
   readonly home: Group;
+  readonly shrinker: Shrinker;
   readonly #time: ClusterClock;
   readonly #context: NodeContext;
   readonly #chosenAtStart: Slot;
@@ -69,6 +71,7 @@ export class Groups {
 
   constructor(context: NodeContext, home: Group, time: ClusterClock) {
     this.home = home;
+    this.shrinker = new Shrinker(context, this);
     this.#time = time;
     this.#context = context;
     this.#commands = new OwnRequests(context.random);
@@ -104,6 +107,7 @@ export class Groups {
   get mayQuiesce(): boolean {
     const { isSettled, queries, snapshots, state } = this.home;
     if (!isSettled || queries.isWaiting || snapshots.isWriting || this.isAwake) return false;
+    if (this.shrinker.isBusy) return false;
     const dueMs =
       this.#hosted.size > 0 ? Math.min(state.machine.dueMs, this.#quiescentUntilMs) : state.machine.dueMs;
     return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * QUIESCENT_HEARTBEAT_MS;
@@ -183,6 +187,7 @@ export class Groups {
   /** Ticks the groups besides home. */
   tick(nowMs: number): void {
     if (nowMs - this.#diskTickedMs >= DISK_TICK_MS) this.#lookAfterDisk(nowMs);
+    this.shrinker.tick(nowMs);
     if (this.map.groups !== this.#followed) {
       this.#noteLosses();
       this.#followMap();
@@ -327,6 +332,7 @@ export class Groups {
     this.#diskTickedMs = nowMs;
     for (const group of this.all) {
       group.state.scrub?.tick(nowMs);
+      group.snapshots.dropUnused();
       if (space.isLogLarge || space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
     }
   }

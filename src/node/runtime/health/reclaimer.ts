@@ -47,6 +47,15 @@ export class Reclaimer {
     if (isTrimming || isAwaited || space.isLogLarge) state.hurryTo(state.applied);
   }
 
+  /** Whether the changes up to this compacted revision have left the disk. */
+  isTrimmedTo(compacted: number): boolean {
+    if (this.#trimmed >= compacted) return true;
+    const oldest = firstChangeFrom(this.#context.state.reader, 0);
+    if (oldest !== undefined && oldest.revision <= compacted) return false;
+    this.#trimmed = compacted;
+    return true;
+  }
+
   #lastExpendable(): number {
     const { space, state, compaction, time, options } = this.#context;
     const { floor, ownedShards } = state.machine;
@@ -57,12 +66,6 @@ export class Reclaimer {
   }
 
   #isTrimmed(): boolean {
-    const { machine, reader } = this.#context.state;
-    const { compacted } = machine;
-    if (this.#trimmed >= compacted) return true;
-    const oldest = firstChangeFrom(reader, 0);
-    if (oldest !== undefined && oldest.revision <= compacted) return false;
-    this.#trimmed = compacted;
-    return true;
+    return this.isTrimmedTo(this.#context.state.machine.compacted);
   }
 }

@@ -150,6 +150,11 @@ export class Space {
     return this.#seen && { usedBytes, usableBytes: Math.max(0, Math.floor(usedBytes + this.#marginBytes())) };
   }
 
+  /** What new files can take, which the free pages of others are no part of. */
+  get availableBytes(): number {
+    return Math.max(0, this.#unusedBytes);
+  }
+
   /** The free space at this age, or at the greatest age that is remembered. */
   freeBefore(ageMs: number): PastSpace | undefined {
     return this.#trail.within(ageMs, this.#clock.nowMs());
@@ -201,15 +206,15 @@ export class Space {
   }
 
   /**
-   * Whether new files of so many bytes fit. Small ones may take a part of the reserve: files never shrink, so a disk that
-   * was full once stays near its reserve.
+   * Whether new files of so many bytes fit. Small ones may take a part of the reserve, because a disk that is nearly
+   * full needs them to return space.
    */
   hasSpaceFor(bytes: number): boolean {
     if (this.#seen === undefined) return true;
     return bytes <= Math.max(this.#unusedBytes - this.#reserveBytes(), this.#unusedBytes * EXHAUSTED_PART);
   }
 
-  /** Whether a snapshot may write so many bytes now, and still leave space for the pending writes. Asks the disk. */
+  /** Whether a snapshot or a copy may write so many bytes now, and still leave space for the pending writes. Asks the disk. */
   canSpare(bytes: number): boolean {
     const pendingBytes = sum(this.#groups(), ({ proposedBytes, unflushedBytes, spareBytes }) => {
       const stateBytes = PAGE_FACTOR * (proposedBytes + unflushedBytes) - spareBytes;

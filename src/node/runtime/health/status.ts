@@ -1,5 +1,6 @@
 import { formatBallot } from "../../../core/base/ids.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
+import { shrinkFigures } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
@@ -62,7 +63,7 @@ export class Status {
     const groups = this.#groups;
     const measures = this.#context.measures.report({
       isFounded: founding.reason === undefined,
-      isSnapshotPaused: groups.home.snapshots.isPaused,
+      isSnapshotPaused: !groups.home.snapshots.isKept,
     });
     const plain = this.of(group);
     const { limit, dropped } = groups.home.state.machine.audit;
@@ -75,9 +76,14 @@ export class Status {
     const { backupUntilMs } = groups.home.state.machine.sideLog;
     if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
       figures.set("backup_until_ms", backupUntilMs);
+    figures.set("disk_unused_bytes", groups.shrinker.unusedBytes);
+    for (const [name, value] of shrinkFigures(groups.shrinker.progress)) figures.set(name, value);
     const { usage } = space;
     if (usage !== undefined)
-      figures.set("disk_used_bytes", usage.usedBytes).set("disk_usable_bytes", usage.usableBytes);
+      figures
+        .set("disk_available_bytes", space.availableBytes)
+        .set("disk_used_bytes", usage.usedBytes)
+        .set("disk_usable_bytes", usage.usableBytes);
     const counters = new Map([...plain.counters, ...load.counters(), ...this.#traffic()]);
     const status = {
       ...plain,

@@ -28,7 +28,7 @@ import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { AdmissionControl, type Entrant } from "./admission-control.ts";
 import { CALLER_GONE, FrontCall, FrontCalls } from "./front-calls.ts";
-import { OperatorRequests } from "./operator/operator-requests.ts";
+import { OperatorRequests, type ShrinkRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
@@ -61,7 +61,8 @@ export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
   readonly #context: NodeContext;
-  readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
+  readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
+    ShrinkRequests;
   readonly #relay: Relay;
   readonly #status: Pick<Status, "measured">;
   readonly #readVotes: ReadVotes;
@@ -72,7 +73,7 @@ export class Router {
 
   constructor(
     context: NodeContext,
-    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">,
+    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> & ShrinkRequests,
     relay: Relay,
     status: Pick<Status, "measured">,
   ) {

@@ -125,14 +125,12 @@ export function quarantineOf(path: string, files = SYSTEM_FILES): string | undef
 
 /** Reads the marks of a directory that this process has opened. One that has no record of its inode is the original. */
 export function openMarks(path: string): DirectoryMarks {
-  const { ino, birthtimeNs, ctimeNs } = statSync(join(path, LOG_DIRECTORY, DATA_FILE), { bigint: true });
-  // Where the system has no birth times, Node reports 0 or the time of the last change.
-  const [inode, birth] = [`${ino}`, birthtimeNs === ctimeNs ? "0" : `${birthtimeNs}`];
+  const [inode, birth] = inodeOfLog(path);
   const noted = readReason(path, INODE_FILE);
   const [notedInode, notedBirth] = noted?.split(" ") ?? [inode, birth];
   const acceptCopy = (): void => {
     try {
-      replaceFile(path, INODE_FILE, `${inode} ${birth}\n`);
+      replaceFile(path, INODE_FILE, `${inodeOfLog(path).join(" ")}\n`);
     } catch {
       // A full disk must not stop the node. The next start finds what this one found, and tries again.
     }
@@ -144,6 +142,18 @@ export function openMarks(path: string): DirectoryMarks {
     disagreementOf: (group) => readReason(path, DISAGREES_FILE + group),
     markDisagreement: (group, reason) => mark(path, DISAGREES_FILE + group, reason),
   };
+}
+
+function inodeOfLog(path: string): readonly [inode: string, birth: string] {
+  const { ino, birthtimeNs, ctimeNs } = statSync(join(path, LOG_DIRECTORY, DATA_FILE), { bigint: true });
+  // Where the system has no birth times, Node reports 0 or the time of the last change.
+  return [`${ino}`, birthtimeNs === ctimeNs ? "0" : `${birthtimeNs}`];
+}
+
+/** Call before the log gets another file. After a crash, the directory would otherwise pass for a copy. */
+export async function forgetInode(path: string, files: Files): Promise<void> {
+  await files.removeInBackground(join(path, INODE_FILE));
+  await files.syncInBackground(path);
 }
 
 /** The line in a file that marks a directory; undefined when there is no such file. */

@@ -1,9 +1,14 @@
+import { promises } from "node:fs";
+import { join } from "node:path";
 import { DirectoryLock } from "../directory/directory-lock.ts";
 import { SYSTEM_FILES } from "../directory/files.ts";
 import type { Disk } from "../disk.ts";
+import { DATA_FILE } from "../format/schema.ts";
 import { SIZES } from "../sizes.ts";
 import { checkLmdbFile, lacksKey } from "./lmdb-check.ts";
 import { createEnvironment, LmdbEnvironment } from "./lmdb-environment.ts";
+
+const LOCK_FILE = "lock.mdb";
 
 /** The machine's file system, with LMDB. */
 export const SYSTEM_DISK: Disk = {
@@ -14,5 +19,17 @@ export const SYSTEM_DISK: Disk = {
   createEnvironment,
   checkEnvironment: checkLmdbFile,
   openEnvironment: (options) => new LmdbEnvironment(options),
+  moveEnvironment,
   lacksKey,
 };
+
+/**
+ * The lock file has the number of the last commit, so it moves too. It goes first: after a crash in between, no reader in
+ * another process holds it, and LMDB sets it up anew.
+ */
+async function moveEnvironment(from: string, to: string): Promise<() => Promise<void>> {
+  // The last one to close a deleted file waits until its space is free. That must not be the main thread.
+  const replaced = await promises.open(join(to, DATA_FILE), "r");
+  for (const name of [LOCK_FILE, DATA_FILE]) await promises.rename(join(from, name), join(to, name));
+  return () => replaced.close();
+}

@@ -17,8 +17,11 @@ const CHECKPOINT_ROWS = 1024;
 /** A checkpoint also begins after this long, so that an idle node has everything in LMDB. */
 const CHECKPOINT_MS = 250;
 
+type LogEnvironment = RowReader &
+  Pick<Environment, "rows" | "commit" | "lastKey" | "bytes" | "fileBytes" | "close">;
+
 export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
-  readonly environment: RowReader & Pick<Environment, "commit" | "lastKey" | "bytes" | "close">;
+  readonly environment: LogEnvironment;
   /** It must be blank, and the environment must have a `journalOperation` for FIRST_POSITION. */
   readonly journal: Pick<JournalFile, "write" | "close">;
   readonly sizes: Sizes;
@@ -33,6 +36,7 @@ export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
  */
 export class JournaledLog {
   readonly #parts: JournaledLogParts;
+  #environment: LogEnvironment;
   readonly #recent: RecentRows;
   readonly #entries: TableEnd;
   /** The journal is durable below this position. */
@@ -45,16 +49,28 @@ export class JournaledLog {
   #checkpoints = 0;
   #lastCheckpoint: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
+  /** Gets the rows of each checkpoint, once they are durable. */
+  onSaved: ((operations: readonly RowOperation[]) => void) | undefined;
 
   constructor(parts: JournaledLogParts) {
     this.#parts = parts;
-    this.#recent = new RecentRows(parts.environment);
+    this.#environment = parts.environment;
+    this.#recent = new RecentRows({
+      get: (table, key) => this.#environment.get(table, key),
+      range: (table, bounds) => this.#environment.range(table, bounds),
+      keys: (table, bounds) => this.#environment.keys(table, bounds),
+    });
     this.#entries = new TableEnd(parts.environment, "entries");
   }
 
   /** Shows every commit that is done. */
   get rows(): RowReader {
     return this.#recent;
+  }
+
+  /** Has the rows of the checkpoints so far. */
+  get environment(): Pick<LogEnvironment, "range" | "bytes" | "fileBytes"> {
+    return this.#environment;
   }
 
   /** Makes one atomic commit at a time, through the journal if it has space. `done` runs when it is durable. */
@@ -103,16 +119,36 @@ export class JournaledLog {
     return detached(this.#parts, this.#lastCheckpoint);
   }
 
+  /**
+   * Runs `successorOf` between two checkpoints. If it gives an environment, which must have the same rows, the log goes on
+   * in that one. Resolves to the previous one then.
+   */
+  exchange(
+    successorOf: (present: LogEnvironment) => Promise<LogEnvironment | undefined>,
+  ): Promise<LogEnvironment | undefined> {
+    const exchanged = this.#lastCheckpoint.then(async () => {
+      const before = this.#environment;
+      const successor = await successorOf(before);
+      this.#environment = successor ?? before;
+      return successor && before;
+    });
+    this.#lastCheckpoint = detached(
+      this.#parts,
+      exchanged.then(() => undefined),
+    );
+    return exchanged;
+  }
+
   /** Bytes in use, without the journal's free part. */
   bytes(): number {
-    return this.#parts.environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
+    return this.#environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
   }
 
   /** Leaves a log that needs no journal. No append may be under way. */
   async close(): Promise<void> {
     await this.checkpoint([journalOperation(this.#parts.crypto, NO_JOURNAL)]);
     this.#parts.journal.close();
-    await this.#parts.environment.close();
+    await this.#environment.close();
   }
 
   #replacesRecentEntry({ table, key, value }: RowOperation): boolean {
@@ -135,11 +171,13 @@ export class JournaledLog {
     this.#garbage = [];
     this.#gained = { sectors: 0, rows: 0 };
 
+    const saved = rows.concat(operations);
     await commitOrFail(
+      { environment: this.#environment },
       this.#parts,
-      this.#parts,
-      rows.concat(operations).map((one) => this.#placed(one)),
+      saved.map((one) => this.#placed(one)),
     );
+    this.onSaved?.(saved);
     this.#recent.forgetSealed();
     this.#saved = end;
     this.#checkpoints--;

@@ -43,7 +43,7 @@ import { LogSummary } from "./log-summary.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { encodeSummary } from "./summary-record.ts";
 
-const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) };
+export const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) };
 
 /** The verified content of `log/`. */
 export interface OpenedLog {

@@ -82,6 +82,11 @@ export interface SnapshotWriterParts {
   readonly clusterId: Uint8Array;
   readonly chunkBytes: number;
   readonly state: WalkedState;
+  /**
+   * Given if the copy will replace the state, so that no flush may follow its last row. Keeps further flushes from
+   * beginning. False while one is still under way; `onStill` runs at its end.
+   */
+  readonly holdFlushes?: (onStill: () => void) => boolean;
   /** Makes one durable commit at a time. `done` runs in a later callback. */
   readonly write: (chunks: readonly SealedChunk[], done: () => void) => void;
   /** Called when all chunks are on disk. */
@@ -227,14 +232,12 @@ export class SnapshotWriter {
     const position = this.#position;
     if (position.kind === "ended") return this.#endStep();
     const table = WALKED_TABLES[position.table];
-    const { mark } = this.#parts.state;
+    const { state, holdFlushes } = this.#parts;
     // Until all members run 0.3.0, one that does not know the last tables may have to install this snapshot.
-    if (table === undefined || (ADDED_TABLES.has(table) && mark.machine.clusterVersion === undefined)) {
-      this.#position = { kind: "ended", mark };
-      return this.#endStep();
-    }
+    const isForOld = holdFlushes === undefined && state.mark.machine.clusterVersion === undefined;
+    if (table === undefined || (ADDED_TABLES.has(table) && isForOld)) return this.#endWalk();
     this.#isStepping = true;
-    this.#parts.state.walk({ ...position, table }, ({ stream, last, omittedBytes }) => {
+    state.walk({ ...position, table }, ({ stream, last, omittedBytes }) => {
       this.#isStepping = false;
       if (this.#isDropped) return;
       this.#add(stream);
@@ -242,6 +245,17 @@ export class SnapshotWriter {
       this.#position = { ...position, table: position.table + (last === undefined ? 1 : 0), after: last };
       this.#endStep();
     });
+  }
+
+  #endWalk(): void {
+    const { state, holdFlushes } = this.#parts;
+    if (holdFlushes?.(() => this.#continue()) === false) {
+      this.#owedBytes = 0;
+      this.#releaseFlush();
+      return this.#write();
+    }
+    this.#position = { kind: "ended", mark: state.mark };
+    this.#endStep();
   }
 
   #write(): void {

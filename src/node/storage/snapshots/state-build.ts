@@ -123,6 +123,6 @@ export class StateBuild {
   }
 }
 
-function isWholeStream({ rest, chain, bytes }: StreamProgress, manifest: SnapshotManifest): boolean {
+export function isWholeStream({ rest, chain, bytes }: StreamProgress, manifest: SnapshotManifest): boolean {
   return rest.length === 0 && equalBytes(chain, manifest.chain) && bytes === manifest.bytes;
 }

@@ -54,7 +54,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly quarantine = undefined;
   readonly recovered: RecoveredState;
   readonly scrub: StateScrub;
-  readonly #parts: GroupStateParts;
+  #parts: GroupStateParts;
   readonly #pace: DiskPace;
   /** As of the last whole flush. */
   #size: { readonly bytes: number; readonly rewrittenBytes: number };
@@ -66,7 +66,9 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #isTrimmed = false;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
-  /** Writes a snapshot of this state, while one is being made. */
+  /** Set while no flush may begin. `waiting` begins the one that was asked for since. */
+  #hold: { readonly onStill: () => void; waiting?: () => void } | undefined;
+  /** Walks this state, while a snapshot or a copy of it is being made. */
   writer: SnapshotWriter | undefined;
   /** Resolves when the last step of a walk has ended. The environment must stay open until then. */
   walked = Promise.resolve();
@@ -135,9 +137,35 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return true;
   }
 
+  /** Keeps further flushes from beginning. False while one is still under way; `onStill` runs at its end. */
+  holdFlushes(onStill: () => void): boolean {
+    this.#hold ??= { onStill };
+    return !this.#isFlushing || this.#hold.waiting !== undefined;
+  }
+
+  releaseFlushes(): void {
+    const waiting = this.#hold?.waiting;
+    this.#hold = undefined;
+    waiting?.();
+  }
+
+  /** Goes on in another file, which has the same records. Flushes must be held, since a flush depends on its file's references. */
+  moveTo(parts: GroupStateParts): void {
+    assert(this.#hold !== undefined, "I19: nothing is flushed while a state changes its file");
+    this.#parts = parts;
+    this.advance(this.mark, parts.environment);
+    this.#size = this.#measure();
+  }
+
   #write(batch: MarkedBatch, done: () => void, isBehind: () => boolean): void {
     assert(!this.#isFlushing, "one flush at a time");
     this.#isFlushing = true;
+    if (this.#hold === undefined) return this.#begin(batch, done, isBehind);
+    this.#parts.onPath?.("slice-held");
+    this.#hold.waiting = () => this.#begin(batch, done, isBehind);
+  }
+
+  #begin(batch: MarkedBatch, done: () => void, isBehind: () => boolean): void {
     // Small commits of several groups overlap, while the thread would sync them one after the other.
     const opening = this.#isLarge(batch) ? this.#parts.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
@@ -251,6 +279,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#flushedPart = 0;
     this.#isTrimmed = false;
     this.#isFlushing = false;
+    this.#hold?.onStill();
     done();
   }
 

@@ -65,7 +65,7 @@ interface Gap {
  */
 export class PinnedState implements AppliedState {
   readonly references: ValueReferences;
-  readonly #environment: Environment;
+  #environment: Environment;
   readonly #crypto: Crypto;
   readonly #damaged: OnDamage;
   /** The gap of each table's last miss. New keys often follow each other, and then need no further check. */
@@ -87,9 +87,10 @@ export class PinnedState implements AppliedState {
     return this.#mark;
   }
 
-  /** Moves on to the latest commit, which has this mark. */
-  advance(mark: StateMark): void {
+  /** Moves on to the latest commit, which has this mark. It may be that of another environment. */
+  advance(mark: StateMark, environment = this.#environment): void {
     this.release();
+    this.#environment = environment;
     this.#snapshot = this.#reading(() => this.#environment.pin("meta", MARK_KEY));
     this.#mark = mark;
     this.#gaps.clear();

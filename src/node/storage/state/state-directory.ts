@@ -4,7 +4,7 @@ import type { Crypto } from "../../../core/base/seams.ts";
 import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import type { GroupDeps } from "../deps.ts";
 import { readReason } from "../directory/directory-contents.ts";
-import type { Environment } from "../disk.ts";
+import type { Disk, Environment } from "../disk.ts";
 import { isIntact, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import {
   DATA_FILE,
@@ -30,14 +30,16 @@ export const CONDEMNED_FILE = "condemned";
 
 /** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
 export class StateDirectory {
-  readonly number: number;
+  number: number;
   readonly state: GroupState;
-  readonly #parts: GroupStateParts;
+  readonly #deps: GroupDeps;
+  #parts: GroupStateParts;
 
   private constructor(number: number, deps: GroupDeps, environment: Environment, mark: StateMark) {
-    const { path } = environment.options;
     this.number = number;
+    this.#deps = deps;
     const damaged: OnDamage = (reason, cause) => {
+      const { path } = this.#parts.environment.options;
       try {
         deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);
         deps.disk.sync(join(path, CONDEMNED_FILE));
@@ -88,6 +90,22 @@ export class StateDirectory {
   /** Takes over the environment of a state that was built here from a snapshot and verified. */
   static adopt(number: number, deps: GroupDeps, environment: Environment): StateDirectory {
     return new StateDirectory(number, deps, environment, readMark(environment, deps));
+  }
+
+  rows(table: string): number {
+    return this.#parts.environment.rows(table);
+  }
+
+  /** Goes on at once in `state-N`, which has the same records. Resolves when the previous directory is deleted. */
+  async moveTo(number: number, environment: Environment): Promise<void> {
+    const before = this.#parts;
+    const thread = new LazyThread(environment.options, this.#deps.openStateThread);
+    this.number = number;
+    this.#parts = { ...before, environment, thread };
+    this.state.moveTo(this.#parts);
+    await before.thread.close();
+    await before.environment.close();
+    await before.disk.removeInBackground(before.environment.options.path);
   }
 
   async close(): Promise<void> {
@@ -185,6 +203,14 @@ function refuseMiscounted(environment: Environment, mark: StateMark): void {
     const rows = environment.rows(table);
     const message = `the snapshot holds ${rows} ${table} instead of ${expected}: it is damaged; use another copy`;
     if (rows !== expected) throw new SnapshotFileError("damaged", message);
+  }
+}
+
+/** Removes the states that were being built. They get their mark and their owner last. Works on a full disk. */
+export function removeUnfinishedStates(dataDirectory: string, disk: Disk): void {
+  for (const name of disk.list(dataDirectory).filter((one) => STATE_DIRECTORY_PATTERN.test(one))) {
+    const path = join(dataDirectory, name);
+    if ([MARK_KEY, IDENTITY_KEY].every((key) => disk.lacksKey(path, "meta", key))) disk.remove(path);
   }
 }
 

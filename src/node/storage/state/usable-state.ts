@@ -5,8 +5,6 @@ import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
-import { commitOrFail } from "../lmdb/hang-guard.ts";
-import { pointerOperation } from "../log/log-directory.ts";
 import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
 import { StateBuild } from "../snapshots/state-build.ts";
 import { emptyState, isAlone } from "./founding-state.ts";
@@ -23,6 +21,8 @@ export interface StateSource {
   readonly stateNumber: number;
   readonly genesis: Membership;
   readonly latest: SnapshotDirectory | undefined;
+  /** Makes the log's pointer name another state. Resolves when that is durable. */
+  readonly point: (number: number) => Promise<void>;
 }
 
 /**
@@ -50,7 +50,7 @@ export async function openUsableState(
       return undefined;
     }
     deps.onStateLost?.(reason, "rebuilt");
-    await commitOrFail(log, deps, [pointerOperation(deps.crypto, group, number)]);
+    await source.point(number);
     return openUsableState(deps, { ...source, stateNumber: number }, rebuildsLeft - 1);
   }
 }

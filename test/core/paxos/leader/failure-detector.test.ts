@@ -10,7 +10,7 @@ import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
 const IDLE_MS = { busy: 0, idle: 500, quiescent: 3500 };
 
 async function serving(seed: number, { members = 3, timeoutsMs = [] as number[] } = {}) {
-  const world = virtualCluster(members, seed, CALM, timeoutsMs);
+  const world = virtualCluster(members, seed, CALM, { electionTimeoutsMs: timeoutsMs });
   const { cluster, client, ended, leader } = world;
   const write = () => ended(client.put("key", "value", { timeoutMs: 20_000 }));
   await write();

@@ -152,6 +152,7 @@ class Bench {
       answering: [],
       isCurrent: false,
       salvage: () => undefined,
+      shrinker: { request: () => undefined },
       wake: () => group,
     };
     this.router = new Router(context, groups, new Relay(context, groups), {

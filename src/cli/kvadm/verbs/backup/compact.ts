@@ -1,11 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
-import type { Operator } from "../../../../client/operator.ts";
 import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { MOMENT_FORMS, momentOf } from "../../../../core/base/moment.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
-import type { Address } from "../../../../core/base/seams.ts";
-import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { timeAheadMs } from "../../../../tools/monitor/cluster-findings.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
@@ -17,27 +13,21 @@ import {
   pollGroups,
 } from "../../../../tools/monitor/group-poll.ts";
 import { leaderOf, type PolledMember } from "../../../../tools/monitor/poll.ts";
-import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { print, printResult, tableText } from "../../../shared/program/output.ts";
-import type { Result } from "../../../shared/program/result.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { print, printResult } from "../../../shared/program/output.ts";
+import { withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
+import { compactFiles } from "./compact-files.ts";
 
-/** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
-const TIMEOUT_MS = 30_000;
-const POLL_MS = 100;
-/** Longer than an idle node waits before it deletes truncated slots. */
-const SWEPT_MS = 500;
 const AGE_MS_MAX = 24 * 3_600_000;
 const KEEP_MAX = 1_000_000_000;
 
-/** `kvadm compact`: discards the log retained for lagging members, or old key history. */
+/** `kvadm compact`: returns unused disk space, with the log retained for lagging members, or discards old key history. */
 export const compactCommand: Command = {
   usage: "compact",
-  describe: "truncate every node's log now, or discard old key history",
+  describe: "return unused disk space now, or discard old key history",
   options: {
     keep: {
       type: "string",
@@ -55,21 +45,14 @@ export const compactCommand: Command = {
     "dry-run": { type: "boolean", describe: "only show what would be discarded" },
   },
   examples: [
-    ["$0 compact", "truncate each log up to the node's durable state"],
+    ["$0 compact", "truncate each log, and shrink the files, node by node"],
     ["$0 compact --keep 1000 --dry-run", "count the slots that would be discarded"],
     ["$0 compact --history 10m", "keep ten minutes of history; the log is unchanged"],
+    ["$0 compact --history 10m --keep 0", "the same, and then return the space"],
     ["$0 compact --history 41", "keep history from revision 42"],
   ],
   run: compact,
 };
-
-/** A member before and after truncation. `after` is undefined if it does not answer. */
-interface Shortened {
-  readonly member: PolledMember;
-  readonly after: NodeStatus | undefined;
-  /** Slots below this one should be discarded. */
-  readonly below: number;
-}
 
 async function compact(run: Run): Promise<ExitCode> {
   const history = run.args.optionalText("history");
@@ -85,7 +68,7 @@ async function compact(run: Run): Promise<ExitCode> {
     // The revisions of different groups do not compare.
     if (named !== undefined) await forgetAll(run, "revision" in named ? groups.slice(0, 1) : groups, named);
     if (named !== undefined && keep === undefined) return EXIT_CODES.done;
-    return shortenAll(run, groups, keep ?? 0);
+    return compactFiles(run, groups, keep ?? 0);
   });
 }
 
@@ -207,86 +190,4 @@ function leaderIn({ id, members }: AskedGroup): PolledMember {
   if (leader !== undefined) return leader;
   const message = id === HOME_GROUP ? "no leader" : `group ${id} has no leader`;
   throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
-}
-
-async function shortenAll(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
-  const isDry = run.args.flag("dry-run");
-  const all = await Promise.all(
-    groups.flatMap(({ operator, members }) =>
-      members.map((member) =>
-        isDry ? wouldShorten(member, keep) : shorten(run, operator, { member, keep }),
-      ),
-    ),
-  );
-  printResult(run, resultOf(run, all, isDry));
-  for (const { member, after, below } of all) {
-    if (isDry || after === undefined || after.firstKept >= below || run.args.flag("quiet")) continue;
-    const why = "its state is not on disk yet, or a snapshot transfer still needs them";
-    run.terminal.err(`kvadm: ${member.name} still keeps ${below - after.firstKept} slots more: ${why}\n`);
-  }
-  return all.some(({ after }) => after === undefined) ? EXIT_CODES.unhealthy : EXIT_CODES.done;
-}
-
-function wouldShorten(member: PolledMember, keep: number): Shortened {
-  const { status } = member;
-  if (status === undefined) return { member, after: undefined, below: 0 };
-  const below = Math.max(status.firstKept, status.chosen - keep);
-  return { member, after: status, below };
-}
-
-async function shorten(
-  run: Run,
-  operator: Operator,
-  { member, keep }: { readonly member: PolledMember; readonly keep: number },
-): Promise<Shortened> {
-  if (member.status === undefined) return { member, after: undefined, below: 0 };
-  const { address } = member;
-  const limits = { timeoutMs: timeoutOf(run) };
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
-  const below = await operator.shortenLog(address, keep, limits);
-  for (;;) {
-    const after = await operator.status(address, limits);
-    const isDone = after.firstKept >= below;
-    if (isDone && after.firstKept > member.status.firstKept)
-      return { member, after: await swept(operator, address, after), below };
-    if (isDone || performance.now() >= endMs) return { member, after, below };
-    await pause(POLL_MS);
-  }
-}
-
-/** Waits until the log stops shrinking, and returns the member's status. Truncated slots are deleted gradually. */
-async function swept(operator: Operator, address: Address, dropped: NodeStatus): Promise<NodeStatus> {
-  for (let before = dropped; ; ) {
-    await pause(SWEPT_MS);
-    const after = await operator.status(address);
-    if (after.logBytes >= before.logBytes) return after;
-    before = after;
-  }
-}
-
-/** Sums the slots of a node's groups. They share one log, so each reports the same bytes. */
-function nodeRow(node: string, all: readonly Shortened[], isDry: boolean) {
-  let [slots, kept, bytesBefore, bytesAfter] = [0, 0, 0, Number.POSITIVE_INFINITY];
-  for (const { member, after, below } of all.filter((one) => one.member.name === node)) {
-    const before = member.status;
-    if (before === undefined || after === undefined) return { node, answered: false } as const;
-    const firstKept = isDry ? below : after.firstKept;
-    slots += firstKept - before.firstKept;
-    kept += after.chosen - firstKept;
-    bytesBefore = Math.max(bytesBefore, before.logBytes);
-    bytesAfter = Math.min(bytesAfter, after.logBytes);
-  }
-  const bytes = isDry ? null : Math.max(0, bytesBefore - bytesAfter);
-  return { node, answered: true, slots, bytes, kept, log_bytes: bytesAfter } as const;
-}
-
-function resultOf(run: Run, all: readonly Shortened[], isDry: boolean): Result {
-  const rows = [...new Set(all.map(({ member }) => member.name))].map((node) => nodeRow(node, all, isDry));
-  const header = ["NODE", isDry ? "WOULD FREE" : "FREED", "BYTES", "KEPT", "LOG"];
-  const cells = rows.map((row) => {
-    if (!row.answered) return [row.node, "no answer"];
-    const bytes = row.bytes === null ? "-" : formatBytes(row.bytes);
-    return [row.node, `${row.slots}`, bytes, `${row.kept}`, formatBytes(row.log_bytes)];
-  });
-  return { kind: "compact_log", json: { dry_run: isDry, nodes: rows }, text: tableText(run, header, cells) };
 }

@@ -12,7 +12,8 @@ const COLUMNS = Object.entries<(figures: MemberFigures) => string>({
   "Reads/s": ({ readsPerSecond }) => figure(readsPerSecond),
   "Write p99": ({ writeP99Ms }) => figure(writeP99Ms, "ms"),
   "Sync p99": ({ syncP99Ms }) => figure(syncP99Ms, "ms"),
-  Stored: ({ stored }) => stored,
+  "In use": ({ stored }) => stored,
+  "On disk": ({ onDisk }) => onDisk ?? "-",
 });
 
 const TONES: Readonly<Record<string, string>> = {

@@ -43,18 +43,28 @@ type DataKind =
 /** Administrative requests. */
 export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
 
+export interface ShrinkRequests {
+  readonly shrinker: Pick<Groups["shrinker"], "request">;
+}
+
 /** Answers the requests of operators. */
 export class OperatorRequests {
   readonly #context: GroupContext;
   readonly #group: Group;
   readonly #status: Pick<Status, "measured">;
+  readonly #shrinker: ShrinkRequests["shrinker"];
   readonly #handOvers: HandOvers;
   readonly #memberChanges: MemberChanges;
 
-  constructor(group: Group, groups: Pick<Groups, "map" | "answering">, status: Pick<Status, "measured">) {
+  constructor(
+    group: Group,
+    groups: Pick<Groups, "map" | "answering"> & ShrinkRequests,
+    status: Pick<Status, "measured">,
+  ) {
     this.#context = group.context;
     this.#group = group;
     this.#status = status;
+    this.#shrinker = groups.shrinker;
     this.#handOvers = new HandOvers(group.context, group);
     this.#memberChanges = new MemberChanges(group.context, group, groups);
   }
@@ -80,7 +90,7 @@ export class OperatorRequests {
       case "measure":
         return this.#measurePaths(origin);
       case "shorten-log":
-        return this.#shortenLog(origin, request.keep);
+        return this.#shortenLog(origin, request);
       case "age":
         return replies.answer(origin, { kind: "age", last: writes.lastRevisionAt(request.ageMs) });
       case "log":
@@ -127,11 +137,12 @@ export class OperatorRequests {
     this.#context.replies.answer(origin, { kind: "pong" });
   }
 
-  #shortenLog(origin: Origin, keep: number): void {
+  #shortenLog(origin: Origin, { keep, shrink }: Extract<Request, { kind: "shorten-log" }>): void {
     const group = this.#group;
     const { chosen, firstKept } = group.consensus.view;
     group.step({ kind: "shorten-log", keep });
-    group.snapshots.onShortening();
+    if (shrink) this.#shrinker.request();
+    else group.snapshots.onShortening();
     group.replies.answer(origin, { kind: "shortening", below: slot(Math.max(firstKept, chosen - keep)) });
   }
 

@@ -13,14 +13,12 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   bytes: SNAPSHOT_PERIOD_BYTES,
 };
 
-/** The average rate at which a member writes periodic snapshots that its log will not continue: 1 MiB a second. */
-const BYTES_PER_MS = (1024 * 1024) / 1000;
 /** Pause after a snapshot was dropped for lack of space. */
 const NO_SPACE_MS = 10_000;
 
 /**
- * Makes snapshots of this node's state: from time to time, so that a restart finds one, and when a member or an
- * operator needs one that reaches further.
+ * Makes snapshots of this node's state: from time to time if the node keeps one, and when a member or an operator needs
+ * one that reaches further.
  */
 export class SnapshotMaker {
   readonly #context: GroupContext;
@@ -28,18 +26,14 @@ export class SnapshotMaker {
   /** Bytes of values that were applied since the last snapshot was begun. */
   #bytes = 0;
   #wanted: Slot | undefined;
-  /** When the last snapshot was begun, or else the first tick. */
-  #beganMs: number | undefined;
-  /** The snapshot that is due waits until then. */
-  #pausedUntilMs: number | undefined;
   /** When the last snapshot was dropped for lack of space, until the pause after it is over. */
   #droppedMs: number | undefined;
   /** The snapshot that was begun last. Members name it by this id until it has a manifest. */
   begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
   /** A snapshot is due, and the disk has no space for it. */
   lacksSpace = false;
-  /** The last snapshot is old, and the next one waits on purpose. */
-  isPaused = false;
+  /** Set to have the latest snapshot replaced, however far it reaches. It is `refused` when the disk has no space. */
+  renewal: "wanted" | "begun" | "done" | "refused" = "done";
 
   constructor(context: GroupContext, period: SnapshotPeriod) {
     this.#context = context;
@@ -77,31 +71,31 @@ export class SnapshotMaker {
     return (this.#context.snapshotStorage.latest?.bytes ?? 0) > 2 * this.bytesMax;
   }
 
-  /** Begins a snapshot if one is due. The log begins at `firstKept`. */
-  tick(nowMs: number, firstKept: Slot): void {
+  /** Begins a snapshot if one is due. `isPeriodic`: age alone is a reason. */
+  tick(nowMs: number, isPeriodic: boolean): void {
     const { snapshotStorage, space, clock, random } = this.#context;
-    this.#beganMs ??= nowMs;
     if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_SPACE_MS) this.#droppedMs = undefined;
-    const isOld = !snapshotStorage.isWriting && this.#isOld();
-    this.isPaused = isOld && nowMs < this.#endOfPause(this.#beganMs, firstKept);
-    const isDue = (isOld && !this.isPaused) || (!snapshotStorage.isWriting && this.#isWanted());
+    const isRenewing = this.renewal === "wanted";
+    const isDue =
+      !snapshotStorage.isWriting && (isRenewing || (isPeriodic && this.#isOld()) || this.#isWanted());
     this.lacksSpace = isDue && !this.hasSpace;
+    if (isDue && isRenewing) this.renewal = this.lacksSpace ? "refused" : "begun";
     if (!isDue || this.lacksSpace) return;
     const bytes = this.#bytes;
     this.#bytes = 0;
-    this.#beganMs = nowMs;
-    this.isPaused = false;
-    this.#pausedUntilMs = undefined;
     const id = random.bytes(SNAPSHOT_HASH_BYTES);
     this.begun = { id };
     const onWritten = (manifest: SnapshotManifest): void => {
       this.begun = { id, manifest };
+      if (this.#wanted !== undefined && manifest.watermark >= this.#wanted) this.#wanted = undefined;
+      if (this.renewal === "begun") this.renewal = "done";
     };
     snapshotStorage.write(onWritten, {
       fits: (chunkBytes) => space.canSpare(chunkBytes),
       onDropped: () => {
         this.#bytes += bytes;
         this.#droppedMs = clock.nowMs();
+        if (this.renewal === "begun") this.renewal = "refused";
       },
     });
   }
@@ -129,16 +123,5 @@ export class SnapshotMaker {
       (age >= slots || (this.#bytes >= bytes && age > 0)) &&
       this.#bytes * 2 >= (snapshotStorage.latest?.bytes ?? 0)
     );
-  }
-
-  /**
-   * Under steady load a large state would be written again without a break, which halves the rate of writes. That gains
-   * nothing when the log is truncated faster, because a snapshot cannot rebuild the state without the slots after it.
-   * The pause is fixed when it begins, so that it also ends for a state that keeps growing.
-   */
-  #endOfPause(beganMs: number, firstKept: Slot): number {
-    if (this.#from() >= firstKept) return beganMs;
-    this.#pausedUntilMs ??= beganMs + this.#context.state.snapshotBytesMax / BYTES_PER_MS;
-    return this.#pausedUntilMs;
   }
 }

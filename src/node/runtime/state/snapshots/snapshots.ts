@@ -3,13 +3,20 @@ import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import { LOG_TAIL } from "../../../../core/paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../../core/paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import type { Shrink } from "../../../storage/storage.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
+import { WASTE } from "../../node-deps.ts";
 import { Pins } from "./pins.ts";
 import { type FetchNotices, type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
+
+/** A snapshot that the node does not keep stays this long after its last use, so that a transfer can resume. */
+const RESUMABLE_MS = 45_000;
+/** A snapshot has data that the state has forgotten for at most this long. */
+const STALE_MS = 24 * 3_600_000;
 
 /**
  * The snapshots of one group at one node. The log is truncated, so a member that is far behind, new, or has lost its state
@@ -17,7 +24,8 @@ import { SnapshotServer } from "./snapshot-server.ts";
  * chunks. The sender writes it while its state keeps changing, and keeps the log from that watermark on. The receiver
  * pulls the chunks, builds a second state beside its own, and switches to it with one commit of its log. So after any
  * crash it has either the old state or the new one, with a log that continues it. A node without other voters has only
- * its own snapshot to fall back on, and never truncates past that while the disk has space.
+ * its own snapshot to fall back on, and never truncates past that while the disk has space. Any other node deletes a
+ * large snapshot soon after its use.
  */
 export class Snapshots {
   readonly #context: GroupContext;
@@ -31,6 +39,10 @@ export class Snapshots {
   #isInstalling = false;
   /** An operator wants the state of the others in the place of the quarantined one. */
   #isRefetching = false;
+  /** The state is moving into a smaller file. */
+  #isShrinking = false;
+  /** When the snapshot was last written or fetched, or else first seen. */
+  #usedMs: number | undefined;
 
   constructor(context: GroupContext, peerSender: PeerSender, notices: FetchNotices) {
     this.#context = context;
@@ -46,8 +58,19 @@ export class Snapshots {
     return this.#fetch.ready;
   }
 
+  /** Whether the state is being copied, into a snapshot or into a smaller file. */
   get isWriting(): boolean {
-    return this.#context.snapshotStorage.isWriting;
+    return this.#context.snapshotStorage.isWriting || this.#isShrinking;
+  }
+
+  get isRemoving(): boolean {
+    return this.#context.snapshotStorage.isRemoving;
+  }
+
+  /** How far the snapshot that is being written has come. The total is an upper bound. */
+  get written(): { readonly copiedBytes: number; readonly totalBytes: number } {
+    const { isWriting, writtenBytes = 0 } = this.#context.snapshotStorage;
+    return { copiedBytes: isWriting ? writtenBytes : 0, totalBytes: this.#maker.bytesMax };
   }
 
   /** The space that the snapshot being written may still take. It is 0 only if none is being written. */
@@ -58,9 +81,81 @@ export class Snapshots {
       : 0;
   }
 
-  /** Whether a periodic snapshot waits on purpose. */
-  get isPaused(): boolean {
-    return this.#maker.isPaused;
+  /** Whether the node keeps a snapshot for its own recovery. With other voters, it does so only while that costs little. */
+  get isKept(): boolean {
+    const { state, options } = this.#context;
+    return this.#isAlone() || state.bytes <= (options.waste ?? WASTE).bytesMin;
+  }
+
+  /** The bytes of the snapshot that a new one would have too, and the rest. */
+  get usage(): { readonly usedBytes: number; readonly unusedBytes: number } {
+    const { bytes = 0 } = this.#context.snapshotStorage.latest ?? {};
+    const isUsed = bytes === 0 || this.#isServed(this.#context.clock.nowMs());
+    const usedBytes = isUsed ? bytes : Math.min(bytes, this.isKept ? this.#maker.bytesMax : 0);
+    return { usedBytes, unusedBytes: bytes - usedBytes };
+  }
+
+  /** Whether the snapshot is old, and may have deleted data that the history has forgotten since. */
+  get isStale(): boolean {
+    const { snapshotStorage, state, time } = this.#context;
+    const machine = snapshotStorage.latest?.machine;
+    return (
+      machine !== undefined &&
+      machine.compacted < state.machine.compacted &&
+      time.timeMs - machine.timeMs > STALE_MS
+    );
+  }
+
+  /** Whether a new snapshot would return space. A lone node also needs one to truncate its log to `watermark`. */
+  isWorthRenewing(watermark: Slot | undefined): boolean {
+    const { snapshotStorage, storage, state } = this.#context;
+    if (!this.isKept || !this.#hasOwnState()) return false;
+    if (this.#maker.isOversized || this.isStale) return true;
+    const least = watermark ?? (storage.logBytes() > 2 * this.#maker.bytesMax ? state.durable : 1);
+    return this.#isAlone() && (snapshotStorage.latest?.watermark ?? 1) < least;
+  }
+
+  /** Replaces the snapshot, once nobody fetches it. */
+  renew(): void {
+    this.#maker.renewal = "wanted";
+  }
+
+  get isRenewing(): boolean {
+    const { renewal } = this.#maker;
+    return renewal === "begun" || (renewal === "wanted" && this.#hasOwnState());
+  }
+
+  /** Whether the disk had no space for the last renewal. */
+  get wasRefused(): boolean {
+    return this.#maker.renewal === "refused";
+  }
+
+  /** Deletes a snapshot that the node does not keep, once nobody has used it for `unusedMs`. */
+  dropUnused(unusedMs = RESUMABLE_MS): void {
+    const { snapshotStorage, clock } = this.#context;
+    const nowMs = clock.nowMs();
+    const isUsed = snapshotStorage.isWriting || this.#isServed(nowMs);
+    if (isUsed || this.#usedMs === undefined) this.#usedMs = nowMs;
+    if (isUsed || snapshotStorage.latest === undefined || nowMs - this.#usedMs < unusedMs) return;
+    if (!this.isKept && this.#hasOwnState()) snapshotStorage.discard();
+  }
+
+  get canShrinkState(): boolean {
+    return !this.isWriting && this.#hasOwnState();
+  }
+
+  /** No snapshot is begun or installed meanwhile. */
+  shrinkState(shrink: Shrink): void {
+    const { storage, group } = this.#context;
+    assert(this.canShrinkState, "I19: a state shrinks between snapshots");
+    this.#isShrinking = true;
+    storage.shrinkState(group, {
+      ...shrink,
+      done: (outcome) => {
+        this.#isShrinking = false;
+        shrink.done(outcome);
+      },
+    });
   }
 
   /**
@@ -114,11 +209,13 @@ export class Snapshots {
     this.#fetch.tick(this.#isQuarantined() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
     if (space.isLogShort || space.isLogLarge || this.#maker.savesSpace) this.#freeLog();
+    // A node that was one of several voters may have no snapshot that its log continues.
+    if (this.#isAlone() && consensus.view.firstKept > (this.#context.snapshotStorage.latest?.watermark ?? 1))
+      this.#maker.want(consensus.view.firstKept);
     if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
-    const isServed = this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
-    if (this.ready === undefined && !isServed && !state.isLost)
-      this.#maker.tick(nowMs, consensus.view.firstKept);
+    if (this.ready === undefined && !this.#isServed(nowMs) && !state.isLost && !this.#isShrinking)
+      this.#maker.tick(nowMs, this.isKept);
     this.#reportSpace();
   }
 
@@ -148,6 +245,18 @@ export class Snapshots {
   #freeLog(): void {
     const { state, consensus } = this.#context;
     if (this.#isAlone() && state.durable > consensus.view.firstKept) this.#maker.want(state.durable);
+  }
+
+  #isServed(nowMs: number): boolean {
+    return this.pins.isFetched(nowMs) || this.savers.isSaving(nowMs);
+  }
+
+  /** Whether there is a state, and no other is about to replace it. */
+  #hasOwnState(): boolean {
+    const { state, consensus } = this.#context;
+    return (
+      !state.isLost && !this.#isInstalling && this.ready === undefined && consensus.view.needed === undefined
+    );
   }
 
   /** Whether no other member votes, so that none could replace a lost state. */

@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -44,7 +45,7 @@ t.test("every node drops its log, down to what was to be kept, and says what it 
   t.equal(nodes.length, 3);
   for (const node of nodes) t.ok(node.slots >= 0 && node.kept >= 10 && node.bytes >= 0, JSON.stringify(node));
   t.ok(nodes.some((node: { slots: number }) => node.slots > 0));
-  t.match(await kvadm("compact"), { status: 0, stdout: /^NODE +FREED +BYTES +KEPT +LOG\nn1 +\d+ / });
+  t.match(await kvadm("compact"), { status: 0, stdout: /^NODE +FREED +BYTES +KEPT +LOG +DISK\nn1 +\d+ / });
   t.match(await client.put("key", "after"), { version: PUTS + 1 });
 });
 
@@ -60,6 +61,34 @@ t.test("a single node makes a snapshot before it shortens its log", async (t) =>
   await alone.waitForLeader();
   t.equal(new TextDecoder().decode((await own.get("key")).record?.value), "19");
 });
+
+t.test(
+  "the space of deleted keys returns, as du counts it, and the directory is no copy afterwards",
+  async (t) => {
+    const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+    t.teardown(() => own.close());
+    const directory = join(alone.dir, "n1");
+    const du = (): number =>
+      1024 * Number.parseInt(execFileSync("du", ["-sk", directory], { encoding: "utf8" }), 10);
+    for (let at = 0; at < 12; at++) await own.put(`large${at}`, new Uint8Array(1_000_000));
+    await kvadmAt(alone, "compact");
+    t.ok(du() > 24_000_000, "state and snapshot have the values");
+    for (let at = 0; at < 12; at++) await own.delete(`large${at}`);
+    await own.operator.compact((await own.put("last", "")).revision);
+    const { status, stdout, stderr } = await kvadmAt(alone, "compact", "-o", "json");
+    t.equal(status, 0, stderr);
+    const [node] = JSON.parse(stdout).nodes;
+    t.ok(node.bytes > 22_000_000, stdout);
+    t.ok(du() < 7_000_000 && Math.abs(node.disk_bytes - du()) < 500_000, `${du()}: ${stdout}`);
+    t.match(
+      readFileSync(join(directory, "inode"), "utf8"),
+      `${statSync(join(directory, "log/data.mdb")).ino} `,
+    );
+    await alone.restart("n1");
+    await alone.waitForLeader();
+    t.equal(new TextDecoder().decode((await own.get("key")).record?.value), "19");
+  },
+);
 
 t.test(
   "after a clock that was far ahead, the doctor says so, and a reset brings back the time",

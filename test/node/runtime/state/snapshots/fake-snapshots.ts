@@ -85,6 +85,7 @@ class FakeReceiver implements SnapshotReceiver {
 export class FakeSnapshots implements SnapshotStorage {
   latest: SnapshotManifest | undefined;
   isWriting = false;
+  readonly isRemoving = false;
   draft: SnapshotDraft | undefined;
   writes = 0;
   space: SnapshotSpace | undefined;
@@ -111,6 +112,10 @@ export class FakeSnapshots implements SnapshotStorage {
 
   readChunk(index: number): Uint8Array | undefined {
     return this.latest === undefined ? undefined : chunkOf(this.latest, index);
+  }
+
+  discard(): void {
+    this.latest = undefined;
   }
 
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined {

@@ -14,9 +14,9 @@ function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasSpa
     fakeContext({ state, space: { hasSpaceFor: () => disk.hasSpace }, snapshotStorage: snapshots }),
     period,
   );
-  const tick = (durable: Slot, nowMs = 0, firstKept = at(1)): void => {
+  const tick = (durable: Slot, isPeriodic = true): void => {
     state.durable = durable;
-    maker.tick(nowMs, firstKept);
+    maker.tick(0, isPeriodic);
   };
   return { maker, state, tick };
 }
@@ -51,45 +51,34 @@ t.test("a large state is not rewritten for a few small values", async (t) => {
   t.equal(snapshots.writes, 1);
 });
 
-const MIB = 1024 * 1024;
-
-/** A member has started at second 1, and its state of 100 MiB has been due for a snapshot since second 3. */
-function withLargeState() {
+t.test("a node that keeps no snapshot makes one only when it is needed", async (t) => {
   const snapshots = new FakeSnapshots();
-  const { maker, state, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
-  tick(at(1), 1000);
-  state.snapshotBytesMax = 100 * MIB;
-  tick(at(200), 3000, at(150));
-  return { snapshots, maker, state, tick };
-}
-
-t.test("periodic snapshots that the log does not continue take a second for each MiB", async (t) => {
-  const { snapshots, maker, state, tick } = withLargeState();
-  state.snapshotBytesMax = 300 * MIB;
-  tick(at(900), 100_999, at(800));
+  const { maker, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
+  tick(at(900), false);
   t.equal(snapshots.writes, 0);
-  t.ok(maker.isPaused);
-  tick(at(900), 101_000, at(800));
-  t.notOk(maker.isPaused);
-  t.equal(snapshots.writes, 1, "the growth of the state has not prolonged the pause");
+  maker.want(at(200));
+  tick(at(900), false);
   snapshots.written(manifestAt(900));
-  maker.note(1e9);
-  tick(at(2000), 400_999, at(1900));
-  t.equal(snapshots.writes, 1);
-  tick(at(2000), 401_000, at(1900));
-  t.equal(snapshots.writes, 2);
+  snapshots.discard();
+  tick(at(900), false);
+  t.equal(snapshots.writes, 1, "and none in the place of one that was deleted");
 });
 
-t.test("no pause delays a snapshot that a member needs, or one that the log continues", async (t) => {
-  const needed = withLargeState();
-  needed.maker.want(at(200));
-  needed.tick(at(200), 3001, at(150));
-  t.equal(needed.snapshots.writes, 1);
-  const continued = withLargeState();
-  continued.snapshots.latest = manifestAt(150);
-  continued.maker.note(1e9);
-  continued.tick(at(900), 3001, at(150));
-  t.equal(continued.snapshots.writes, 1);
+t.test("a renewal replaces a snapshot that reaches far enough, unless the disk has no space", async (t) => {
+  const snapshots = new FakeSnapshots();
+  const disk = { hasSpace: false };
+  const { maker, tick } = setUp(snapshots, { slots: 100, bytes: 5000 }, disk);
+  snapshots.latest = manifestAt(7);
+  const renew = () => {
+    maker.renewal = "wanted";
+    tick(at(7));
+    return [maker.renewal, snapshots.writes];
+  };
+  t.same(renew(), ["refused", 0]);
+  disk.hasSpace = true;
+  t.same(renew(), ["begun", 1]);
+  snapshots.written(manifestAt(7));
+  t.equal(maker.renewal, "done");
 });
 
 t.test("one that a member needs is made as soon as the state on disk reaches so far, once", async (t) => {
@@ -137,7 +126,7 @@ t.test("unflushed slots count as part of a snapshot, and a dropped one is tried 
   const context = fakeContext({ state, space, clock: { nowMs: () => 0 }, snapshotStorage: snapshots });
   const maker = new SnapshotMaker(context, { slots: 100, bytes: 5000 });
   const tick = (nowMs: number) => {
-    maker.tick(nowMs, at(1));
+    maker.tick(nowMs, true);
     return [snapshots.writes, maker.lacksSpace];
   };
   t.same(tick(0), [0, true]);

@@ -1,0 +1,194 @@
+import { diskUseOf, shrinkOf } from "../../../../core/wire/disk-figures.ts";
+import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import type { AskedGroup } from "../../../../tools/monitor/group-poll.ts";
+import type { PolledMember } from "../../../../tools/monitor/poll.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
+import type { Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { print, printResult, tableText } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { namedTimeoutOf, timeoutOf } from "../../../shared/session/session.ts";
+import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
+
+/** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 100;
+/** From this size of the state on, the history may be why little was freed. */
+const LARGE_STATE_BYTES = 64 * 1024 * 1024;
+
+/** The log of one group at one node. */
+interface GroupLog {
+  readonly operator: AskedGroup["operator"];
+  readonly address: PolledMember["address"];
+  readonly before: NodeStatus;
+}
+
+interface Shortened extends GroupLog {
+  readonly after: NodeStatus;
+  /** Slots below this one should be discarded. */
+  readonly below: number;
+}
+
+/** `logs` is empty if the node does not answer. */
+interface Compacted {
+  readonly node: string;
+  readonly logs: readonly Shortened[];
+}
+
+/** Truncates the logs of these groups, and has each of their nodes return its unused space. The nodes take turns themselves. */
+export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
+  const isDry = run.args.flag("dry-run");
+  const progress = new Progress(run);
+  const names = new Set(groups.flatMap(({ members }) => members.map(({ name }) => name)));
+  const all = await Promise.all(
+    [...names].map(async (node): Promise<Compacted> => {
+      const logs = logsOf(groups, node);
+      if (isDry) return { node, logs: logs.map((log) => wouldShorten(log, keep)) };
+      return { node, logs: await compactNode(run, logs, keep, progress) };
+    }),
+  ).finally(() => progress.clear());
+  printResult(run, resultOf(run, all, isDry));
+  const troubles = isDry ? [] : all.flatMap(troublesOf);
+  for (const { text } of troubles) run.terminal.err(`kvadm: ${text}\n`);
+  if (!isDry) for (const note of notesOf(run, all)) print(run, { note: `kvadm: ${note}\n` });
+  if (all.some(({ logs }) => logs.length === 0)) return EXIT_CODES.unhealthy;
+  return troubles[0]?.code ?? EXIT_CODES.done;
+}
+
+function logsOf(groups: readonly AskedGroup[], node: string): readonly GroupLog[] {
+  const found = groups.flatMap(({ operator, members }) =>
+    members
+      .filter(({ name }) => name === node)
+      .map(({ address, status }) => status && { operator, address, before: status }),
+  );
+  return found.every((log) => log !== undefined) ? found : [];
+}
+
+function wouldShorten(log: GroupLog, keep: number): Shortened {
+  const { before } = log;
+  return { ...log, after: before, below: Math.max(before.firstKept, before.chosen - keep) };
+}
+
+async function compactNode(
+  run: Run,
+  logs: readonly GroupLog[],
+  keep: number,
+  progress: Progress,
+): Promise<readonly Shortened[]> {
+  const [first, ...others] = logs;
+  if (first === undefined) return [];
+  const limits = { timeoutMs: timeoutOf(run) };
+  const belows = await Promise.all(
+    others.map(({ operator, address }) => operator.shortenLog(address, keep, limits)),
+  );
+  const onStatus = (status: NodeStatus): void => progress.show(status);
+  const { below, status } = await first.operator.shrink(first.address, { ...limits, keep, onStatus });
+  progress.show(status);
+  // Without space for its snapshot, a lone node keeps its log.
+  const waitMs = shrinkOf(status).neededBytes > 0 ? 0 : (namedTimeoutOf(run) ?? TIMEOUT_MS);
+  const endMs = performance.now() + waitMs;
+  return Promise.all(
+    logs.map(async (log, index) => {
+      const wanted = belows[index - 1] ?? below;
+      for (; ; await pause(POLL_MS)) {
+        const after = await log.operator.status(log.address, limits);
+        if (after.firstKept >= wanted || performance.now() >= endMs) return { ...log, after, below: wanted };
+      }
+    }),
+  );
+}
+
+/** Shows the node that copies, or else one that prepares for it. */
+class Progress {
+  readonly #line: ProgressLine;
+  readonly #statuses = new Map<string, NodeStatus>();
+
+  constructor(run: Run) {
+    this.#line = new ProgressLine(run.terminal, () => performance.now());
+  }
+
+  show(status: NodeStatus): void {
+    const all = [...this.#statuses.set(status.name, status).values()];
+    const busy = all.filter((one) => shrinkOf(one).phase !== "idle");
+    const shown = busy.find((one) => shrinkOf(one).totalBytes > 0) ?? busy[0];
+    if (shown === undefined) return;
+    const { copiedBytes, totalBytes } = shrinkOf(shown);
+    const done = `${all.length - busy.length} of ${all.length} nodes done`;
+    if (totalBytes === 0)
+      this.#line.show(
+        undefined,
+        `${shown.name} deletes old rows, ${formatBytes(shown.logBytes + shown.stateBytes)} in use; ${done}`,
+      );
+    else
+      this.#line.show(
+        copiedBytes / totalBytes,
+        `${shown.name} has copied ${formatBytes(copiedBytes)}; ${done}`,
+      );
+  }
+
+  clear(): void {
+    this.#line.clear();
+  }
+}
+
+function troublesOf({ node, logs: [log] }: Compacted): readonly { text: string; code: ExitCode }[] {
+  if (log === undefined) return [];
+  const { neededBytes, isDamaged } = shrinkOf(log.after);
+  const full = `${node} cannot return all unused space: the copy of a file needs ${formatBytes(neededBytes)} of free disk space. Free or add some, then run this again`;
+  const damaged = `${node} has kept a file as it was, because it is damaged; run kvadm check`;
+  return [
+    ...(isDamaged ? [{ text: damaged, code: EXIT_CODES.unhealthy }] : []),
+    ...(neededBytes > 0 ? [{ text: full, code: EXIT_CODES.refused }] : []),
+  ];
+}
+
+function* notesOf(run: Run, all: readonly Compacted[]): Generator<string> {
+  for (const { node, logs } of all) {
+    const kept = logs.reduce((sum, { after, below }) => sum + Math.max(0, below - after.firstKept), 0);
+    if (kept > 0)
+      yield `${node} still keeps ${kept} slots more: its state is not on disk yet, or a snapshot transfer still needs them`;
+    if (logs[0] !== undefined && diskUseOf(logs[0].after) === undefined)
+      yield `${node} runs ${logs[0].after.version}, whose files never shrink; it reuses their space`;
+  }
+  const isLarge = all.some(({ logs }) => logs.some(({ after }) => after.stateBytes >= LARGE_STATE_BYTES));
+  if (isLarge && !run.args.has("history") && run.terminal.isErrorTty)
+    yield "deleted values take space until they leave the history; to discard older ones now, add --history 10m --keep 0";
+}
+
+/** Sums the slots of a node's groups. They share one directory, so each reports the same bytes. */
+function nodeRow({ node, logs }: Compacted, isDry: boolean) {
+  const [first] = logs;
+  if (first === undefined) return { node, answered: false } as const;
+  let [slots, kept] = [0, 0];
+  for (const { before, after, below } of logs) {
+    const firstKept = isDry ? below : after.firstKept;
+    slots += firstKept - before.firstKept;
+    kept += after.chosen - firstKept;
+  }
+  const [before, after] = [diskUseOf(first.before), diskUseOf(first.after)];
+  const bytes = isDry
+    ? (before?.unusedBytes ?? null)
+    : Math.max(0, (before?.filesBytes ?? 0) - (after?.filesBytes ?? 0));
+  const sizes = { log_bytes: first.after.logBytes, disk_bytes: after?.filesBytes ?? null };
+  return { node, answered: true, slots, bytes, kept, ...sizes } as const;
+}
+
+function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
+  const rows = all.map((one) => nodeRow(one, isDry));
+  const header = ["NODE", isDry ? "WOULD FREE" : "FREED", "BYTES", "KEPT", "LOG", "DISK"];
+  const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
+  const cells = rows.map((row) =>
+    row.answered
+      ? [
+          row.node,
+          `${row.slots}`,
+          shown(row.bytes),
+          `${row.kept}`,
+          shown(row.log_bytes),
+          shown(row.disk_bytes),
+        ]
+      : [row.node, "no answer"],
+  );
+  return { kind: "compact_log", json: { dry_run: isDry, nodes: rows }, text: tableText(run, header, cells) };
+}

@@ -1,0 +1,63 @@
+import type { NodeStatus } from "./status-messages.ts";
+
+// What the figures of a status say about the node's files. Nodes before 0.6.0 have none of them.
+
+/** `preparing`: compacted history and truncated slots are being deleted. `waiting`: another member has the turn. */
+export const SHRINK_PHASES = ["idle", "preparing", "waiting", "copying"] as const;
+export type ShrinkPhase = (typeof SHRINK_PHASES)[number];
+
+/** How far a node is in shrinking its files. */
+export interface ShrinkProgress {
+  readonly phase: ShrinkPhase;
+  /** Of the file that is being copied. The total is an estimate. */
+  readonly copiedBytes: number;
+  readonly totalBytes: number;
+  /** The last shrink has left a file as it was, because its copy needs this much free disk space. Otherwise 0. */
+  readonly neededBytes: number;
+  /** The last shrink has left a file as it was, because that is damaged. */
+  readonly isDamaged: boolean;
+}
+
+export function shrinkFigures(progress: ShrinkProgress): readonly (readonly [string, number])[] {
+  return [
+    ["shrink_phase", SHRINK_PHASES.indexOf(progress.phase)],
+    ["shrink_copied_bytes", progress.copiedBytes],
+    ["shrink_total_bytes", progress.totalBytes],
+    ["shrink_needed_bytes", progress.neededBytes],
+    ["shrink_damaged", Number(progress.isDamaged)],
+  ];
+}
+
+export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
+  const figure = (name: string): number => measures?.figures.get(`shrink_${name}`) ?? 0;
+  return {
+    phase: SHRINK_PHASES[figure("phase")] ?? "copying",
+    copiedBytes: figure("copied_bytes"),
+    totalBytes: figure("total_bytes"),
+    neededBytes: figure("needed_bytes"),
+    isDamaged: figure("damaged") > 0,
+  };
+}
+
+/** The size of a data directory. */
+export interface DiskUse {
+  /** As `du` counts it. */
+  readonly filesBytes: number;
+  /** The part that a shrink would return: free pages, and what a snapshot has too much. */
+  readonly unusedBytes: number;
+}
+
+export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
+  const [filesBytes, unusedBytes] = ["files", "unused"].map((name) =>
+    measures?.figures.get(`disk_${name}_bytes`),
+  );
+  if (filesBytes === undefined || unusedBytes === undefined) return undefined;
+  return { filesBytes, unusedBytes: Math.min(filesBytes, unusedBytes) };
+}
+
+/** The sizes as etcd names them: the second counts against the quota, and a defragmentation returns the difference. */
+export function databaseSizes(status: NodeStatus): { readonly dbSize: number; readonly dbSizeInUse: number } {
+  const figures = status.measures?.figures;
+  const dbSizeInUse = figures?.get("disk_used_bytes") ?? status.logBytes + status.stateBytes;
+  return { dbSize: dbSizeInUse + (figures?.get("disk_unused_bytes") ?? 0), dbSizeInUse };
+}

@@ -1,0 +1,114 @@
+import { assert, present } from "../../../core/base/assert.ts";
+import { detached, type GroupDeps } from "../deps.ts";
+import { ROW_TABLES } from "../format/schema.ts";
+import { type SealedChunk, STREAM_START } from "../format/snapshot-chunks.ts";
+import { failStop } from "../lmdb/failed-commits.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { SnapshotWriter } from "../snapshots/snapshot-writer.ts";
+import { isWholeStream } from "../snapshots/state-build.ts";
+import type { Shrink, ShrinkOutcome } from "../storage.ts";
+import type { NewStateDirectory } from "./new-state-directory.ts";
+import type { StateDirectory } from "./state-directory.ts";
+
+export interface StateCopyParts {
+  readonly from: StateDirectory;
+  readonly to: NewStateDirectory;
+  /** Makes the log's pointer name this state. Resolves when that is durable. */
+  readonly point: (number: number) => Promise<void>;
+  readonly shrink: Shrink;
+}
+
+/**
+ * Moves a state into a new file, without the free pages of the old one, while it is read and flushed. The stream of a
+ * snapshot goes straight into the build of a new state, and no chunk is stored. When the walk has passed all rows, flushes
+ * wait, so both files have the same watermark. One commit of the log then moves the pointer, and a crash leaves one whole
+ * state or the other. Writes go on meanwhile: their effects stay in memory, as behind any slow flush.
+ */
+export class StateCopy {
+  readonly #deps: GroupDeps;
+  readonly #parts: StateCopyParts;
+  readonly #writer: SnapshotWriter;
+  #progress = STREAM_START;
+  /** Set once the copy is being put in place or removed. Resolves when only one of the two files is left. */
+  #ending: Promise<void> | undefined;
+  #isStopped = false;
+
+  constructor(deps: GroupDeps, parts: StateCopyParts) {
+    const { from, to, shrink } = parts;
+    const { state } = from;
+    assert(state.writer === undefined, "one copy of a state at a time");
+    this.#deps = deps;
+    this.#parts = parts;
+    to.files.space = { fits: (bytes) => shrink.fits(bytes), onDropped: () => this.#drop("no-space") };
+    this.#writer = new SnapshotWriter({
+      crypto: deps.crypto,
+      timers: deps.timers,
+      clusterId: deps.log.identity.clusterId,
+      chunkBytes: deps.disk.sizes.chunkBytes,
+      state,
+      holdFlushes: (onStill) => state.holdFlushes(onStill),
+      write: (chunks, done) => this.#write(chunks, done),
+      onEnd: (manifest) => this.#finish(manifest),
+    });
+    state.writer = this.#writer;
+  }
+
+  /** Gives the copy up, unless it is being put in place. `done` does not run any more. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#drop("no-space");
+    await this.#ending;
+  }
+
+  #write(sealed: readonly SealedChunk[], done: () => void): void {
+    const { to, shrink } = this.#parts;
+    to.write({ progress: this.#progress, chunks: sealed.map(({ chunk }) => chunk) }, (progress) => {
+      if (progress === undefined) return this.#drop("damaged");
+      shrink.onCopied(progress.bytes - this.#progress.bytes);
+      this.#progress = progress;
+      done();
+    });
+  }
+
+  #finish(manifest: SnapshotManifest): void {
+    const { from, to } = this.#parts;
+    if (!isWholeStream(this.#progress, manifest)) return this.#drop("damaged");
+    to.finish(manifest, (isSound) => {
+      // The mark does not count the rows of all tables.
+      if (isSound && ROW_TABLES.every((table) => to.files.opened?.rows(table) === from.rows(table)))
+        this.#end(this.#switch(manifest), "shrunk");
+      else this.#drop("damaged");
+    });
+  }
+
+  async #switch({ watermark }: SnapshotManifest): Promise<void> {
+    const { from, to, point } = this.#parts;
+    const environment = present(await to.files.take(), "a built state is open");
+    assert(from.state.mark.watermark === watermark, "I19: nothing is flushed while a state changes its file");
+    await point(to.number);
+    const removed = detached(this.#deps, from.moveTo(to.number, environment));
+    this.#release();
+    await removed;
+  }
+
+  #drop(outcome: ShrinkOutcome): void {
+    if (this.#ending !== undefined) return;
+    this.#end(this.#parts.to.remove(), outcome);
+    this.#release();
+  }
+
+  #release(): void {
+    const { state } = this.#parts.from;
+    state.writer = undefined;
+    this.#writer.drop();
+    state.releaseFlushes();
+  }
+
+  #end(work: Promise<void>, outcome: ShrinkOutcome): void {
+    const ending = work.then(
+      () => (this.#isStopped ? undefined : this.#parts.shrink.done(outcome)),
+      (error: unknown) => failStop("state", this.#deps.fatal, error),
+    );
+    this.#ending = detached(this.#deps, ending);
+  }
+}

@@ -1,0 +1,82 @@
+import t from "tap";
+import { present } from "../../../../src/core/base/assert.ts";
+import { shrinkOf } from "../../../../src/core/wire/disk-figures.ts";
+import type { Member } from "../../../../src/lab/world/member.ts";
+import { CALM } from "../../../../src/lab/world/simulated-network.ts";
+import { SIZES } from "../../../../src/node/storage/sizes.ts";
+import { virtualCluster } from "../virtual-cluster.ts";
+
+const [KEYS, VALUE_BYTES] = [30, 100_000];
+const WRITTEN_BYTES = KEYS * VALUE_BYTES;
+const SIZED = {
+  sizes: { ...SIZES, ringSectors: 256, commitSectorsMax: 64 },
+  tailSlots: 5,
+  snapshotSlots: 100_000,
+};
+
+t.setTimeout(300_000);
+
+const bytesOf = ({ storage }: Member, start = ""): number =>
+  storage.environments(start).reduce((sum, [, { bytes }]) => sum + bytes, 0);
+
+/** A cluster with some megabytes of values. `deleteMost` leaves two of them, and no history. */
+async function filled(members: number, afterMs: number) {
+  const waste = { bytesMin: 200_000, afterMs };
+  const world = virtualCluster(members, 1, CALM, { ...SIZED, waste });
+  const { client, cluster, ended } = world;
+  // The clocks of the members differ, so the first write may come too late.
+  await ended(client.put("first", "")).catch(() => undefined);
+  for (let at = 0; at < KEYS; at++) await ended(client.put(`k${at}`, new Uint8Array(VALUE_BYTES).fill(at)));
+  await cluster.runFor(6000);
+  const deleteMost = async (): Promise<void> => {
+    for (let at = 2; at < KEYS; at++) await ended(client.delete(`k${at}`));
+    await ended(client.operator.compact((await ended(client.put("last", ""))).revision));
+  };
+  return { ...world, deleteMost };
+}
+
+for (const members of [1, 3])
+  t.test(`${members} nodes return the space of deleted keys by themselves, one at a time`, async (t) => {
+    const { cluster, client, ended, deleteMost } = await filled(members, 2000);
+    for (const member of cluster.members) t.ok(bytesOf(member, "state") > WRITTEN_BYTES);
+    await deleteMost();
+    let mostAtOnce = 0;
+    for (const { storage } of cluster.members) storage.pace = [10, 20];
+    await cluster.runFor(60_000, () => {
+      const copying = cluster.members.filter(({ groups }) => groups[0]?.snapshots.isWriting);
+      mostAtOnce = Math.max(mostAtOnce, copying.length);
+      return cluster.members.every((member) => bytesOf(member) < WRITTEN_BYTES / 2);
+    });
+    t.equal(mostAtOnce, 1);
+    for (const member of cluster.members)
+      t.ok(bytesOf(member) < WRITTEN_BYTES / 2, `${bytesOf(member)} bytes`);
+    t.same((await ended(client.get("k1"))).record?.value, new Uint8Array(VALUE_BYTES).fill(1));
+  });
+
+t.test("a full disk says what a shrink needs, and the next one succeeds with it", async (t) => {
+  const { cluster, client, ended, node, deleteMost } = await filled(3, Number.POSITIVE_INFINITY);
+  await deleteMost();
+  await cluster.runFor(10_000);
+  const member = node(1);
+  const shrink = async () => shrinkOf((await ended(client.operator.shrink(member.address))).status);
+  member.storage.fill(10_000);
+  const { neededBytes } = await shrink();
+  t.ok(neededBytes > 2 * VALUE_BYTES);
+  t.ok(bytesOf(member, "state") > WRITTEN_BYTES);
+  member.storage.fill(neededBytes);
+  t.match(await shrink(), { neededBytes: 0, isDamaged: false });
+  t.ok(bytesOf(member) < WRITTEN_BYTES / 4, `${bytesOf(member)} bytes`);
+});
+
+t.test("a member deletes a large snapshot after its use, and a lone node keeps it", async (t) => {
+  for (const members of [1, 3]) {
+    const { cluster, client, ended, node } = await filled(members, Number.POSITIVE_INFINITY);
+    const home = present(node(1).groups[0], "home is open");
+    home.snapshots.renew();
+    await cluster.runFor(5000);
+    t.ok(bytesOf(node(1), "snapshot") > WRITTEN_BYTES);
+    await ended(client.put("awake", ""));
+    await cluster.runFor(50_000);
+    t.equal(bytesOf(node(1), "snapshot") > 0, members === 1);
+  }
+});
