@@ -122,11 +122,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.match(log, { promised: bal(7), firstKept: 50, learned: 51, digest: 51 * 31, end: 61, damaged: [] });
     t.same(slotsOf(acceptedOf(again)), [51, 60]);
     t.equal(again.state(HOME_GROUP).recovered.watermark, 51);
-    t.same(
-      comparable(again.snapshots(HOME_GROUP).latest?.hash),
-      comparable(manifest.hash),
-      "and is one to give away",
-    );
+    t.equal(again.snapshots(HOME_GROUP).latest, undefined, "the chunks were never stored");
     await again.close();
     await target.dispose();
     await storage.close();
@@ -157,7 +153,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     }
   });
 
-  t.test("received chunks survive a restart, and only a named state is installed", async (t) => {
+  t.test("the chunks before a gap survive a restart, and only a named state is installed", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     t.ok(manifest.chunks > 3);
     const target = await make(t);
@@ -167,7 +163,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.same(comparable(parsed), comparable(manifest));
     const receiver = snapshots.receive(manifest);
     await add(storage, receiver, 0);
-    await add(storage, receiver, 2);
+    t.ok(receiver.add(2, storage.snapshots(HOME_GROUP).readChunk(2) ?? new Uint8Array(0), () => t.fail("done")));
     t.equal(receiver.nextMissing(0), 1);
     t.equal(receiver.nextMissing(2), 3);
     await first.close();
@@ -176,7 +172,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { receiving } = second.snapshots(HOME_GROUP);
     if (receiving === undefined) throw new Error("nothing is being received");
     t.same(comparable(receiving.manifest), comparable(manifest));
-    t.equal(receiving.nextMissing(0), 1);
+    t.same([receiving.nextMissing(0), receiving.nextMissing(2)], [1, 2]);
     t.equal(second.snapshots(HOME_GROUP).receive(manifest), receiving, "the same one goes on");
     await addAll(storage, receiving);
     const built = await new Promise((resolve) => receiving.build(resolve));
@@ -228,12 +224,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const target = await make(t);
     const copy = await target.open();
     const receiver = copy.snapshots(HOME_GROUP).receive(manifest);
-    await addAll(storage, receiver, 1);
+    const { chunks } = manifest;
+    const rest = Array.from({ length: chunks }, (_, index) => storage.snapshots(HOME_GROUP).readChunk(index));
     // Only the hash shows that the value differs.
     const rows = [keyRow(keyAt(0), record(pattern(300, 77)))];
     await flush(storage.state(HOME_GROUP), flushOf(50, 51, rows, 3000));
     await snapshotOf(storage);
     await add(storage, receiver, 0);
+    for (let index = 1; index < chunks; index++) t.ok(receiver.add(index, rest[index] ?? new Uint8Array(0), () => undefined));
     t.same(await new Promise((resolve) => receiver.build(resolve)), { kind: "damaged" });
     t.equal(copy.snapshots(HOME_GROUP).receiving, undefined, "all of it is dropped");
     await copy.close();
@@ -606,9 +604,9 @@ function add(from: Storage, receiver: SnapshotReceiver, index: number): Promise<
   });
 }
 
-async function addAll(from: Storage, receiver: SnapshotReceiver, first = 0): Promise<void> {
+async function addAll(from: Storage, receiver: SnapshotReceiver): Promise<void> {
   const added: Promise<void>[] = [];
-  for (let index = receiver.nextMissing(first); index < (receiver.manifest?.chunks ?? 0); ) {
+  for (let index = receiver.nextMissing(0); index < (receiver.manifest?.chunks ?? 0); ) {
     added.push(add(from, receiver, index));
     index = receiver.nextMissing(index);
   }

@@ -6,12 +6,13 @@ import { liftQuarantine, quarantineOf } from "./directory/directory-contents.ts"
 import type { Files } from "./disk.ts";
 import { GROUPS_DIRECTORY, stateDirectoryName } from "./format/schema.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
-import { LmdbSnapshots } from "./lmdb-snapshots.ts";
+import { type FoundCopies, LmdbSnapshots } from "./lmdb-snapshots.ts";
 import { type FoundSnapshots, openSnapshots } from "./snapshots/snapshot-directory.ts";
 import { AbsentState } from "./state/absent-state.ts";
 import type { GroupState } from "./state/group-state.ts";
+import { openUnfinishedState } from "./state/new-state-directory.ts";
 import { StateCopy } from "./state/state-copy.ts";
-import { StateDirectory } from "./state/state-directory.ts";
+import { removeOtherStates, StateDirectory } from "./state/state-directory.ts";
 import { openUsableState, type StateSource } from "./state/usable-state.ts";
 import type { Shrink, ShrinkOutcome, StateStorage } from "./storage.ts";
 
@@ -26,7 +27,7 @@ interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
   readonly state: StateDirectory | undefined;
   /** Why an existing state must not be used. */
   readonly quarantine: string | undefined;
-  readonly snapshots: FoundSnapshots;
+  readonly snapshots: FoundCopies;
 }
 
 /** The directory with a group's states and snapshots. Home's is the data directory itself. */
@@ -77,14 +78,18 @@ export class GroupDirectory {
     // Only home changes its members.
     const genesis = group === HOME_GROUP ? identity.genesis : log.membership.membership;
     const quarantine = quarantineOf(path, shared.disk);
-    const found = await openSnapshots(deps, { clusterId: identity.clusterId, learned: log.learned });
-    const snapshots = quarantine === undefined ? found : await withoutOwnSnapshot(found);
+    const use = { clusterId: identity.clusterId, learned: log.learned, stateNumber };
+    const found = await openSnapshots(deps, use);
+    const own = quarantine === undefined ? found : await withoutOwnSnapshot(found);
+    const snapshots = { ...own, receiving: await openUnfinishedState(deps, use) };
+    const spared = snapshots.receiving === undefined ? [] : [snapshots.receiving.state.number];
     try {
-      const source = { group, log, stateNumber, point, genesis, latest: snapshots.latest };
+      const source = { group, log, stateNumber, spared, point, genesis, latest: snapshots.latest };
+      if (quarantine !== undefined) removeOtherStates(deps, [stateNumber, ...spared]);
       const state = quarantine === undefined ? await openUsableState(deps, source) : undefined;
       return new GroupDirectory(deps, { state, quarantine, snapshots, stateNumber, genesis });
     } catch (error) {
-      for (const one of [snapshots.latest, snapshots.receiving]) await one?.close();
+      for (const one of [snapshots.latest, snapshots.receiving?.state]) await one?.close();
       throw error;
     }
   }

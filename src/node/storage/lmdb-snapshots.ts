@@ -1,6 +1,7 @@
 import { assert, present } from "../../core/base/assert.ts";
 import { equalBytes } from "../../core/base/bytes.ts";
 import { detached, type GroupDeps } from "./deps.ts";
+import { STREAM_START } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
 import type {
@@ -16,24 +17,28 @@ import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-dir
 import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
 import type { NewState } from "./snapshots/state-build.ts";
 import type { GroupState } from "./state/group-state.ts";
-import { NewStateDirectory } from "./state/new-state-directory.ts";
+import { NewStateDirectory, type UnfinishedState } from "./state/new-state-directory.ts";
 
 interface Whole {
   readonly directory: SnapshotDirectory;
   readonly manifest: SnapshotManifest;
 }
 
-/** The snapshots of one group, in the environments `snapshot-N`. */
+export interface FoundCopies extends FoundSnapshots {
+  readonly receiving: UnfinishedState | undefined;
+}
+
+/** The snapshots of one group: its own in the environments `snapshot-N`, and another member's on its way into a `state-N`. */
 export class LmdbSnapshots implements SnapshotStorage {
   writtenBytes = 0;
   readonly #deps: GroupDeps;
   readonly #state: () => GroupState;
   #whole: Whole | undefined;
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
-  #received: ReceivedSnapshot | undefined;
+  #received: ReceivedSnapshot<NewStateDirectory> | undefined;
   /** What the last caller of `receive` has given. */
   #givenSpace: SnapshotSpace | undefined;
-  /** For the snapshot that is being received, and the state that is built from it. */
+  /** For the state that is being received. */
   readonly #receivedSpace: SnapshotSpace = {
     fits: (bytes) => this.#givenSpace?.fits(bytes) !== false,
     onDropped: () => {
@@ -42,7 +47,6 @@ export class LmdbSnapshots implements SnapshotStorage {
       this.#givenSpace?.onDropped();
     },
   };
-  #newState: NewStateDirectory | undefined;
   #lastNumber: number;
   #lastState: number;
   /** Directories that are open or being closed. */
@@ -50,21 +54,16 @@ export class LmdbSnapshots implements SnapshotStorage {
   readonly #removals = new Set<Promise<void>>();
 
   /** `stateNumber` is N of the `state-N` in use. */
-  constructor(deps: GroupDeps, found: FoundSnapshots, stateNumber: number, state: () => GroupState) {
+  constructor(deps: GroupDeps, found: FoundCopies, stateNumber: number, state: () => GroupState) {
     this.#state = state;
     this.#deps = deps;
     this.#lastNumber = found.lastNumber;
-    this.#lastState = stateNumber;
-    const manifest = found.latest?.manifest("whole");
-    if (found.latest !== undefined && manifest !== undefined)
-      this.#whole = { directory: found.latest, manifest };
-    const wanted = found.receiving?.manifest("wanted");
-    if (found.receiving !== undefined && wanted !== undefined) {
-      this.#received = this.#receiver(wanted, found.receiving);
-    }
-    for (const directory of [found.latest, found.receiving]) {
-      if (directory !== undefined) this.#directories.add(directory);
-    }
+    const { latest, receiving } = found;
+    this.#lastState = Math.max(stateNumber, receiving?.state.number ?? 0);
+    const manifest = latest?.manifest();
+    if (latest !== undefined && manifest !== undefined) this.#whole = { directory: latest, manifest };
+    if (latest !== undefined) this.#directories.add(latest);
+    this.#received = receiving && this.#receiver(receiving.manifest, receiving.state, receiving.progress);
   }
 
   get latest(): SnapshotManifest | undefined {
@@ -150,7 +149,7 @@ export class LmdbSnapshots implements SnapshotStorage {
       if (known.manifest && manifest && equalBytes(known.manifest.hash, manifest.hash)) return known;
       known.abandon();
     }
-    this.#received = this.#receiver(manifest, this.#create());
+    this.#received = this.#receiver(manifest, this.newState());
     return this.#received;
   }
 
@@ -162,7 +161,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   /** The state that an `install` names. Throws unless it was built and not installed yet. */
   built(state: number): NewStateDirectory {
     assert(this.#received?.hasBuilt(state) === true, "I19: only the state that was built is installed");
-    return present(this.#newState, "I19: a state is built before it is installed");
+    return present(this.#received, "I19: a state is built before it is installed").state;
   }
 
   /** The mark of the state that `built` returns. */
@@ -170,24 +169,20 @@ export class LmdbSnapshots implements SnapshotStorage {
     return present(this.#received?.manifest, "I19: a built state has a manifest");
   }
 
-  /** Call when the install is durable. The received snapshot then counts like one that this node wrote. */
+  /** Call when the install is durable. The log does not continue the own snapshot any more. */
   onInstalled(): void {
     this.#dropWriting();
-    const received = present(this.#received, "I19: a snapshot is received before it is installed");
-    const { directory } = received;
-    const manifest = present(received.manifest, "I19: an installed snapshot has a manifest");
-    received.onInstalled();
-    directory.space = { fits: () => true, onDropped: () => this.#remove(directory) };
-    directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
+    this.discard();
+    present(this.#received, "I19: a snapshot is received before it is installed").stop();
     this.#received = undefined;
-    this.#newState = undefined;
   }
 
-  /** Gives up a snapshot that is being written, and keeps one that is being received. */
+  /** Gives up a snapshot that is being written, and keeps a state that is being received. */
   async close(): Promise<void> {
     this.#dropWriting();
-    this.#received?.stop();
-    await Promise.all([...this.#directories].map((directory) => directory.close()));
+    const received = this.#received?.isOver === false ? this.#received : undefined;
+    received?.stop();
+    await Promise.all([...this.#directories, received?.state].map((directory) => directory?.close()));
     await Promise.all(this.#removals);
   }
 
@@ -223,16 +218,8 @@ export class LmdbSnapshots implements SnapshotStorage {
     void detached(this.#deps, removal);
   }
 
-  #receiver(manifest: SnapshotManifest | undefined, directory: SnapshotDirectory): ReceivedSnapshot {
-    directory.space = this.#receivedSpace;
-    return new ReceivedSnapshot(manifest, directory, {
-      ...this.#deps,
-      remove: (unwanted) => this.#remove(unwanted),
-      newState: () => {
-        this.#newState = this.newState();
-        this.#newState.files.space = this.#receivedSpace;
-        return this.#newState;
-      },
-    });
+  #receiver(manifest: SnapshotManifest | undefined, state: NewStateDirectory, progress = STREAM_START) {
+    state.files.space = this.#receivedSpace;
+    return new ReceivedSnapshot(manifest, { ...this.#deps, state, progress, remove: () => this.#remove(state) });
   }
 }

@@ -93,8 +93,8 @@ export interface SnapshotStorage {
 }
 
 /**
- * Collects the chunks of a peer's snapshot, and builds a state from them as they arrive. Once the manifest is known, the
- * chunks survive a restart.
+ * Builds a state from the chunks of a peer's snapshot as they arrive. Once the manifest is known, the part that is built
+ * survives a restart.
  */
 export interface SnapshotReceiver {
   /** Undefined while the peer is still writing the snapshot. */
@@ -105,12 +105,12 @@ export interface SnapshotReceiver {
   nextMissing(from: number): number;
   /**
    * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`
-   * runs in a later callback once the chunk is on disk. Several may be under way.
+   * runs in a later callback once the state has the rows of this chunk and of all before it. Until then the chunk is in memory.
    */
   add(index: number, chunk: Uint8Array, done: () => void): boolean;
   /**
-   * Builds a state beside the present one, for an `install` to name. The last `done` that was given runs when the state is
-   * whole, on disk and verified. `damaged` means that it does not match the manifest, and that everything was dropped.
+   * The last `done` that was given runs when the state is whole, on disk and verified, so that an `install` can name it.
+   * `damaged` means that it does not match the manifest, and that everything was dropped. Chunks behind a gap are forgotten.
    */
   build(done: (built: BuiltState) => void): void;
   /** Drops the snapshot, and the state that was built from it. */

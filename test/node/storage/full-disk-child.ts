@@ -22,8 +22,8 @@ function fill(leftBytes: number): void {
   writeFileSync(ballast, new Uint8Array(bavail * bsize - leftBytes));
 }
 
-const snapshotsIn = (path: string): number =>
-  readdirSync(path).filter((name) => /^snapshot-/.test(name)).length;
+const copiesIn = (path: string): string =>
+  readdirSync(path).filter((name) => /^(snapshot|state)-/.test(name)).sort().join(" ");
 
 /** Runs `work`, and waits until the files of a dropped snapshot are gone. */
 async function attempt(
@@ -49,7 +49,7 @@ const made = maker.snapshots(HOME_GROUP);
 function receive(space: SnapshotSpace, done: () => void): void {
   const receiver = taker.snapshots(HOME_GROUP).receive(present(made.latest, "a snapshot was made"), space);
   const index = receiver.nextMissing(0);
-  if (index === receiver.manifest?.chunks) done();
+  if (index + 1 === receiver.manifest?.chunks) done();
   else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(space, done));
 }
 
@@ -60,22 +60,16 @@ await attempt("made", from, true, (space, done) => made.write(done, space));
 await attempt("received, told to stop", to, false, receive);
 fill(LITTLE_BYTES);
 await attempt("received, disk full", to, true, receive);
-await attempt("built, disk full", to, true, (space, done) =>
-  receive(space, () => {
-    fill(LITTLE_BYTES);
-    taker.snapshots(HOME_GROUP).receiving?.build(done);
-  }),
-);
 await attempt("received", to, true, receive);
 await maker.close();
 await taker.close();
 
-// The snapshot in `to` was not installed, so it is unfinished. The one in `from` is whole.
+// The state in `to` lacks its last chunk. The snapshot in `from` is whole.
 for (const path of [from, to]) {
   fill(0);
   const start = await openDataDirectory(path, deps).then(
     (storage) => storage.close().then(() => "starts"),
     () => "refuses",
   );
-  console.log(`${start} with ${snapshotsIn(path)} snapshots`);
+  console.log(`${start} with ${copiesIn(path)}`);
 }

@@ -51,7 +51,7 @@ const { watermark, digest } = manifest;
 const installed = write(to, { kind: "install", watermark, digest, state: built });
 step();
 await installed;
-// Two steps remain: removing the old state, and turning the received chunks into a snapshot.
+// The old state is still to be removed.
 for (let count = 0; count < 3; count++) {
   step();
   await new Promise((resolve) => setImmediate(resolve));

@@ -68,7 +68,7 @@ function directories(path: string, kind: string): string[] {
 t.test("a process killed at any step leaves a state and a snapshot that are whole, or none", async (t) => {
   const source = await filled(t);
   const target = await initialised(t);
-  let isEnded = false;
+  let [isEnded, resumed] = [false, 0];
   const watermarks = new Set<number>();
   for (let step = 1; !isEnded; step += step < 12 ? 3 : 7) {
     const [from, to] = [join(source, `../source-${step}`), join(target, `../target-${step}`)];
@@ -92,10 +92,13 @@ t.test("a process killed at any step leaves a state and a snapshot that are whol
     watermarks.add(watermark);
     t.equal(right.recoverLog(HOME_GROUP).learned, watermark);
     t.ok(watermark === 1 || isFull(right), `step ${step}: the target at ${watermark}`);
-    t.same(directories(to, "state").length, 1, "no remains of a state");
+    const resumable = right.snapshots(HOME_GROUP).receiving === undefined ? 0 : 1;
+    t.same([directories(to, "state").length, directories(to, "snapshot")], [1 + resumable, []], "no remains");
+    if (resumable > 0) resumed++;
     await right.close();
   }
   t.ok(watermarks.has(1) && watermarks.size >= 2, "it was killed before the install, and got beyond it");
+  t.ok(resumed > 0, "a transfer outlived its process");
 });
 
 t.test("flipped bits in a snapshot are found or without effect, and end no process", async (t) => {
@@ -213,10 +216,9 @@ t.test(
       "made: done",
       "received, told to stop: dropped",
       "received, disk full: dropped",
-      "built, disk full: dropped",
       "received: done",
-      "refuses with 1 snapshots",
-      "starts with 0 snapshots",
+      "refuses with snapshot-3 state-1",
+      "starts with state-1",
     ];
     t.same(run.stdout.trim().split("\n"), expected, { stderr: run.stderr });
   },

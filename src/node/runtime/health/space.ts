@@ -26,15 +26,14 @@ const FREEING_MS_MAX = 10_000;
 export const FREED_BYTES_MIN = 256 * 1024;
 /** Truncating the log may cost a snapshot, so the log must be at least this part of the quota. */
 const LARGE_LOG_PART = 1 / 16;
-/** Fetching a snapshot needs three times its size, so votes above a gap may take only this part of the free space. */
+/** Fetching a snapshot needs up to twice its size, so votes above a gap may take only this part of the free space. */
 const OVERSIZED_PART = 1 / 3;
 /** Below this part of the reserve no entry is accepted: the rest is for promises, truncation and flushes. */
 const EXHAUSTED_PART = 1 / 4;
 /** A node accepts entries again at this multiple of that part, so that it does not flap. */
 const CLEARANCE = 1.25;
 /**
- * A snapshot costs about as much as a log of this many times the state's size: it has recent values twice, and both
- * ends write it.
+ * A snapshot costs about as much as a log of this many times the state's size, because both ends write it.
  */
 const SNAPSHOT_COST = 2;
 /** Parts of the quota that raise an alarm. */

@@ -100,11 +100,10 @@ export const JOURNAL_KEY = textKey("journal");
 const PEER_PREFIX = "peer-";
 const MEMBERSHIP_PREFIX = "membership-";
 
-/**
- * Keys of a snapshot's `meta` table: the manifest of a complete snapshot, or of one that is being received.
- */
+/** The key of a complete snapshot's manifest, in its `meta` table. */
 export const MANIFEST_KEY = textKey("manifest");
-export const WANTED_KEY = textKey("wanted");
+/** In the `meta` table of a state that is being received (`receipt.ts`). */
+export const RECEIPT_KEY = textKey("receipt");
 
 const GROUP_BYTES = 4;
 const SLOT_BYTES = 8;
@@ -120,7 +119,7 @@ export function stateDirectoryName(number: number): string {
   return `state-${number}`;
 }
 
-export const STATE_DIRECTORY_PATTERN = /^state-[0-9]+$/;
+export const STATE_DIRECTORY_PATTERN = /^state-([0-9]+)$/;
 
 /** The directory of snapshot number N. A later snapshot has a greater number. */
 export function snapshotDirectoryName(number: number): string {

@@ -22,9 +22,7 @@ export type OfflineState =
 export interface OfflineSnapshot {
   readonly directory: string;
   readonly manifest: SnapshotManifest;
-  /**
-   * How many chunks are stored. While the snapshot is being received these are fewer than in the manifest.
-   */
+  /** How many chunks are stored. Only damage makes these fewer than in the manifest. */
   readonly chunks: number;
 }
 
@@ -62,8 +60,7 @@ export async function readSnapshotsOffline(
     const directory = snapshotDirectoryName(number);
     // One that is still being written, is being removed, or is damaged is left out. A start would remove it.
     await whileOpen(join(resolve(dataDirectory), directory), SNAPSHOT_TABLES, (environment) => {
-      const manifest =
-        storedManifest(environment, crypto, "whole") ?? storedManifest(environment, crypto, "wanted");
+      const manifest = storedManifest(environment, crypto);
       if (manifest !== undefined)
         found.push({ directory, manifest, chunks: environment.count("chunks", EVERY_CHUNK) });
     }).catch(() => undefined);

@@ -1,67 +1,51 @@
 import { assert } from "../../../core/base/assert.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
-import { openChunk, type SealedChunk } from "../format/snapshot-chunks.ts";
+import { openChunk, type StreamProgress } from "../format/snapshot-chunks.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../snapshot.ts";
-import type { SnapshotDirectory } from "./snapshot-directory.ts";
-import { type NewState, StateBuild, type StoredChunks } from "./state-build.ts";
+import { type ChunkSource, type NewState, StateBuild } from "./state-build.ts";
 
-export interface ReceivedSnapshotParts {
+export interface ReceivedSnapshotParts<State extends NewState> {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
-  /** Begins a new state beside the present one. */
-  readonly newState: () => NewState;
-  /** Deletes in the background what is no longer wanted. */
-  readonly remove: (unwanted: SnapshotDirectory | NewState) => void;
+  /** Lies beside the present one. */
+  readonly state: State;
+  /** What it has of the snapshot already. */
+  readonly progress: StreamProgress;
+  /** Deletes the state in the background. */
+  readonly remove: () => void;
 }
 
-type Stage =
-  | { readonly kind: "receiving" }
-  | {
-      readonly kind: "building";
-      readonly build: StateBuild;
-      readonly state: NewState;
-      done: (built: BuiltState) => void;
-    }
-  | { readonly kind: "built"; readonly state: NewState }
-  | { readonly kind: "over" };
-
-/** Collects the chunks of a snapshot, and has a state built from those that are on disk. */
-export class ReceivedSnapshot implements SnapshotReceiver, StoredChunks {
+/**
+ * Builds a state from the chunks of a snapshot as they arrive. No chunk is stored: one that overtakes another waits in
+ * memory, and the caller's window bounds how many do.
+ */
+export class ReceivedSnapshot<State extends NewState = NewState> implements SnapshotReceiver, ChunkSource {
   manifest: SnapshotManifest | undefined;
-  storedChunks: number;
-  readonly directory: SnapshotDirectory;
-  readonly #parts: ReceivedSnapshotParts;
-  /** Indexes of the chunks that are on disk or being written. */
-  readonly #taken: Set<number>;
-  #waiting: { readonly sealed: SealedChunk; readonly done: () => void }[] = [];
-  #isWriting = false;
-  #stage: Stage = { kind: "receiving" };
+  readonly state: State;
+  readonly #parts: ReceivedSnapshotParts<State>;
+  /** The state has the rows of all chunks below this one. */
+  #builtChunks: number;
+  readonly #held = new Map<number, { readonly chunk: Uint8Array; readonly done: () => void }>();
+  #build: StateBuild | undefined;
+  #outcome: BuiltState | undefined;
+  #onEnd: ((built: BuiltState) => void) | undefined;
+  /** Whether the snapshot was installed or given up. */
+  isOver = false;
 
-  constructor(
-    manifest: SnapshotManifest | undefined,
-    directory: SnapshotDirectory,
-    parts: ReceivedSnapshotParts,
-  ) {
+  constructor(manifest: SnapshotManifest | undefined, parts: ReceivedSnapshotParts<State>) {
     this.manifest = manifest;
-    this.directory = directory;
+    this.state = parts.state;
     this.#parts = parts;
-    this.#taken = new Set(directory.indexes());
-    this.storedChunks = this.nextMissing(0);
+    this.#builtChunks = parts.progress.chunks;
   }
 
-  /** Whether the snapshot was installed or given up. */
-  get isOver(): boolean {
-    return this.#stage.kind === "over";
+  get readyChunks(): number {
+    return this.nextMissing(0);
   }
 
   /** Whether this state was built from it, and is not installed yet. */
   hasBuilt(state: number): boolean {
-    return this.#stage.kind === "built" && this.#stage.state.number === state;
-  }
-
-  /** Call when the built state has become the present one. */
-  onInstalled(): void {
-    this.#stage = { kind: "over" };
+    return !this.isOver && this.#outcome?.kind === "built" && this.#outcome.state === state;
   }
 
   describe(manifest: SnapshotManifest): void {
@@ -71,77 +55,70 @@ export class ReceivedSnapshot implements SnapshotReceiver, StoredChunks {
   }
 
   readChunk(index: number): Uint8Array | undefined {
-    return this.directory.chunk(index);
+    return this.#held.get(index)?.chunk;
   }
 
   nextMissing(from: number): number {
-    let index = from;
-    while (this.#taken.has(index)) index++;
+    let index = Math.max(from, this.#builtChunks);
+    while (this.#held.has(index)) index++;
     return index;
   }
 
   add(index: number, chunk: Uint8Array, done: () => void): boolean {
     assert(!this.isOver, "chunks arrive only while the snapshot is being received");
-    if (index >= (this.manifest?.chunks ?? Number.POSITIVE_INFINITY) || this.#taken.has(index)) return false;
+    if (index >= (this.manifest?.chunks ?? Number.POSITIVE_INFINITY) || this.nextMissing(index) !== index)
+      return false;
     if (openChunk(this.#parts.crypto, index, chunk) === undefined) return false;
-    this.#taken.add(index);
-    this.#waiting.push({ sealed: { index, chunk: chunk.slice() }, done });
-    this.#write();
+    this.#held.set(index, { chunk: new Uint8Array(chunk), done });
+    this.#wake();
     return true;
   }
 
   build(done: (built: BuiltState) => void): void {
-    if (this.#stage.kind === "building") {
-      this.#stage.done = done;
-      return;
-    }
-    assert(this.#stage.kind === "receiving", "a snapshot is built once");
-    const state = this.#parts.newState();
-    const onEnd = (isSound: boolean): void => {
-      if (isSound) this.#stage = { kind: "built", state };
-      else this.abandon();
-      building.done(isSound ? { kind: "built", state: state.number } : { kind: "damaged" });
-    };
-    const build = new StateBuild({ timers: this.#parts.timers, snapshot: this, state, onEnd });
-    const building = { kind: "building" as const, build, state, done };
-    this.#stage = building;
+    this.#onEnd = done;
+    // The caller begins a new window, so what the last one has left behind a gap would pile up.
+    const gap = this.readyChunks;
+    for (const index of this.#held.keys()) if (index > gap) this.#held.delete(index);
+    const outcome = this.#outcome;
+    if (outcome === undefined) this.#wake();
+    else this.#parts.timers.soon(() => (this.isOver && outcome.kind === "built" ? undefined : done(outcome)));
   }
 
   abandon(): void {
     if (this.isOver) return;
     this.stop();
-    this.#parts.remove(this.directory);
+    this.#parts.remove();
   }
 
-  /** Ends all work on the snapshot in this process. The chunks stay on disk. */
+  /** Ends all work on the snapshot in this process. The state stays on disk. */
   stop(): void {
-    const stage = this.#stage;
-    if (this.isOver) return;
-    this.#stage = { kind: "over" };
-    this.#waiting = [];
-    if (stage.kind === "building") stage.build.drop();
-    if (stage.kind === "building" || stage.kind === "built") this.#parts.remove(stage.state);
+    this.isOver = true;
+    this.#held.clear();
+    this.#build?.drop();
   }
 
   #wake(): void {
-    if (this.#stage.kind === "building") this.#stage.build.wake();
+    const { timers, state, progress: from } = this.#parts;
+    if (this.#build !== undefined || this.isOver) return this.#build?.wake();
+    this.#build = new StateBuild({
+      timers,
+      snapshot: this,
+      state,
+      from,
+      onStep: (chunks) => this.#onStep(chunks),
+      onEnd: (isSound) => {
+        this.#outcome = isSound ? { kind: "built", state: state.number } : { kind: "damaged" };
+        if (!isSound) this.abandon();
+        this.#onEnd?.(this.#outcome);
+      },
+    });
   }
 
-  #write(): void {
-    if (this.#isWriting || this.#waiting.length === 0) return;
-    const written = this.#waiting;
-    this.#waiting = [];
-    this.#isWriting = true;
-    const onWritten = (): void => {
-      this.#isWriting = false;
-      if (this.isOver) return;
-      const unwritten = this.#waiting.map(({ sealed }) => sealed.index);
-      this.storedChunks = Math.min(this.nextMissing(this.storedChunks), ...unwritten);
-      this.#wake();
-      for (const { done } of written) done();
-      this.#write();
-    };
-    const chunks = written.map(({ sealed }) => sealed);
-    this.directory.commit(chunks, onWritten, this.manifest);
+  #onStep(chunks: number): void {
+    while (this.#builtChunks < chunks && !this.isOver) {
+      const held = this.#held.get(this.#builtChunks);
+      this.#held.delete(this.#builtChunks++);
+      held?.done();
+    }
   }
 }

@@ -8,11 +8,9 @@ import type { Disk, Environment } from "../disk.ts";
 import { makeRecord, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import {
   MANIFEST_KEY,
-  readSlot,
   SNAPSHOT_DIRECTORY_PATTERN,
   SNAPSHOT_TABLES,
   snapshotDirectoryName,
-  WANTED_KEY,
 } from "../format/schema.ts";
 import { chunkKey, openChunk, type SealedChunk } from "../format/snapshot-chunks.ts";
 import { manifestOf } from "../format/snapshot-manifest.ts";
@@ -20,12 +18,6 @@ import type { SnapshotManifest } from "../snapshot.ts";
 import { SideEnvironment } from "./side-environment.ts";
 
 export const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
-
-/**
- * The row that holds the manifest: `whole` for a complete snapshot, `wanted` for one that is being received.
- */
-type ManifestRow = "whole" | "wanted";
-const MANIFEST_KEYS: Readonly<Record<ManifestRow, Uint8Array>> = { whole: MANIFEST_KEY, wanted: WANTED_KEY };
 
 /** The environment `snapshot-N`, with chunks and a manifest. */
 export class SnapshotDirectory extends SideEnvironment {
@@ -56,21 +48,8 @@ export class SnapshotDirectory extends SideEnvironment {
     return directory;
   }
 
-  manifest(row: ManifestRow): SnapshotManifest | undefined {
-    return this.opened && storedManifest(this.opened, this.#deps.crypto, row);
-  }
-
-  #manifestOperation(row: ManifestRow, manifest: SnapshotManifest | undefined): RowOperation {
-    const key = MANIFEST_KEYS[row];
-    const { crypto } = this.#deps;
-    const value = manifest && makeRecord(crypto, RECORD_TYPE.snapshotManifest, key, manifest.encoded);
-    return { table: "meta", key, value };
-  }
-
-  /** Indexes of the stored chunks. */
-  *indexes(): Generator<number> {
-    if (this.opened === undefined) return;
-    for (const key of this.opened.keys("chunks", EVERY_CHUNK)) yield readSlot(key);
+  manifest(): SnapshotManifest | undefined {
+    return this.opened && storedManifest(this.opened, this.#deps.crypto);
   }
 
   /** The sealed chunk; undefined when it is missing or damaged. */
@@ -79,38 +58,32 @@ export class SnapshotDirectory extends SideEnvironment {
     return chunk && openChunk(this.#deps.crypto, index, chunk) && chunk;
   }
 
-  /** Makes one durable commit, if it fits. `wanted` is the manifest of a snapshot that is being received. */
-  commit(chunks: readonly SealedChunk[], done: (bytes: number) => void, wanted?: SnapshotManifest): void {
+  /** Makes one durable commit, if it fits. */
+  commit(chunks: readonly SealedChunk[], done: (bytes: number) => void): void {
     const bytes = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
     const rows = chunks.map(
       ({ index, chunk }): RowOperation => ({ table: "chunks", key: chunkKey(index), value: chunk }),
     );
-    if (wanted !== undefined) rows.unshift(this.#manifestOperation("wanted", wanted));
     if (this.fits(bytes)) this.run((environment) => environment.commit(rows).then(() => bytes), done);
   }
 
   /** Marks the snapshot as complete. */
   commitWhole(manifest: SnapshotManifest, done: () => void): void {
-    const rows = [this.#manifestOperation("wanted", undefined), this.#manifestOperation("whole", manifest)];
-    this.finish((environment) => environment.commit(rows), done);
+    const value = makeRecord(this.#deps.crypto, RECORD_TYPE.snapshotManifest, MANIFEST_KEY, manifest.encoded);
+    this.finish((environment) => environment.commit([{ table: "meta", key: MANIFEST_KEY, value }]), done);
   }
 }
 
-/** Undefined when there is no such manifest, or it is not sound. */
-export function storedManifest(
-  environment: Environment,
-  crypto: Crypto,
-  row: ManifestRow,
-): SnapshotManifest | undefined {
-  const key = MANIFEST_KEYS[row];
-  const body = openRecord(crypto, RECORD_TYPE.snapshotManifest, key, environment.get("meta", key));
+/** Undefined when the snapshot is not complete, or its manifest is not sound. */
+export function storedManifest(environment: Environment, crypto: Crypto): SnapshotManifest | undefined {
+  const record = environment.get("meta", MANIFEST_KEY);
+  const body = openRecord(crypto, RECORD_TYPE.snapshotManifest, MANIFEST_KEY, record);
   return body && manifestOf(crypto, undefined, body);
 }
 
 /** The useful snapshots of a data directory. */
 export interface FoundSnapshots {
   readonly latest: SnapshotDirectory | undefined;
-  readonly receiving: SnapshotDirectory | undefined;
   /** The greatest number of any snapshot that was there. */
   readonly lastNumber: number;
 }
@@ -122,31 +95,25 @@ export interface SnapshotUse {
 }
 
 /**
- * Opens the last complete snapshot, and the one that is being received if it is ahead of this node. Removes
- * all others, including unfinished and damaged ones, because a snapshot can be made again.
+ * Opens the last complete snapshot. Removes all others, including unfinished and damaged ones, because a snapshot can be
+ * made again.
  */
 export async function openSnapshots(deps: GroupDeps, use: SnapshotUse): Promise<FoundSnapshots> {
   let latest: SnapshotDirectory | undefined;
-  let receiving: SnapshotDirectory | undefined;
   const numbers = snapshotNumbers(deps.dataDirectory, deps.disk);
   for (const number of numbers) {
     const found = openSound(number, deps);
     if (found === undefined) continue;
-    const manifests = { whole: found.manifest("whole"), wanted: found.manifest("wanted") };
-    const manifest = manifests.whole ?? manifests.wanted;
-    const isOurs = manifest !== undefined && equalBytes(manifest.clusterId, use.clusterId);
+    const manifest = found.manifest();
     let unused: SnapshotDirectory | undefined = found;
-    if (isOurs && manifests.whole !== undefined && manifest.watermark <= use.learned) {
+    if (manifest && equalBytes(manifest.clusterId, use.clusterId) && manifest.watermark <= use.learned)
       [unused, latest] = [latest, found];
-    } else if (isOurs && manifests.whole === undefined && manifest.watermark > use.learned) {
-      [unused, receiving] = [receiving, found];
-    }
     await unused?.remove();
   }
-  return { latest, receiving, lastNumber: numbers.at(-1) ?? 0 };
+  return { latest, lastNumber: numbers.at(-1) ?? 0 };
 }
 
-/** Removes the snapshots that were being written or received. Works on a full disk. */
+/** Removes the snapshots that were being written. Works on a full disk. */
 export function removeUnfinishedSnapshots(dataDirectory: string, disk: Disk): void {
   for (const number of snapshotNumbers(dataDirectory, disk)) {
     const path = join(dataDirectory, snapshotDirectoryName(number));

@@ -5,7 +5,6 @@ import { wholeRows } from "../format/shared-values.ts";
 import {
   ChunkChain,
   openChunk,
-  STREAM_START,
   type StoredRow,
   type StreamProgress,
   splitRows,
@@ -17,6 +16,8 @@ export interface BuildStep {
   readonly progress: StreamProgress;
   /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
   readonly chunks: readonly Uint8Array[];
+  /** In encoded form. With it, the step also stores a receipt. */
+  readonly manifest?: Uint8Array | undefined;
 }
 
 /** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
@@ -54,20 +55,24 @@ export interface NewState {
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void;
 }
 
-/** A snapshot on this node's disk. It may still be arriving. */
-export interface StoredChunks {
+/** A snapshot on this node's disk, or one that is arriving. */
+export interface ChunkSource {
   /** Undefined until it is known. */
   readonly manifest: SnapshotManifest | undefined;
-  /** All chunks below this index are on disk. */
-  readonly storedChunks: number;
+  /** The build can go up to this index. */
+  readonly readyChunks: number;
   /** Undefined when the chunk is damaged. */
   readChunk(index: number): Uint8Array | undefined;
 }
 
 export interface StateBuildParts {
   readonly timers: Pick<Timers, "soon">;
-  readonly snapshot: StoredChunks;
+  readonly snapshot: ChunkSource;
   readonly state: NewState;
+  /** What the state has of the snapshot already. */
+  readonly from: StreamProgress;
+  /** The rows of so many chunks are on disk. */
+  readonly onStep?: (chunks: number) => void;
   /**
    * Called with true when everything is on disk and verified, and with false when it does not match the
    * manifest.
@@ -84,7 +89,7 @@ export class StateBuild {
 
   constructor(parts: StateBuildParts) {
     this.#parts = parts;
-    parts.timers.soon(() => this.#step(STREAM_START));
+    parts.timers.soon(() => this.#step(parts.from));
   }
 
   /** Call when more of the snapshot has arrived. */
@@ -103,15 +108,18 @@ export class StateBuild {
     if (this.#isDropped) return;
     const { snapshot, state, onEnd } = this.#parts;
     if (progress === undefined) return onEnd(false);
-    const { manifest, storedChunks } = snapshot;
+    const { manifest, readyChunks } = snapshot;
     if (manifest !== undefined && progress.chunks >= manifest.chunks) return this.#end(progress, manifest);
-    const length = Math.min(state.stepChunks(), storedChunks - progress.chunks);
+    const length = Math.min(state.stepChunks(), readyChunks - progress.chunks);
     if (length === 0) {
       this.#waitingAt = progress;
       return;
     }
     const chunks = Array.from({ length }, (_, at) => snapshot.readChunk(progress.chunks + at) ?? EMPTY_BYTES);
-    state.write({ progress, chunks }, (next) => this.#step(next));
+    state.write({ progress, chunks, manifest: manifest?.encoded }, (next) => {
+      if (next !== undefined && !this.#isDropped) this.#parts.onStep?.(next.chunks);
+      this.#step(next);
+    });
   }
 
   #end(progress: StreamProgress, manifest: SnapshotManifest): void {

@@ -1,6 +1,7 @@
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
+import { receiptOperation } from "../format/receipt.ts";
 import type { RowOperation } from "../format/record.ts";
 import { ROW_TABLES, readChunk, readRevision, userKey } from "../format/schema.ts";
 import type { StoredRow, StreamProgress } from "../format/snapshot-chunks.ts";
@@ -17,6 +18,8 @@ import { ValueReferences } from "./value-references.ts";
  * A snapshot has whole records. A key whose change is in the new state already becomes a reference to it, so the keys of a
  * step are committed after its other rows. A later row may remove that change. The value then moves back to its key, as
  * in a trim, so every reference is sound after each step.
+ *
+ * The receipt is part of the step's last commit. After a crash between the two, the step is simply written again.
  */
 export async function writeChunks(
   files: StateFiles,
@@ -27,9 +30,11 @@ export async function writeChunks(
   if (joined === undefined) return undefined;
   const keys = joined.rows.filter(({ table }) => table === "keys");
   const others = joined.rows.filter(({ table }) => table !== "keys");
+  const receipt = step.manifest ? [receiptOperation(files.crypto, step.manifest, joined.progress)] : [];
   try {
-    if (others.length > 0) await commit(appended(files, [...rescuedKeys(files, others), ...others]));
-    if (keys.length > 0) await commit(appended(files, referring(files, keys)));
+    const first = [...rescuedKeys(files, others), ...others, ...(keys.length === 0 ? receipt : [])];
+    if (first.length > 0) await commit(appended(files, first));
+    if (keys.length > 0) await commit([...appended(files, referring(files, keys)), ...receipt]);
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;

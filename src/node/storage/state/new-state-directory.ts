@@ -1,11 +1,15 @@
 import { join } from "node:path";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import type { GroupDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
-import { STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
+import { decodeReceipt, RECEIPT_REMOVAL, type Receipt } from "../format/receipt.ts";
+import { isIntact } from "../format/record.ts";
+import { RECEIPT_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
 import type { StreamProgress } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import { SideEnvironment } from "../snapshots/side-environment.ts";
+import type { SnapshotUse } from "../snapshots/snapshot-directory.ts";
 import type { BuildStep, NewState } from "../snapshots/state-build.ts";
 import { writeChunks } from "./built-rows.ts";
 import { LazyThread } from "./lazy-thread.ts";
@@ -23,8 +27,8 @@ export class NewStateDirectory implements NewState {
   readonly #deps: GroupDeps;
   #thread: LazyThread | undefined;
 
-  /** Nothing of it is on disk before the first rows. Removes anything that is in its place. */
-  constructor(number: number, deps: GroupDeps) {
+  /** Without `opened`, it removes anything that is in its place, and nothing of it is on disk before the first rows. */
+  constructor(number: number, deps: GroupDeps, opened?: Environment) {
     const path = join(deps.dataDirectory, stateDirectoryName(number));
     const create = async (): Promise<Environment> => {
       await deps.disk.removeInBackground(path);
@@ -33,7 +37,7 @@ export class NewStateDirectory implements NewState {
     };
     this.number = number;
     this.#deps = deps;
-    this.files = new SideEnvironment(deps, "state", path, create());
+    this.files = new SideEnvironment(deps, "state", path, opened ? Promise.resolve(opened) : create());
   }
 
   stepChunks(): number {
@@ -60,7 +64,7 @@ export class NewStateDirectory implements NewState {
     files.finish(
       async (environment) => {
         await this.#thread?.close();
-        await environment.commit(markOperations(this.#deps, manifest));
+        await environment.commit([RECEIPT_REMOVAL, ...markOperations(this.#deps, manifest)]);
       },
       () =>
         done(
@@ -69,10 +73,55 @@ export class NewStateDirectory implements NewState {
     );
   }
 
-  async remove(): Promise<void> {
+  async close(): Promise<void> {
     const environment = await this.files.take();
     await this.#thread?.close();
     await environment?.close();
+  }
+
+  async remove(): Promise<void> {
+    await this.close();
     await this.files.remove();
   }
+}
+
+/** A state whose transfer an earlier process has begun. */
+export interface UnfinishedState extends Receipt {
+  readonly state: NewStateDirectory;
+}
+
+/** Opens the last one that is sound, and ahead of this node. */
+export async function openUnfinishedState(
+  deps: GroupDeps,
+  use: SnapshotUse & { readonly stateNumber: number },
+): Promise<UnfinishedState | undefined> {
+  const numbers = deps.disk
+    .list(deps.dataDirectory)
+    .flatMap((name) => STATE_DIRECTORY_PATTERN.exec(name)?.slice(1).map(Number) ?? [])
+    .filter((number) => number !== use.stateNumber);
+  for (const number of numbers.sort((left, right) => right - left)) {
+    const found = await openWithReceipt(number, deps);
+    if (found === undefined) continue;
+    const { clusterId, watermark } = found.manifest;
+    if (equalBytes(clusterId, use.clusterId) && watermark > use.learned) return found;
+    await found.state.close();
+  }
+  return undefined;
+}
+
+async function openWithReceipt(number: number, deps: GroupDeps): Promise<UnfinishedState | undefined> {
+  const { crypto, disk } = deps;
+  const path = join(deps.dataDirectory, stateDirectoryName(number));
+  if (disk.lacksKey(path, "meta", RECEIPT_KEY)) return undefined;
+  let environment: Environment | undefined;
+  try {
+    disk.checkEnvironment(path, (key, value) => isIntact(crypto, key, value));
+    environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write" });
+    const receipt = decodeReceipt(crypto, environment.get("meta", RECEIPT_KEY));
+    if (receipt !== undefined) return { ...receipt, state: new NewStateDirectory(number, deps, environment) };
+  } catch {
+    // Whatever is wrong with it, the snapshot can be fetched again.
+  }
+  await environment?.close();
+  return undefined;
 }

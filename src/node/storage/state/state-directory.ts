@@ -214,10 +214,11 @@ export function removeUnfinishedStates(dataDirectory: string, disk: Disk): void 
   }
 }
 
-/** Removes the state directories that the log's pointer does not name. */
-export function removeOtherStates({ dataDirectory, disk }: GroupDeps, number: number): void {
+/** Removes the state directories that have none of these numbers. */
+export function removeOtherStates({ dataDirectory, disk }: GroupDeps, numbers: readonly number[]): void {
+  const kept = numbers.map(stateDirectoryName);
   for (const name of disk.list(dataDirectory)) {
-    if (!STATE_DIRECTORY_PATTERN.test(name) || name === stateDirectoryName(number)) continue;
+    if (!STATE_DIRECTORY_PATTERN.test(name) || kept.includes(name)) continue;
     disk.remove(join(dataDirectory, name));
   }
 }

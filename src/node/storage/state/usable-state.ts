@@ -5,6 +5,7 @@ import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
+import { STREAM_START } from "../format/snapshot-chunks.ts";
 import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
 import { StateBuild } from "../snapshots/state-build.ts";
 import { emptyState, isAlone } from "./founding-state.ts";
@@ -19,6 +20,8 @@ export interface StateSource {
   readonly group: GroupId;
   readonly log: RecoveredLog;
   readonly stateNumber: number;
+  /** That of a state which is being received, if there is one. */
+  readonly spared: readonly number[];
   readonly genesis: Membership;
   readonly latest: SnapshotDirectory | undefined;
   /** Makes the log's pointer name another state. Resolves when that is durable. */
@@ -36,13 +39,13 @@ export async function openUsableState(
   rebuildsLeft = REBUILDS_MAX,
 ): Promise<StateDirectory | undefined> {
   const { dataDirectory: path, log } = deps;
-  const { group, log: recovered, stateNumber } = source;
-  removeOtherStates(deps, stateNumber);
+  const { group, log: recovered, stateNumber, spared } = source;
+  removeOtherStates(deps, [stateNumber, ...spared]);
 
   try {
     return await StateDirectory.open(stateNumber, deps, recovered);
   } catch (error) {
-    const number = stateNumber + 1;
+    const number = Math.max(stateNumber, ...spared) + 1;
     const reason = group === HOME_GROUP ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
     if (rebuildsLeft === 0 || !(await makeState(number, deps, source))) {
       if (isAlone(recovered.membership.membership, log.identity.node)) throw unusableState(path, error);
@@ -72,17 +75,17 @@ async function makeState(
     await createStateDirectory(deps.dataDirectory, number, deps, emptyState(genesis));
     return true;
   }
-  const manifest = latest?.manifest("whole");
+  const manifest = latest?.manifest();
   if (latest === undefined || manifest === undefined || !isWhole(manifest.watermark)) return false;
   deps.onPath?.("state-from-snapshot");
   const state = new NewStateDirectory(number, deps);
   const snapshot = {
     manifest,
-    storedChunks: manifest.chunks,
+    readyChunks: manifest.chunks,
     readChunk: (index: number) => latest.chunk(index),
   };
   const isSound = await new Promise<boolean>((resolve) => {
-    new StateBuild({ ...deps, snapshot, state, onEnd: resolve });
+    new StateBuild({ ...deps, snapshot, state, from: STREAM_START, onEnd: resolve });
   });
   if (isSound) await state.files.close();
   else await state.remove();

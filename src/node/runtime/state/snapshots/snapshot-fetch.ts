@@ -12,7 +12,7 @@ const ANSWER_MS = 1000;
 const ASK_AGAIN_MS = 300;
 /** A member that is making a snapshot is asked this often how far it has come. */
 const POLL_MS = 50;
-/** Bounds of the window: the chunks that are asked for and not yet on disk. The upper one fits the memory of a link. */
+/** Bounds of the window: the chunks that are asked for and not yet in the new state. The upper one fits the memory of a link. */
 export const WINDOW_CHUNKS_MIN = 4;
 export const WINDOW_CHUNKS_MAX = 24;
 /** The window grows while a chunk takes less than this, so a slow path or disk gets no long queue. */
@@ -28,8 +28,8 @@ const REMIND_MS = 5000;
 const PROGRESS_MS = 5000;
 /** An operator is told when no member has given or begun to make a snapshot for this long. */
 const VAIN_MS = 10_000;
-/** The space that is needed, in sizes of the snapshot: the chunks, the state built from them, and its pages. */
-const SPACE_FACTOR = 3;
+/** The space that is needed, in sizes of the snapshot: the pages of a state take up to twice its rows. */
+const SPACE_FACTOR = 2;
 /** Pause before members are asked again after the disk had no space. */
 const NO_SPACE_MS = 1000;
 /** After this many bad chunks the node asks another member. */
@@ -100,7 +100,7 @@ const IDLE: State = { kind: "idle", untilMs: 0 };
 
 /**
  * Fetches the snapshot that this node needs from another member: asks for one, and pulls a window of its chunks while the
- * member still writes it and this node already builds a state from it. Chunks that are on disk are not asked for again as
+ * member still writes it and this node already builds a state from it. Chunks that the new state has are not asked for again as
  * long as a member has the same finished snapshot, also after a restart of either side.
  */
 export class SnapshotFetch {
@@ -157,6 +157,7 @@ export class SnapshotFetch {
     if (isOver || this.#isTooShort(state)) return this.#abandon();
     switch (state.kind) {
       case "idle":
+        if (least === undefined) this.#dropOvertaken();
         if (least !== undefined && nowMs >= state.untilMs) this.#askNext(nowMs);
         return;
       case "asking":
@@ -326,6 +327,13 @@ export class SnapshotFetch {
   #isTooShort(state: State): boolean {
     const manifest = state.kind === "receiving" ? state.receiver.manifest : this.ready?.manifest;
     return manifest !== undefined && manifest.watermark < (this.#least ?? 0);
+  }
+
+  /** The log has brought a restarted node as far as the transfer would, which it began before. */
+  #dropOvertaken(): void {
+    const { snapshotStorage, consensus } = this.#context;
+    const watermark = snapshotStorage.receiving?.manifest?.watermark;
+    if (watermark !== undefined && watermark <= consensus.view.chosen) this.#abandon();
   }
 
   #abandon(): void {

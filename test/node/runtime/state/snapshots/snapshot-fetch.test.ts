@@ -213,7 +213,7 @@ t.test("a draft goes on after a silence, and is given up when its sender has dro
 t.test("a draft whose estimate does not fit on the disk is fetched once it is finished", async (t) => {
   const bench = new Bench();
   const manifest = manifestAt(20, 3);
-  bench.freeBytes = 3 * manifest.bytes;
+  bench.freeBytes = 2 * manifest.bytes;
   bench.run(10);
   bench.offerDraft(N2, 1);
   t.same(bench.serve(manifest), []);
@@ -309,7 +309,7 @@ t.test("a damaged build starts again", async (t) => {
 t.test("a snapshot that does not fit on the disk is not begun, and asked for again", async (t) => {
   const bench = new Bench();
   const manifest = manifestAt(20);
-  bench.freeBytes = 3 * manifest.bytes - 1;
+  bench.freeBytes = 2 * manifest.bytes - 1;
   bench.run(10);
   bench.take();
   bench.offer(N2, manifest);
