@@ -163,7 +163,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.same(comparable(parsed), comparable(manifest));
     const receiver = snapshots.receive(manifest);
     await add(storage, receiver, 0);
-    t.ok(receiver.add(2, storage.snapshots(HOME_GROUP).readChunk(2) ?? new Uint8Array(0), () => t.fail("done")));
+    t.ok(
+      receiver.add(2, storage.snapshots(HOME_GROUP).readChunk(2) ?? new Uint8Array(0), () => t.fail("done")),
+    );
     t.equal(receiver.nextMissing(0), 1);
     t.equal(receiver.nextMissing(2), 3);
     await first.close();
@@ -231,7 +233,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await flush(storage.state(HOME_GROUP), flushOf(50, 51, rows, 3000));
     await snapshotOf(storage);
     await add(storage, receiver, 0);
-    for (let index = 1; index < chunks; index++) t.ok(receiver.add(index, rest[index] ?? new Uint8Array(0), () => undefined));
+    for (let index = 1; index < chunks; index++)
+      t.ok(receiver.add(index, rest[index] ?? new Uint8Array(0), () => undefined));
     t.same(await new Promise((resolve) => receiver.build(resolve)), { kind: "damaged" });
     t.equal(copy.snapshots(HOME_GROUP).receiving, undefined, "all of it is dropped");
     await copy.close();

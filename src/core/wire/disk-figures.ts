@@ -1,6 +1,6 @@
 import type { NodeStatus } from "./status-messages.ts";
 
-// What the figures of a status say about the node's files. Nodes before 0.6.0 have none of them.
+// What the figures of a status say about the node's files and their copies. Nodes before 0.6.0 have none of them.
 
 /** `preparing`: compacted history and truncated slots are being deleted. `waiting`: another member has the turn. */
 export const SHRINK_PHASES = ["idle", "preparing", "waiting", "copying"] as const;
@@ -60,4 +60,29 @@ export function databaseSizes(status: NodeStatus): { readonly dbSize: number; re
   const figures = status.measures?.figures;
   const dbSizeInUse = figures?.get("disk_used_bytes") ?? status.logBytes + status.stateBytes;
   return { dbSize: dbSizeInUse + (figures?.get("disk_unused_bytes") ?? 0), dbSizeInUse };
+}
+
+/** How far another member has fetched a snapshot. Its sender reports that, because a new member knows no operator's key yet. */
+export interface SentCopy {
+  readonly sentBytes: number;
+  /** An upper bound while the snapshot is being written. */
+  readonly totalBytes: number;
+  /** 0 until it is known. */
+  readonly bytesPerSecond: number;
+}
+
+export function copyFigures(to: string, copy: SentCopy): readonly (readonly [string, number])[] {
+  return [
+    [`copy_sent_bytes_${to}`, copy.sentBytes],
+    [`copy_total_bytes_${to}`, copy.totalBytes],
+    [`copy_rate_${to}`, copy.bytesPerSecond],
+  ];
+}
+
+/** Undefined unless the member of this name is fetching a snapshot from the node. */
+export function copyTo({ measures }: NodeStatus, to: string): SentCopy | undefined {
+  const [sentBytes, totalBytes = 0, bytesPerSecond = 0] = ["sent_bytes", "total_bytes", "rate"].map((name) =>
+    measures?.figures.get(`copy_${name}_${to}`),
+  );
+  return sentBytes === undefined ? undefined : { sentBytes, totalBytes, bytesPerSecond };
 }

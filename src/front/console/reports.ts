@@ -44,6 +44,8 @@ export interface MemberReport {
   readonly endpoint: string;
   /** As in `kvadm status`. */
   readonly role: string;
+  /** How far it has fetched a snapshot, in words that follow its name. */
+  readonly copy?: string;
   /** Undefined if it did not answer. */
   readonly figures: MemberFigures | undefined;
   /** From this member to each of the others. */

@@ -220,6 +220,11 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   #receiver(manifest: SnapshotManifest | undefined, state: NewStateDirectory, progress = STREAM_START) {
     state.files.space = this.#receivedSpace;
-    return new ReceivedSnapshot(manifest, { ...this.#deps, state, progress, remove: () => this.#remove(state) });
+    return new ReceivedSnapshot(manifest, {
+      ...this.#deps,
+      state,
+      progress,
+      remove: () => this.#remove(state),
+    });
   }
 }

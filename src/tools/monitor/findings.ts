@@ -1,6 +1,7 @@
 import { equalBytes } from "../../core/base/bytes.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
+import { copyText } from "./copy-text.ts";
 import { hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
 import { upgradeOf, wayBackText } from "./upgrade.ts";
 
@@ -90,7 +91,15 @@ function serviceFindings(members: readonly PolledMember[], isEnough: boolean): r
 }
 
 function silent(member: PolledMember, isEnough: boolean): Finding {
-  const { name, endpoint, cause, reachedBy } = member;
+  const { name, endpoint, cause, reachedBy, copy } = member;
+  if (copy !== undefined)
+    return {
+      severity: "advice",
+      subject: name,
+      evidence: `it ${copyText(copy)}`,
+      consequence: "it answers no client until it has the data, which include the keys of all users",
+      remedy: "wait; kvadm status --watch shows its progress",
+    };
   const evidence = `no answer from ${endpoint}${cause === undefined ? "" : `, which ${cause}`}`;
   if (reachedBy !== undefined)
     return {

@@ -2,6 +2,7 @@ import { toHex } from "../../core/base/bytes.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
+import { copyLeftMs } from "./copy-text.ts";
 import type { PolledMember } from "./poll.ts";
 
 /** A member's full status as JSON. Names of times and sizes include their unit. */
@@ -11,7 +12,17 @@ export function jsonMember({
   status: node,
   cause,
   reachedBy,
+  copy,
 }: PolledMember): Readonly<Record<string, unknown>> {
+  const copying = copy && {
+    copy: {
+      from: copy.from,
+      bytes: copy.sentBytes,
+      total_bytes: copy.totalBytes,
+      bytes_per_s: copy.bytesPerSecond,
+      left_ms: copyLeftMs(copy) ?? null,
+    },
+  };
   if (node === undefined)
     return {
       node: name,
@@ -19,12 +30,14 @@ export function jsonMember({
       answered: false,
       ...(cause && { cause }),
       ...(reachedBy && { reached_by: reachedBy }),
+      ...copying,
     };
   const disk = diskUseOf(node);
   return {
     node: name,
     endpoint,
     answered: true,
+    ...copying,
     id: node.id,
     cluster_id: toHex(node.clusterId),
     role: node.role,

@@ -4,6 +4,7 @@ import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { copyTo, type SentCopy } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 
@@ -18,8 +19,14 @@ export interface PolledMember {
   readonly cause?: string | undefined;
   /** It did not answer this host, but has just answered this other member. */
   readonly reachedBy?: string | undefined;
+  /** The snapshot that it is fetching, as the sender reports it. */
+  readonly copy?: PolledCopy;
   /** Its wall clock relative to this host's, if it reported one. */
   readonly clock?: ClockReading;
+}
+
+export interface PolledCopy extends SentCopy {
+  readonly from: string;
 }
 
 /** A clock is ahead by `offsetMs` (behind if negative), with an error of at most `boundMs`. */
@@ -71,7 +78,23 @@ export async function askMembers(client: Client, nodeTimeoutMs: number): Promise
     }),
   );
   const others = all.every(({ status }) => status !== undefined) ? [] : await Promise.all(elsewhere);
-  return currentMembers(all, others).toSorted((left, right) => compareNames(left.name, right.name));
+  return withCopies(currentMembers(all, others)).toSorted((left, right) =>
+    compareNames(left.name, right.name),
+  );
+}
+
+function withCopies(members: readonly PolledMember[]): readonly PolledMember[] {
+  return members.map(({ copy: _earlier, ...member }) => {
+    const copies = members.flatMap(({ name: from, status }) => {
+      const copy = status && copyTo(status, member.name);
+      return copy === undefined ? [] : [{ ...copy, from }];
+    });
+    // A sender reports a copy for some seconds after its end.
+    const copy = copies.find(
+      ({ sentBytes, totalBytes }) => sentBytes < totalBytes || member.status === undefined,
+    );
+    return copy === undefined ? member : { ...member, copy };
+  });
 }
 
 /**
@@ -136,7 +159,8 @@ export function isRunning({ status, reachedBy }: PolledMember): boolean {
 }
 
 /** What a table shows for a member without a status. */
-export function absenceOf({ reachedBy }: Pick<PolledMember, "reachedBy">): string {
+export function absenceOf({ reachedBy, copy }: Pick<PolledMember, "reachedBy" | "copy">): string {
+  if (copy !== undefined) return "copying";
   return reachedBy === undefined ? "no answer" : "no path";
 }
 
@@ -154,7 +178,7 @@ export function pollAgain(
     before.map((member) =>
       member.status === undefined ? member : ask(client, member.name, member.address, NODE_TIMEOUT_MS),
     ),
-  );
+  ).then(withCopies);
 }
 
 async function ask(

@@ -23,7 +23,10 @@ function fill(leftBytes: number): void {
 }
 
 const copiesIn = (path: string): string =>
-  readdirSync(path).filter((name) => /^(snapshot|state)-/.test(name)).sort().join(" ");
+  readdirSync(path)
+    .filter((name) => /^(snapshot|state)-/.test(name))
+    .sort()
+    .join(" ");
 
 /** Runs `work`, and waits until the files of a dropped snapshot are gone. */
 async function attempt(

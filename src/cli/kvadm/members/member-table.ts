@@ -23,6 +23,8 @@ export interface MemberRow {
   readonly reached_by?: string;
   /** Chosen slots that it has not applied. Undefined if it does not answer. */
   readonly lag: number | undefined;
+  /** It is fetching a snapshot. */
+  readonly copying?: true;
 }
 
 /** Sorted by id. `polled` has each member's own status. */
@@ -32,7 +34,7 @@ export function memberRows(
 ): readonly MemberRow[] {
   const newest = Math.max(0, ...polled.map(({ status }) => status?.chosen ?? 0));
   return membership.members.map(({ id, name, address, role }) => {
-    const { status, reachedBy } = polled.find((one) => one.name === name) ?? {};
+    const { status, reachedBy, copy } = polled.find((one) => one.name === name) ?? {};
     return {
       node: name,
       id,
@@ -42,6 +44,7 @@ export function memberRows(
         reachedBy === undefined ? status?.role === "leader" && status.serving : name === leaderNameOf(polled),
       answers: status !== undefined,
       ...(reachedBy !== undefined && { reached_by: reachedBy }),
+      ...(copy !== undefined && { copying: true }),
       lag: status === undefined ? undefined : Math.max(0, newest - status.applied),
     };
   });
@@ -77,14 +80,9 @@ export function knownMembers(polled: readonly PolledMember[]): KnownMembers | un
 
 export function memberLines(rows: readonly MemberRow[]): string {
   const isLed = rows.some(({ leads }) => leads);
-  const cells = rows.map(({ node, id, endpoint, role, leads, answers, reached_by, lag }) => {
-    const state = leads
-      ? "leads"
-      : !answers
-        ? absenceOf({ reachedBy: reached_by })
-        : isLed
-          ? "follows"
-          : "answers";
+  const cells = rows.map(({ node, id, endpoint, role, leads, answers, reached_by, copying, lag }) => {
+    const other = answers ? (isLed ? "follows" : "answers") : absenceOf({ reachedBy: reached_by });
+    const state = leads ? "leads" : copying ? "copying" : other;
     return [node, `${id ?? "-"}`, endpoint ?? "-", role, state, `${lag ?? "-"}`];
   });
   return formatTable(["NODE", "ID", "ADDR", "ROLE", "STATE", "LAG"], cells);

@@ -3,6 +3,7 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { pause } from "../../../system/io/system-timers.ts";
+import { copyText } from "../../../tools/monitor/copy-text.ts";
 import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { namedTimeoutOf } from "../../shared/session/session.ts";
@@ -42,7 +43,8 @@ export async function awaitVote(run: Run, client: Client, name: string): Promise
 
 async function stateOf(client: Client, name: string): Promise<string> {
   const polled = await pollMembers(client, ASK_MS);
-  const own = polled.find((one) => one.name === name)?.status;
+  const { status: own, copy } = polled.find((one) => one.name === name) ?? {};
+  if (copy !== undefined) return `${name} ${copyText(copy)}`;
   if (own === undefined) return `waiting for ${name}, which does not answer yet`;
   const newest = Math.max(...polled.map(({ status }) => status?.chosen ?? 0));
   return `${name} has applied ${own.applied} of ${newest} slots`;

@@ -5,6 +5,7 @@ import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";
 import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
+import { copyText } from "../../../tools/monitor/copy-text.ts";
 import { answeredOf, type Finding, worstFirst } from "../../../tools/monitor/findings.ts";
 import { groupFindings } from "../../../tools/monitor/group-findings.ts";
 import type { GroupPoll, PolledGroup } from "../../../tools/monitor/group-poll.ts";
@@ -78,7 +79,7 @@ function groupReport(map: ShardMap, group: PolledGroup): GroupReport {
 }
 
 function memberReport(
-  { name, endpoint, status }: PolledMember,
+  { name, endpoint, status, copy }: PolledMember,
   { role, lag, rates }: NodeActivity,
 ): MemberReport {
   const disk = status && diskUseOf(status);
@@ -86,6 +87,7 @@ function memberReport(
     name,
     endpoint,
     role,
+    ...(copy && { copy: copyText(copy) }),
     figures: status && {
       lagSlots: lag,
       writesPerSecond: rates?.writes,

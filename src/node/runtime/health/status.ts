@@ -1,6 +1,6 @@
 import { formatBallot } from "../../../core/base/ids.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
-import { shrinkFigures } from "../../../core/wire/disk-figures.ts";
+import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
@@ -77,7 +77,8 @@ export class Status {
     if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
       figures.set("backup_until_ms", backupUntilMs);
     figures.set("disk_unused_bytes", groups.shrinker.unusedBytes);
-    for (const [name, value] of shrinkFigures(groups.shrinker.progress)) figures.set(name, value);
+    for (const [name, value] of [...shrinkFigures(groups.shrinker.progress), ...this.#copies()])
+      figures.set(name, value);
     const { usage } = space;
     if (usage !== undefined)
       figures
@@ -92,6 +93,22 @@ export class Status {
       ...(doorUrl !== undefined && { doorUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
+  }
+
+  /** A member may fetch the snapshots of several groups at once. */
+  *#copies(): Iterable<readonly [string, number]> {
+    const { roster, clock } = this.#context;
+    const { all } = this.#groups;
+    for (const { id, name } of roster.members) {
+      const copies = all.flatMap(({ snapshots }) => snapshots.server.sentTo(id, clock.nowMs()) ?? []);
+      const sum = (part: keyof SentCopy): number => copies.reduce((total, copy) => total + copy[part], 0);
+      if (copies.length === 0) continue;
+      yield* copyFigures(name, {
+        sentBytes: sum("sentBytes"),
+        totalBytes: sum("totalBytes"),
+        bytesPerSecond: sum("bytesPerSecond"),
+      });
+    }
   }
 
   *#traffic(): Iterable<readonly [string, number]> {

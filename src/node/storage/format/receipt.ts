@@ -18,10 +18,22 @@ export interface Receipt {
 export const RECEIPT_REMOVAL: RowOperation = { table: "meta", key: RECEIPT_KEY, value: undefined };
 
 /** `manifest` is in encoded form. */
-export function receiptOperation(crypto: Crypto, manifest: Uint8Array, progress: StreamProgress): RowOperation {
+export function receiptOperation(
+  crypto: Crypto,
+  manifest: Uint8Array,
+  progress: StreamProgress,
+): RowOperation {
   const { chunks, bytes, chain, rest } = progress;
-  const body = new FieldWriter().bytes(manifest).safeInteger(chunks).safeInteger(bytes).bytes(chain).bytes(rest);
-  return { ...RECEIPT_REMOVAL, value: makeRecord(crypto, RECORD_TYPE.snapshotManifest, RECEIPT_KEY, body.finish()) };
+  const body = new FieldWriter()
+    .bytes(manifest)
+    .safeInteger(chunks)
+    .safeInteger(bytes)
+    .bytes(chain)
+    .bytes(rest);
+  return {
+    ...RECEIPT_REMOVAL,
+    value: makeRecord(crypto, RECORD_TYPE.snapshotManifest, RECEIPT_KEY, body.finish()),
+  };
 }
 
 /** Undefined when the record is missing or damaged. Throws LayoutError. */

@@ -4,21 +4,29 @@ import { join } from "node:path";
 import t from "tap";
 import { broken, present } from "../../../../src/core/base/assert.ts";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
+import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import { decodeReceipt } from "../../../../src/node/storage/format/receipt.ts";
 import type { RowOperation } from "../../../../src/node/storage/format/record.ts";
 import { isReference } from "../../../../src/node/storage/format/reference-rows.ts";
 import { RECEIPT_KEY, STATE_TABLES } from "../../../../src/node/storage/format/schema.ts";
 import { cutChunks, STREAM_START, streamOf } from "../../../../src/node/storage/format/snapshot-chunks.ts";
+import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { SYSTEM_DISK } from "../../../../src/node/storage/lmdb/system-disk.ts";
 import { writeChunks } from "../../../../src/node/storage/state/built-rows.ts";
-import { bytesOf, comparable, crypto, IDENTITY, keyRow, pattern, record } from "../../../contract/storage-fixture.ts";
-import { memoryDisk } from "../memory-disk.ts";
-import { manifestAt } from "../../runtime/state/snapshots/fake-snapshots.ts";
-import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
-import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
-import { decodeReceipt } from "../../../../src/node/storage/format/receipt.ts";
-import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
+import {
+  bytesOf,
+  comparable,
+  crypto,
+  IDENTITY,
+  keyRow,
+  pattern,
+  record,
+} from "../../../contract/storage-fixture.ts";
+import { manifestAt } from "../../runtime/state/snapshots/fake-snapshots.ts";
+import { memoryDisk } from "../memory-disk.ts";
 
 t.test("a key refers to its change, and gets its value back when a later row removes that", async (t) => {
   const path = mkdtempSync(join(tmpdir(), "kvd-built-"));
@@ -67,7 +75,11 @@ t.test("a step that was cut short is written again, also in other portions", asy
   const stored = () => decodeReceipt(crypto, environment.get("meta", RECEIPT_KEY))?.progress ?? STREAM_START;
   let lost = 0;
   for (let progress = stored(); progress.chunks < chunks.length; progress = stored()) {
-    const step = { progress, manifest, chunks: chunks.slice(progress.chunks, progress.chunks + random.between(1, 8)) };
+    const step = {
+      progress,
+      manifest,
+      chunks: chunks.slice(progress.chunks, progress.chunks + random.between(1, 8)),
+    };
     const isCut = random.isLucky(0.5);
     await writeChunks({ crypto, environment }, step, (operations) => {
       if (isCut && operations.some(({ table }) => table === "meta")) lost++;
@@ -76,7 +88,11 @@ t.test("a step that was cut short is written again, also in other portions", asy
   }
   t.ok(lost > 3);
   t.equal(environment.rows("events"), 5);
-  const references = new ValueReferences(crypto, (table, key) => environment.get(table, key), (reason) => broken(reason));
+  const references = new ValueReferences(
+    crypto,
+    (table, key) => environment.get(table, key),
+    (reason) => broken(reason),
+  );
   const found = [...environment.range("keys", {})].map(({ key, value }) => {
     const whole = references.whole({ table: "keys", key, value }).value;
     return [Buffer.from(key).toString("hex"), comparable(whole)];

@@ -4,6 +4,7 @@ import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
+import { copyText } from "../../../../tools/monitor/copy-text.ts";
 import { disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
 import { frontOf } from "../../../../tools/monitor/front-state.ts";
 import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
@@ -111,7 +112,8 @@ function verdictOn({ members, groups }: Seen): {
   const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
   const leading = `${leaderNameOf(members)} leads at revision ${revision}`;
   const statuses = members.map(({ status }) => status);
-  const troubles = members.flatMap(({ name, status, reachedBy }) => {
+  const troubles = members.flatMap(({ name, status, reachedBy, copy }) => {
+    if (copy !== undefined) return [`${name} ${copyText(copy)}`];
     if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
     if (status === undefined) return [`${name} does not answer`];
     const front = status.measures && frontOf(status.measures);

@@ -38,12 +38,13 @@ export function Members({ members }: { readonly members: readonly MemberReport[]
         </tr>
       </thead>
       <tbody>
-        {members.map(({ name, endpoint, role, figures, paths }) => (
+        {members.map(({ name, endpoint, role, copy, figures, paths }) => (
           <tr key={name} class={figures === undefined ? "silent" : ""}>
             <th scope="row" class="name">
               <strong class={`swatch ${colourOf(name, members)}`}>{name}</strong>{" "}
               <small class="muted">{figures?.version}</small>
               <p class="muted">{endpoint}</p>
+              {copy !== undefined && <p class="muted">{copy}</p>}
               {figures?.door !== undefined && (
                 <p class={figures.door === "down" ? "title critical" : "muted"}>etcd: {figures.door}</p>
               )}

@@ -1,5 +1,6 @@
-import { equalBytes } from "../../../../core/base/bytes.ts";
+import { copyBytes, equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId } from "../../../../core/base/ids.ts";
+import type { SentCopy } from "../../../../core/wire/disk-figures.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
 import type { SnapshotDraft } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -8,6 +9,7 @@ import type { Pins } from "./pins.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
 
 type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
+type ChunkAsk = Extract<SnapshotMessage, { kind: "chunk-ask" }>;
 type Maker = Pick<SnapshotMaker, "want" | "begun" | "bytesMax">;
 
 /** A snapshot whose chunks can be sent: a finished one, or a draft. */
@@ -15,7 +17,24 @@ interface Servable extends SnapshotDraft {
   /** Its hash, and the id of its draft, as far as it has them. */
   readonly names: readonly Uint8Array[];
   readonly offer: Offer;
+  /** Of the chunks that exist, and of all once it is finished. */
+  readonly bytes: number;
+  readonly totalBytes: number;
 }
+
+/** One member's fetch. Its rate counts from the first chunk that it has asked for here. */
+interface Transfer {
+  readonly name?: Uint8Array;
+  readonly first?: { readonly bytes: number; readonly atMs: number };
+  readonly sentBytes: number;
+  readonly totalBytes: number;
+  readonly askedMs: number;
+}
+
+/** A member that is fetching asks more often than this. */
+const SILENCE_MS = 7000;
+/** A shorter time gives no useful rate. */
+const RATE_MS_MIN = 500;
 
 /** Offers the own snapshot to members that need one, and hands its chunks out as soon as they are written. */
 export class SnapshotServer {
@@ -23,12 +42,25 @@ export class SnapshotServer {
   readonly #maker: Maker;
   readonly #peerSender: Pick<PeerSender, "sendSnapshot">;
   readonly #pins: Pins;
+  readonly #transfers = new Map<NodeId, Transfer>();
 
   constructor(context: GroupContext, maker: Maker, peerSender: Pick<PeerSender, "sendSnapshot">, pins: Pins) {
     this.#context = context;
     this.#maker = maker;
     this.#peerSender = peerSender;
     this.#pins = pins;
+  }
+
+  /** Undefined unless this member is fetching a snapshot from here. */
+  sentTo(member: NodeId, nowMs: number): SentCopy | undefined {
+    const transfer = this.#transfers.get(member);
+    if (transfer === undefined || nowMs - transfer.askedMs >= SILENCE_MS) return undefined;
+    const { first, sentBytes, totalBytes } = transfer;
+    const isKnown = first !== undefined && nowMs - first.atMs >= RATE_MS_MIN;
+    const bytesPerSecond = isKnown
+      ? Math.round((1000 * (sentBytes - first.bytes)) / (nowMs - first.atMs))
+      : 0;
+    return { sentBytes, totalBytes, bytesPerSecond };
   }
 
   onAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "snapshot-ask" }>, nowMs: number): void {
@@ -38,6 +70,8 @@ export class SnapshotServer {
     const snapshot = this.#named(ask.hash).find(({ watermarkMin }) => watermarkMin >= least);
     if (snapshot !== undefined) {
       this.#pins.onServed(from, snapshot.watermarkMin, nowMs);
+      const known = ask.hash === undefined ? undefined : this.#transfers.get(from);
+      this.#transfers.set(from, { sentBytes: 0, totalBytes: snapshot.totalBytes, ...known, askedMs: nowMs });
       this.#peerSender.sendSnapshot(from, snapshot.offer);
       // A node that needs one itself has no state from which to make one that helps.
     } else if (ask.hash !== undefined || chosen < ask.least || needed !== undefined) {
@@ -46,15 +80,30 @@ export class SnapshotServer {
       // The snapshot that is made will reach at least as far as the state does now.
       this.#pins.onPromised(from, state.durable, nowMs);
       this.#maker.want(least);
+      this.#transfers.set(from, { sentBytes: 0, totalBytes: this.#maker.bytesMax, askedMs: nowMs });
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "making" });
     }
   }
 
-  onChunkAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "chunk-ask" }>, nowMs: number): void {
+  onChunkAsk(from: NodeId, ask: ChunkAsk, nowMs: number): void {
     const { hash, index } = ask;
     const snapshot = this.#named(hash).find(({ chunks }) => index < chunks);
-    if (snapshot !== undefined) this.#pins.onServed(from, snapshot.watermarkMin, nowMs);
+    if (snapshot !== undefined) {
+      this.#pins.onServed(from, snapshot.watermarkMin, nowMs);
+      this.#noteChunk(from, ask, snapshot, nowMs);
+    }
     this.#peerSender.sendSnapshot(from, { kind: "chunk", hash, index, content: snapshot?.readChunk(index) });
+  }
+
+  #noteChunk(to: NodeId, { hash, index }: ChunkAsk, snapshot: Servable, nowMs: number): void {
+    const before = this.#transfers.get(to);
+    const isSame =
+      before?.name !== undefined && equalBytes(before.name, hash) && nowMs - before.askedMs < SILENCE_MS;
+    const reached = Math.round(((index + 1) / snapshot.chunks) * snapshot.bytes);
+    const sentBytes = Math.max(reached, isSame ? before.sentBytes : 0);
+    const begun = isSame ? before : { name: copyBytes(hash), first: { bytes: sentBytes, atMs: nowMs } };
+    const totalBytes = Math.max(sentBytes, snapshot.totalBytes);
+    this.#transfers.set(to, { ...begun, sentBytes, totalBytes, askedMs: nowMs });
   }
 
   /** All snapshots, or that of this name. The draft comes first, because it will soon replace the other. */
@@ -64,11 +113,17 @@ export class SnapshotServer {
   }
 
   #draft(): Servable | undefined {
-    const { draft } = this.#context.snapshotStorage;
+    const { draft, writtenBytes: bytes = 0 } = this.#context.snapshotStorage;
     const id = this.#maker.begun?.id;
     if (draft === undefined || id === undefined) return undefined;
     const offered = { id, chunks: draft.chunks, bytesMax: this.#maker.bytesMax };
-    return { ...draft, names: [id], offer: { kind: "snapshot-offer", answer: "making", draft: offered } };
+    return {
+      ...draft,
+      bytes,
+      totalBytes: offered.bytesMax,
+      names: [id],
+      offer: { kind: "snapshot-offer", answer: "making", draft: offered },
+    };
   }
 
   #latest(): Servable | undefined {
@@ -79,6 +134,8 @@ export class SnapshotServer {
     const draftId = begun?.manifest === latest ? begun.id : undefined;
     return {
       chunks: latest.chunks,
+      bytes: latest.bytes,
+      totalBytes: latest.bytes,
       watermarkMin: latest.watermark,
       readChunk: (index) => snapshotStorage.readChunk(index),
       names: draftId === undefined ? [latest.hash] : [latest.hash, draftId],

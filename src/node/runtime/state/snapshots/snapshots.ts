@@ -30,7 +30,7 @@ const STALE_MS = 24 * 3_600_000;
 export class Snapshots {
   readonly #context: GroupContext;
   readonly #maker: SnapshotMaker;
-  readonly #server: SnapshotServer;
+  readonly server: SnapshotServer;
   readonly pins: Pins;
   /** Serves operators that save a snapshot. */
   readonly savers: SnapshotSavers;
@@ -48,7 +48,7 @@ export class Snapshots {
     this.#context = context;
     this.#maker = new SnapshotMaker(context, context.options.snapshotPeriod);
     this.pins = new Pins(context);
-    this.#server = new SnapshotServer(context, this.#maker, peerSender, this.pins);
+    this.server = new SnapshotServer(context, this.#maker, peerSender, this.pins);
     this.savers = new SnapshotSavers(context, this.#maker);
     this.#fetch = new SnapshotFetch(context, peerSender, notices);
   }
@@ -192,9 +192,9 @@ export class Snapshots {
   onMessage(from: NodeId, message: SnapshotMessage, nowMs: number): void {
     switch (message.kind) {
       case "snapshot-ask":
-        return this.#server.onAsk(from, message, nowMs);
+        return this.server.onAsk(from, message, nowMs);
       case "chunk-ask":
-        return this.#server.onChunkAsk(from, message, nowMs);
+        return this.server.onChunkAsk(from, message, nowMs);
       case "snapshot-offer":
         return this.#fetch.onOffer(from, message, nowMs);
       case "chunk":

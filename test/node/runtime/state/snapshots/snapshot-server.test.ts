@@ -120,3 +120,25 @@ t.test("the log that follows stays until the member has had time to fetch it", a
   t.equal(pins.neededFrom(60_999), at(40));
   t.equal(pins.neededFrom(61_000), undefined);
 });
+
+t.test("the sender knows how far a member has come, and how fast, until it falls silent", async (t) => {
+  const { snapshots, server, ask } = setUp(30);
+  t.equal(server.sentTo(N2, 0), undefined);
+  ask(10);
+  t.same(server.sentTo(N2, 0), { sentBytes: 0, totalBytes: 5000, bytesPerSecond: 0 });
+  const latest = manifestAt(40, 10);
+  snapshots.latest = latest;
+  const fetch = (index: number, nowMs: number) =>
+    server.onChunkAsk(N2, { kind: "chunk-ask", hash: latest.hash, index }, nowMs);
+  fetch(3, 1000);
+  fetch(7, 3000);
+  fetch(5, 3000);
+  t.same(
+    server.sentTo(N2, 3000),
+    { sentBytes: 8000, totalBytes: 10_000, bytesPerSecond: 2000 },
+    "it has resumed",
+  );
+  ask(10, 9000, latest.hash);
+  t.match(server.sentTo(N2, 15_000), { sentBytes: 8000 });
+  t.equal(server.sentTo(N2, 16_000), undefined);
+});

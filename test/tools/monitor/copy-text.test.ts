@@ -1,0 +1,35 @@
+import t from "tap";
+import { present } from "../../../src/core/base/assert.ts";
+import { copyFigures } from "../../../src/core/wire/disk-figures.ts";
+import { copyText } from "../../../src/tools/monitor/copy-text.ts";
+import { absenceOf, pollAgain } from "../../../src/tools/monitor/poll.ts";
+import { polled } from "./polled.ts";
+
+const MIB = 2 ** 20;
+
+/** n1 sends n2 a snapshot of 100 MiB. */
+async function receiver(sentBytes: number, answers: boolean) {
+  const figures = new Map(copyFigures("n2", { sentBytes, totalBytes: 100 * MIB, bytesPerSecond: 5 * MIB }));
+  const members = polled([{ measures: { figures } }, {}]);
+  const status = async ({ port }: { readonly port: number }) => {
+    const member = present(members[port - 7400], "it is a member");
+    if (member.name === "n2" && !answers) throw new Error("no answer");
+    return member.status;
+  };
+  return present((await pollAgain({ status }, members))[1], "n2 is polled");
+}
+
+t.test("a silent member that fetches a snapshot is shown with its progress", async (t) => {
+  const member = await receiver(25 * MIB, false);
+  t.equal(absenceOf(member), "copying");
+  t.equal(
+    member.copy && copyText(member.copy),
+    "is copying the data from n1 (25% of 100M, 5.0M/s, 15s left)",
+  );
+});
+
+t.test("a copy is over once all is sent and the member answers", async (t) => {
+  t.match(await receiver(25 * MIB, true), { copy: { from: "n1" } });
+  t.match(await receiver(100 * MIB, false), { copy: { from: "n1" } });
+  t.equal((await receiver(100 * MIB, true)).copy, undefined);
+});
