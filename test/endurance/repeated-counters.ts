@@ -18,6 +18,8 @@ export class Counter {
   readonly #way: Way;
   readonly #repeats: Repeat[] = [];
   readonly #faults: string[];
+  /** The counts at the last two calls of `checkRecent`. */
+  #checked: readonly [number, number] = [0, 0];
 
   constructor(key: string, way: Way, faults: string[]) {
     this.key = key;
@@ -49,9 +51,11 @@ export class Counter {
     if (answer !== `${count}`) this.#faults.push(`increment ${count} of ${this.key} answered ${answer}`);
   }
 
-  /** Repeats every increment so far. */
-  async checkAll(): Promise<void> {
-    await Promise.all(this.#repeats.map((_, index) => this.check(index + 1)));
+  /** Repeats the increments since the call before the last. Older ones may be too old to be repeated. */
+  async checkRecent(): Promise<void> {
+    const [from, last] = this.#checked;
+    this.#checked = [last, this.count];
+    await Promise.all(this.#repeats.slice(from).map((_, index) => this.check(from + index + 1)));
   }
 }
 

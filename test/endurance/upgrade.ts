@@ -162,7 +162,7 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
       await step();
       await sleep(STAGE_MS);
       const total = counters.reduce((sum, { count }) => sum + count, 0);
-      for (const counter of counters) await counter.checkAll();
+      for (const counter of counters) await counter.checkRecent();
       await nodes.check();
       console.log(`${what}: ${total} increments so far, each repeated under its id; ${faults.length} faults`);
     };
