@@ -64,6 +64,7 @@ const PROGRAMS = {
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
     door: ["bench/commands/door.ts", "kvd beside etcd, on the loads of etcd's users"],
     recovery: ["bench/commands/recovery.ts", "kvd beside etcd, when a leader fails or a member joins"],
+    size: ["bench/commands/size.ts", "kvd beside etcd, with a large store: copies, and the return of space"],
     stages: ["bench/commands/stages.ts", "the processor time of a put, by stage"],
     idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
     recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],

@@ -2,12 +2,14 @@ import { TXN_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../src/core/base/limits.ts"
 import { median } from "../cluster/cell.ts";
 import { KILL, measureOutage } from "../cluster/outage.ts";
 import { choices, commandLine, PlanError, positive, runCommand, whole } from "../command-line.ts";
-import { type Contender, etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
+import { bulkOf, type Contender, etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
 import {
   CUT_OFF,
   causesElection,
+  FAR,
   FREEZE,
   joinTime,
+  NEAR,
   outageWhileBehind,
   PAUSE_MS,
   pauseLeader,
@@ -45,8 +47,8 @@ const OUTAGES = [
 ] as const;
 
 const LINKS = [
-  ["join", { delayMs: 1 }, "2 ms"],
-  ["join-far", { delayMs: 15, loss: 0.01 }, "30 ms and 1 % loss"],
+  ["join", NEAR, "2 ms"],
+  ["join-far", FAR, "30 ms and 1 % loss"],
 ] as const;
 
 await runCommand(async () => {
@@ -159,8 +161,10 @@ async function* figuresOf(
     await contender.cluster.remove();
   }
   for (const [row, way, link] of LINKS.filter(([row]) => plan.rows.includes(row))) {
-    const joining = { megabytes: plan.joinMegabytes, way, limitMs: 1000 * plan.joinSeconds };
-    const tookMs = await onNewCluster((contender) => joinTime(contender, joining));
+    const tookMs = await onNewCluster(async (contender) => {
+      await contender.cluster.fill(bulkOf(plan.joinMegabytes));
+      return joinTime(contender, { way, limitMs: 1000 * plan.joinSeconds });
+    });
     const figure =
       tookMs === undefined ? { text: `over ${plan.joinSeconds} s`, samples: [tookMs] } : seconds([tookMs]);
     yield { row, what: `a new member with ${plan.joinMegabytes} MB, at ${link}`, ...figure };

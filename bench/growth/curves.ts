@@ -1,3 +1,4 @@
+import { openClient } from "../../src/client/open.ts";
 import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import type { Cell } from "../cluster/cell.ts";
@@ -11,7 +12,6 @@ import type { Table } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
 import { longestCollectionMs, TRACE_COLLECTIONS } from "./collections.ts";
-import { rejoin } from "./rejoin.ts";
 
 const RESTART_MS_MAX = 300_000;
 
@@ -107,7 +107,16 @@ async function measureRestart(cluster: Cluster<Kvd>): Promise<number | undefined
   const slot = await cluster.system.client.operator.watermark({ timeoutMs: RESTART_MS_MAX });
   await cluster.killServer(server);
   const startMs = performance.now();
-  return (await rejoin(cluster, server, async () => slot, RESTART_MS_MAX))
-    ? performance.now() - startMs
-    : undefined;
+  const address = cluster.system.addresses[server] as Address;
+  cluster.startServer(server);
+  const isBack = await cluster.waitFor(async () => {
+    // A client that had seen the node fail would back off, and add its own delay.
+    const client = await openClient({ endpoints: [address], keyFile: cluster.system.keyFile as string });
+    try {
+      return (await client.status(address, { timeoutMs: 100 })).applied >= slot;
+    } finally {
+      client.close();
+    }
+  }, RESTART_MS_MAX);
+  return isBack ? performance.now() - startMs : undefined;
 }

@@ -1,3 +1,4 @@
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import type { Address } from "../../src/core/base/seams.ts";
@@ -5,10 +6,11 @@ import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import { REPOSITORY } from "../systems/checkout.ts";
 import { Cluster } from "../systems/cluster.ts";
+import { startDoor } from "../systems/door.ts";
 import { etcdMetric, startEtcd } from "../systems/etcd.ts";
 import { type Certificates, type Kvd, type KvdOptions, prepareKvd } from "../systems/kvd.ts";
 import { hostOf } from "../systems/network.ts";
-import { type CommandLine, outputOf } from "../systems/processes.ts";
+import { type CommandLine, isInstalled, outputOf } from "../systems/processes.ts";
 
 /** The server that joins the three others. It has a host of its own, so its ports are free. */
 export const NEWCOMER = 3;
@@ -17,6 +19,7 @@ const NEW_METRICS = `http://${NEW_ADDRESS.host}:7401`;
 const ETCD_REVISION = "etcd_debugging_mvcc_current_revision";
 /** etcd adds no member until the others have been connected for five seconds. */
 const ADD_MS_MAX = 30_000;
+const WORK_TIMEOUT = "15m";
 
 /** Three encrypted servers of one system, with what the rows need beyond a cluster. */
 export interface Contender {
@@ -25,29 +28,71 @@ export interface Contender {
   term(): Promise<string>;
   /** Also for the newcomer. Rejects while the server does not answer. */
   revision(server: number): Promise<number>;
+  readonly dataDirectories: readonly string[];
   /** Adds a learner, and returns the command that starts it. */
   addNewcomer(): Promise<CommandLine>;
+  /** Removes the stopped learner, and its data. */
+  removeNewcomer(): Promise<void>;
+  /** Asks one server, or any. kvd needs its door for that. */
+  etcdctl(args: readonly string[], server?: number): Promise<string>;
+  /** Saves a snapshot with the system's own tool. */
+  save(file: string): Promise<unknown>;
+  restore(file: string, directory: string): Promise<unknown>;
+  /** Discards the history, and makes each server shrink its files. */
+  returnSpace(): Promise<unknown>;
 }
 
-export async function kvdContender(options: KvdOptions = {}): Promise<Contender & { cluster: Cluster<Kvd> }> {
-  const cluster = await Cluster.start(await prepareKvd(options));
-  const { client, addresses, endpoints, directory, keyFile = "" } = cluster.system;
+/** With `hasDoor`, the cluster's generator is etcd's. */
+export async function kvdContender(
+  options: KvdOptions & { readonly hasDoor?: boolean } = {},
+): Promise<Contender & { cluster: Cluster<Kvd> }> {
+  const kvd = await prepareKvd(options);
+  const cluster = await (options.hasDoor ? startDoor(kvd) : Cluster.start(kvd));
+  const { client, addresses, endpoints, directory, keyFile = "" } = kvd;
+  const access = ["--endpoints", endpoints.join(), "--key-file", keyFile, "--timeout", WORK_TIMEOUT];
+  const kvadm = (...args: string[]) =>
+    outputOf([process.execPath, join(REPOSITORY, "bin/kvadm"), ...args, ...access]);
+  const [file, data] = [join(directory, "n4.node"), join(directory, "n4")];
   // The newcomer is polled, and a lost question must not add to its time.
   const statusOf = (server: number) =>
     client.status(addresses[server] ?? NEW_ADDRESS, server === NEWCOMER ? { timeoutMs: 200 } : {});
+  const revision = async (server: number) => (await statusOf(server)).revision;
   return {
     cluster,
+    dataDirectories: addresses.map((_, server) => join(directory, `n${server + 1}`)),
     term: async () => (await client.status(addresses[await cluster.leader()] as Address)).ballot,
-    revision: async (server) => (await statusOf(server)).revision,
+    revision,
     async addNewcomer() {
-      const [file, data] = [join(directory, "n4.node"), join(directory, "n4")];
       const own = `${NEW_ADDRESS.host}:${NEW_ADDRESS.port}`;
-      const access = ["--endpoints", endpoints.join(), "--key-file", keyFile, "--timeout", `${ADD_MS_MAX}ms`];
-      await runToEnd("kvadm", ["member", "add", "n4", own, "--learner", "--file", file, ...access]);
+      await kvadm("member", "add", "n4", own, "--learner", "--file", file);
       await runToEnd("kvd", ["init", file, "--data-dir", data]);
       const flags = ["--data-dir", data, "--listen", own, "--http-listen", "off"];
       return [process.execPath, join(REPOSITORY, "bin/kvd"), "start", ...flags];
     },
+    async removeNewcomer() {
+      await kvadm("member", "remove", "n4");
+      for (const path of [file, data]) rmSync(path, { recursive: true });
+    },
+    etcdctl: etcdctlOf(cluster, present(kvd.certificates, "the nodes are encrypted")),
+    save: (to) => kvadm("snapshot", "save", to),
+    restore: (from, to) => kvadm("snapshot", "restore", from, "--single", "--data-dir", to),
+    returnSpace: async () =>
+      kvadm("compact", "--history", `${await revision(await cluster.leader())}`, "--keep", "0"),
+  };
+}
+
+function etcdctlOf({ system }: Cluster, { authority, admin }: Certificates): Contender["etcdctl"] {
+  return (args, server) => {
+    const urls = system.endpoints
+      .filter((_, at) => at === (server ?? at))
+      .map((endpoint) => `https://${endpoint}`);
+    const access = [
+      `--endpoints=${urls.join()}`,
+      `--cacert=${authority}`,
+      `--cert=${admin}`,
+      `--key=${admin}`,
+    ];
+    return outputOf(["etcdctl", ...access, `--command-timeout=${WORK_TIMEOUT}`, ...args]);
   };
 }
 
@@ -60,39 +105,48 @@ async function lendCertificates(): Promise<Certificates> {
   return present(kvd.certificates, "the nodes are encrypted");
 }
 
-export async function etcdContender(): Promise<Contender & { etcdctl(...args: string[]): Promise<string> }> {
+export async function etcdContender(): Promise<Contender> {
   lent ??= lendCertificates();
   const certificates = await lent;
   const cluster = await startEtcd(certificates);
-  const { healthUrls, endpoints, directory } = cluster.system;
-  const etcdctl = (...args: string[]) =>
-    outputOf([
-      "etcdctl",
-      `--endpoints=${endpoints.map((endpoint) => `https://${endpoint}`).join()}`,
-      ...[
-        `--cacert=${certificates.authority}`,
-        `--cert=${certificates.admin}`,
-        `--key=${certificates.admin}`,
-      ],
-      "--command-timeout=60s",
-      ...args,
-    ]);
+  const { healthUrls, directory } = cluster.system;
+  const etcdctl = etcdctlOf(cluster, certificates);
+  const header = async () => JSON.parse(await etcdctl(["get", "probe", "-w", "json"])).header;
+  const data = join(directory, "etcd-3");
+  let told = "";
   return {
     cluster,
+    dataDirectories: healthUrls.map((_, server) => join(directory, `etcd-${server}`)),
     etcdctl,
-    term: async () => `${JSON.parse(await etcdctl("get", "probe", "-w", "json")).header.raft_term}`,
+    term: async () => `${(await header()).raft_term}`,
     revision: (server) => etcdMetric(healthUrls[server] ?? NEW_METRICS, ETCD_REVISION),
+    save: async (file) => etcdctl(["snapshot", "save", file], await cluster.follower()),
+    restore: (file, to) =>
+      outputOf([
+        isInstalled("etcdutl") ? "etcdutl" : "etcdctl",
+        "snapshot",
+        "restore",
+        file,
+        `--data-dir=${to}`,
+      ]),
+    async returnSpace() {
+      await etcdctl(["compact", "--physical", `${(await header()).revision}`]);
+      await etcdctl(["defrag"]);
+    },
+    async removeNewcomer() {
+      await etcdctl(["member", "remove", `${/Member +(\w+) added/.exec(told)?.[1]}`]);
+      rmSync(data, { recursive: true });
+    },
     async addNewcomer() {
       const peerUrl = `https://${NEW_ADDRESS.host}:${NEW_ADDRESS.port}`;
-      let told = "";
       const isAdded = await cluster.waitFor(async () => {
-        told = await etcdctl("member", "add", "n3", "--learner", `--peer-urls=${peerUrl}`).catch(String);
+        told = await etcdctl(["member", "add", "n3", "--learner", `--peer-urls=${peerUrl}`]).catch(String);
         return told.includes("ETCD_INITIAL_CLUSTER=");
       }, ADD_MS_MAX);
       if (!isAdded) throw new Error(`etcd added no member: ${told}`);
       return [
         "etcd",
-        ...["--name=n3", `--data-dir=${join(directory, "etcd-3")}`, "--peer-auto-tls", "--log-level=error"],
+        ...["--name=n3", `--data-dir=${data}`, "--peer-auto-tls", "--log-level=error"],
         ...[`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
         `--initial-cluster=${/ETCD_INITIAL_CLUSTER="(.*)"/.exec(told)?.[1]}`,
         ...["--initial-cluster-state=existing", `--listen-metrics-urls=${NEW_METRICS}`, "--logger=zap"],

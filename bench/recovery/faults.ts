@@ -86,17 +86,18 @@ async function putSingly(cluster: Cluster, count: number): Promise<void> {
   }
 }
 
+export const NEAR: Way = { delayMs: 1 };
+export const FAR: Way = { delayMs: 15, loss: 0.01 };
+
 export interface Joining {
-  readonly megabytes: number;
   /** Each direction between the new member and the others. */
   readonly way: Way;
   readonly limitMs: number;
 }
 
 /** The ms from the start of a new member until it has applied all changes. Undefined if the limit passes first. */
-export async function joinTime(contender: Contender, { megabytes, way, limitMs }: Joining) {
+export async function joinTime(contender: Contender, { way, limitMs }: Joining) {
   const { cluster, revision } = contender;
-  await cluster.fill(bulkOf(megabytes));
   await settle(contender);
   const goal = await revision(await cluster.leader());
   const relay = await impairHost(NEWCOMER, way);
@@ -110,5 +111,6 @@ export async function joinTime(contender: Contender, { megabytes, way, limitMs }
     throw new Error(`the new member ended with status ${newcomer.exitCode}: ${command.join(" ")}`);
   await endChild(newcomer);
   await relay.close();
+  await contender.removeNewcomer();
   return isDone ? tookMs : undefined;
 }

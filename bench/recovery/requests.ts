@@ -105,8 +105,8 @@ export async function etcdElections({ keys }: Sizes): Promise<readonly boolean[]
   await cluster.fill({ ...DEFAULT_LOAD, valueBytes: 16, keys, fillBatchKeys: 125 });
   const elections: boolean[] = [];
   for (const send of [
-    () => etcdctl("get", "--prefix", "key:", "--keys-only"),
-    () => etcdctl("del", "--prefix", "key:"),
+    () => etcdctl(["get", "--prefix", "key:", "--keys-only"]),
+    () => etcdctl(["del", "--prefix", "key:"]),
     () => cluster.fill({ ...DEFAULT_LOAD, valueBytes: ETCD_VALUE_BYTES, keys: 8 }),
   ])
     elections.push(await causesElection(contender, send));

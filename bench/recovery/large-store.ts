@@ -1,0 +1,158 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { settle as untilIdle } from "../cluster/deferred-work.ts";
+import { deviceBytesWritten, memoryOf } from "../cluster/process-usage.ts";
+import type { BystanderResult } from "../load/etcd-users.ts";
+import { DEFAULT_LOAD } from "../load/load.ts";
+import { outputOf } from "../systems/processes.ts";
+import type { Way } from "../systems/relay.ts";
+import type { Contender } from "./contender.ts";
+import { FAR, joinTime, NEAR, settle } from "./faults.ts";
+
+export const STEPS = ["start", "save", "backup", "join", "join-far", "shrink"] as const;
+const STEP_MS_MAX = 3_600_000;
+/** About as much as 20 values of 4 KiB, and no more keys than etcd allows in a transaction. */
+const TXN_BYTES = 20 * 4096;
+const TXN_KEYS_MAX = 128;
+
+export interface Figure {
+  /** With its unit. */
+  readonly what: string;
+  /** Undefined if the step did not end in time. */
+  readonly value: number | undefined;
+}
+
+interface Size {
+  readonly keys: number;
+  readonly valueBytes: number;
+}
+
+/** Fills a cluster once, and then takes it through the steps whose cost grows with its size. */
+export class LargeStore {
+  readonly #contender: Contender;
+  readonly #size: Size;
+  #memoryMiB = 0;
+
+  constructor(contender: Contender, size: Size) {
+    this.#contender = contender;
+    this.#size = size;
+  }
+
+  async *measure(chosen: readonly (typeof STEPS)[number][]): AsyncIterable<Figure> {
+    const { cluster } = this.#contender;
+    const fillBatchKeys = Math.min(TXN_KEYS_MAX, Math.ceil(TXN_BYTES / this.#size.valueBytes));
+    const value = await seconds(() => cluster.fill({ ...DEFAULT_LOAD, ...this.#size, fillBatchKeys }));
+    yield { what: "fill in transactions, s", value };
+    await this.#rest();
+    yield { what: "disk then, MiB", value: await this.#diskMiB() };
+    const steps = {
+      start: () => this.#start(),
+      save: () => this.#save(),
+      backup: () => this.#backUp(),
+      join: () => this.#join("a new member at 2 ms", NEAR),
+      "join-far": () => this.#join("a new member at 30 ms and 1 % loss", FAR),
+      shrink: () => this.#shrink(),
+    };
+    for (const step of STEPS.filter((one) => chosen.includes(one))) {
+      yield* steps[step]();
+      await this.#rest();
+    }
+    yield { what: "most memory after a step, without mapped files, MiB", value: this.#memoryMiB };
+  }
+
+  async *#start(): AsyncIterable<Figure> {
+    const { cluster, revision } = this.#contender;
+    const follower = await cluster.follower();
+    const goal = await revision(follower);
+    await cluster.killServer(follower);
+    const value = await seconds(() => {
+      cluster.startServer(follower);
+      return cluster.waitFor(async () => (await revision(follower)) >= goal, STEP_MS_MAX);
+    });
+    yield { what: "start of a killed follower, s", value };
+  }
+
+  async *#save(): AsyncIterable<Figure> {
+    const { cluster, etcdctl } = this.#contender;
+    const [file, server] = [join(cluster.system.directory, "saved.db"), await cluster.follower()];
+    yield* this.#besideClient("etcdctl snapshot save", () => etcdctl(["snapshot", "save", file], server));
+    rmSync(file);
+  }
+
+  async *#backUp(): AsyncIterable<Figure> {
+    const { cluster, save, restore } = this.#contender;
+    const [file, directory] = [
+      join(cluster.system.directory, "saved.snap"),
+      join(cluster.system.directory, "restored"),
+    ];
+    yield* this.#besideClient("a snapshot in the system's own format", () => save(file));
+    yield { what: "its restore, s", value: await seconds(() => restore(file, directory)) };
+    for (const path of [file, directory]) rmSync(path, { recursive: true });
+  }
+
+  /** The bytes are those of the whole device, so no client runs meanwhile. */
+  async *#join(what: string, way: Way): AsyncIterable<Figure> {
+    const { directory } = this.#contender.cluster.system;
+    const before = deviceBytesWritten(directory);
+    const tookMs = await joinTime(this.#contender, { way, limitMs: STEP_MS_MAX });
+    yield { what: `${what}, s`, value: tookMs && tookMs / 1000 };
+    await this.#rest();
+    const dataBytes = this.#size.keys * this.#size.valueBytes;
+    yield {
+      what: `${what}: bytes written, to the data`,
+      value: (deviceBytesWritten(directory) - before) / dataBytes,
+    };
+  }
+
+  async *#shrink(): AsyncIterable<Figure> {
+    const { etcdctl, returnSpace } = this.#contender;
+    const { keys, valueBytes } = this.#size;
+    // The keys of `load/etcd-generator.go`.
+    const keyAt = (index: number) =>
+      `key:${valueBytes.toString(36).padStart(4, "0")}${`${index}`.padStart(8, "0")}`;
+    yield* this.#besideClient("delete nine tenths", () =>
+      etcdctl(["del", keyAt(0), keyAt(Math.floor(0.9 * keys))]),
+    );
+    yield* this.#besideClient("compact, and return the space", returnSpace);
+    yield { what: "disk after that, MiB", value: await this.#diskMiB() };
+  }
+
+  /** Meanwhile another client renews leases, and makes single calls at each server in turn. */
+  async *#besideClient(what: string, step: () => Promise<unknown>): AsyncIterable<Figure> {
+    const { generator, system } = this.#contender.cluster;
+    generator.send("bystand", { endpoints: system.endpoints.join() });
+    await generator.read();
+    const value = await seconds(step);
+    generator.mark();
+    const { max, errors, leadersChanged } = JSON.parse(await generator.read()) as BystanderResult;
+    yield { what: `${what}, s`, value };
+    yield { what: `${what}: longest wait of another call, ms`, value: max };
+    yield { what: `${what}: failed calls and elections`, value: errors + leadersChanged };
+  }
+
+  async #rest(): Promise<void> {
+    const { cluster } = this.#contender;
+    for (const server of cluster.system.servers.keys()) {
+      const mib = cluster.pidsOf(server).reduce((sum, pid) => sum + memoryOf(pid).anonymousMiB, 0);
+      this.#memoryMiB = Math.max(this.#memoryMiB, mib);
+    }
+    await settle(this.#contender);
+    await untilIdle(cluster, true);
+  }
+
+  async #diskMiB(): Promise<number> {
+    const lines = await outputOf([
+      "du",
+      "--summarize",
+      "--block-size=1M",
+      ...this.#contender.dataDirectories,
+    ]);
+    return Math.max(...lines.split("\n").map((line) => Number.parseInt(line, 10)));
+  }
+}
+
+async function seconds(step: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await step();
+  return (performance.now() - startMs) / 1000;
+}
