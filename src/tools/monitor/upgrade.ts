@@ -1,5 +1,4 @@
 import {
-  CLUSTER_0_2,
   CLUSTER_AUTOMATIC_MAX,
   type ClusterVersion,
   laterVersion,
@@ -13,7 +12,8 @@ export interface Upgrade {
   /** The names of the members that answer, by release, the oldest release first. */
   readonly releases: ReadonlyMap<string, readonly string[]>;
   readonly silent: readonly string[];
-  readonly clusterVersion: ClusterVersion;
+  /** Undefined if no member tells it, or if a member runs a later release than this program. */
+  readonly clusterVersion: ClusterVersion | undefined;
   /** The latest release that a member runs. */
   readonly newest: string;
   /** The release to which an upgraded node can return. Undefined if no member is ahead of the cluster's rules. */
@@ -28,20 +28,17 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const versions = [...new Set(answers.map(({ version }) => version))].sort(compareNames);
   const namesAt = (release: string): readonly string[] =>
     answers.filter(({ version }) => version === release).map(({ name }) => name);
-  const clusterVersion = answers.reduce<ClusterVersion>(
-    (latest, one) => laterVersion(latest, one.clusterVersion),
-    CLUSTER_0_2,
-  );
-  const newest = versions.at(-1) ?? releaseOf(clusterVersion);
+  const told = answers.flatMap(({ clusterVersion }) => clusterVersion ?? []);
+  const newest = versions.at(-1) ?? VERSION;
   // A start converts the directory of an earlier release, whatever rules the cluster follows.
-  const oldest = releaseOf(laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX));
+  const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
   const isBeyondThisRelease = hasLaterRules(newest, VERSION);
   return {
     releases: new Map(versions.map((version) => [version, namesAt(version)])),
     silent: members.filter(({ status }) => status === undefined).map(({ name }) => name),
-    clusterVersion,
+    clusterVersion: isBeyondThisRelease || told.length === 0 ? undefined : told.reduce(laterVersion),
     newest,
-    wayBack: !isBeyondThisRelease && hasLaterRules(newest, oldest) ? oldest : undefined,
+    wayBack: answers.length > 0 && !isBeyondThisRelease && hasLaterRules(newest, oldest) ? oldest : undefined,
     isBeyondThisRelease,
   };
 }
@@ -64,12 +61,11 @@ export function wayBackText({ wayBack, newest, isBeyondThisRelease }: Upgrade): 
     : `any node can go back to ${wayBack} until you run kvadm upgrade finish`;
 }
 
-export function jsonUpgrade(upgrade: Upgrade): Readonly<Record<string, unknown>> {
-  const { releases, silent, clusterVersion, wayBack, isBeyondThisRelease } = upgrade;
+export function jsonUpgrade({ releases, silent, clusterVersion, wayBack }: Upgrade): Readonly<Record<string, unknown>> {
   return {
     releases: Object.fromEntries(releases),
     silent,
-    cluster_version: isBeyondThisRelease ? null : releaseOf(clusterVersion),
+    cluster_version: clusterVersion === undefined ? null : releaseOf(clusterVersion),
     can_go_back_to: wayBack ?? null,
   };
 }

@@ -53,15 +53,15 @@ export const upgradeCommand: Command = {
 
 function statusResult(members: readonly PolledMember[]): Result {
   const upgrade = upgradeOf(members);
-  const { silent, clusterVersion, wayBack, isBeyondThisRelease } = upgrade;
-  const rules = isBeyondThisRelease ? "unknown" : releaseOf(clusterVersion);
+  const { silent, clusterVersion, wayBack } = upgrade;
+  const rules = clusterVersion === undefined ? "unknown" : releaseOf(clusterVersion);
   const obstacle = obstacleOf(upgrade);
   const rows: [string, string][] = [
     [
       "releases",
       releasesText(upgrade) + (silent.length === 0 ? "" : `; no answer from ${silent.join(", ")}`),
     ],
-    ["cluster version", rules],
+    ["cluster", `version ${rules}`],
     ["way back", wayBackText(upgrade)],
   ];
   if (wayBack !== undefined) rows.push(["next step", obstacle ?? "kvadm upgrade finish"]);
@@ -92,7 +92,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
     json: { cluster_version: RELEASE, dry_run: isDry, changed: isChanged, enables: ENABLED },
     text,
   });
-  if (upgrade.clusterVersion === CLUSTER_LATEST && !upgrade.isBeyondThisRelease)
+  if (upgrade.clusterVersion === CLUSTER_LATEST)
     return result(false, `the upgrade to ${RELEASE} is finished already\n`);
   const obstacle = obstacleOf(upgrade);
   if (obstacle !== undefined) {
