@@ -51,7 +51,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     seed: 42,
     run: "swarm",
     about: "a request is repeated across the rise of the cluster version that binds it to its principal",
-    reaches: ["situation:repeat-across-upgrade"],
+    reaches: ["situation:repeat-across-upgrade", "situation:upgrade-finished"],
     needs: ({ upgradeAtMs }) => upgradeAtMs > 0,
   },
   {

@@ -33,6 +33,7 @@ const READS = ["stale", "past", "past-range", "history", "forgotten", "ahead"];
 const SITUATIONS = [
   "repeat-under-its-id",
   "repeat-across-upgrade",
+  "upgrade-finished",
   "told-not-applied",
   "borrowed-id-same-command",
   "borrowed-id-other-command",

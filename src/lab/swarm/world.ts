@@ -32,6 +32,8 @@ const POLL_MS = 10;
 /** The leader's leases that an operator sets, and the longest time until the next change. */
 const LEADER_LEASES_MS = [0, 150, 250, 250, 250, 300] as const;
 const LEASE_STAYS_MS_MAX = 8000;
+/** The longest time until the operator tries to finish an upgrade. */
+const UNFINISHED_MS_MAX = 15_000;
 
 /** How long the clients work between two silences. */
 const BUSY_MS = [5000, 20_000] as const;
@@ -210,6 +212,15 @@ export class SwarmWorld {
       member.kill();
       member.start();
     }
+    this.#finishUpgrade();
+  }
+
+  /** The leader refuses while a member is away, so the operator tries again and again. */
+  #finishUpgrade(): void {
+    this.#unlessHealed(this.random.between(1000, UNFINISHED_MS_MAX), () => {
+      if (!this.clients.isSilent) this.clients.finishUpgrade();
+      this.#finishUpgrade();
+    });
   }
 
   /**

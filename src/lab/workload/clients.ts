@@ -131,6 +131,10 @@ export class Clients {
     this.#operate("lease", `${leaseMs} ms`, (session) => session.setLease(leaseMs));
   }
 
+  finishUpgrade(): void {
+    this.#operate("finish", "the upgrade", (session) => session.finishUpgrade());
+  }
+
   stand({ name, address }: { readonly name: string; readonly address: Address }): void {
     this.#operate("stand", name, (session) => session.stand(address));
   }

@@ -198,6 +198,14 @@ export class Session {
     if (refusal === undefined) context.count("operation:configure");
   }
 
+  async finishUpgrade(): Promise<void> {
+    const { client, context } = this.#program;
+    const refusal = await this.#program
+      .call(client.operator.finishUpgrade())
+      .then(() => undefined, asRefusal);
+    if (refusal === undefined) context.count("situation:upgrade-finished");
+  }
+
   async stand(at: Address): Promise<void> {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
   }
