@@ -4,6 +4,8 @@ import protobuf from "protobufjs";
 import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
 import { ROLES } from "../../src/core/kv/access/principal.ts";
 import { AUDIT_KINDS } from "../../src/core/kv/audit/entry.ts";
+import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
+import { encodeEvents } from "../../src/core/kv/history/event-layout.ts";
 import { OPERATIONS } from "../../src/core/kv/operations/all.ts";
 import { decodeBatch } from "../../src/core/wire/commands/command-codec.ts";
 import { LoneReplica } from "../../src/lab/shards/lone-replica.ts";
@@ -53,10 +55,17 @@ export function storedDigests(batches: readonly string[]): readonly string[] {
     if (typeof batch === "string") return batch;
     const { effects } = replica.apply(batch);
     const rows = new Map<string, string>();
+    const changes: ChangeRecord[] = [];
     for (const row of effects.rows) {
-      const { table, key, value } = stateOperation(crypto, HOME_GROUP, row);
-      rows.set(`${table} ${Buffer.from(key).toString("hex")}`, Buffer.from(value ?? []).toString("hex"));
+      if (row.table === "events") changes.push(...row.events);
+      else {
+        const { table, key, value } = stateOperation(crypto, HOME_GROUP, row);
+        rows.set(`${table} ${Buffer.from(key).toString("hex")}`, Buffer.from(value ?? []).toString("hex"));
+      }
     }
+    // 0.5.0 reads this one field of a delete too, and ignores it.
+    for (const [at, { effectiveRevision: _, ...change }] of changes.entries())
+      rows.set(`change ${at}`, Buffer.from(encodeEvents([change])).toString("hex"));
     const mark = encodeStateMark({
       watermark: slot(effects.slot + 1),
       digest: 0,
