@@ -81,7 +81,9 @@ export class Machine {
 
   /** Types a command line at a terminal, in the directory with the packages, and answers yes if it asks. */
   type(line: string | undefined): Promise<string> {
-    const typing = 'cd /mnt && echo y | script --quiet --return --command "$1" /dev/null';
+    // apt discards what was typed before its question.
+    const typing =
+      'cd /mnt && while sleep 1; do echo y; done | script --quiet --return --command "$1" /dev/null';
     return this.run("bash", "-c", typing, "bash", present(line, "the manual has the command"));
   }
 

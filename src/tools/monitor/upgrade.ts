@@ -61,7 +61,12 @@ export function wayBackText({ wayBack, newest, isBeyondThisRelease }: Upgrade): 
     : `any node can go back to ${wayBack} until you run kvadm upgrade finish`;
 }
 
-export function jsonUpgrade({ releases, silent, clusterVersion, wayBack }: Upgrade): Readonly<Record<string, unknown>> {
+export function jsonUpgrade({
+  releases,
+  silent,
+  clusterVersion,
+  wayBack,
+}: Upgrade): Readonly<Record<string, unknown>> {
   return {
     releases: Object.fromEntries(releases),
     silent,
