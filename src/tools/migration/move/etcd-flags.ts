@@ -28,6 +28,8 @@ export interface Configuration {
   readonly unclear: readonly string[];
   /** When its files last changed, or when the process was read; in ms since 1970. */
   readonly timeMs: number;
+  /** An environment file may have only some of the flags. */
+  readonly isPartial?: boolean;
   /** The unit of systemd that runs etcd, if that is known. */
   readonly unit?: string | undefined;
 }

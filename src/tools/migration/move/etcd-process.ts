@@ -51,7 +51,9 @@ export function processOfMember(id: string | undefined): EtcdProcess | undefined
 export async function observe(pid: string): Promise<Observed> {
   try {
     const found = etcdAt(pid);
-    if (found !== undefined) return await observed(pid, found);
+    const seen = found && (await observed(pid, found));
+    // What it showed while it was closing its files would be wrong.
+    if (seen !== undefined && etcdAt(pid) !== undefined) return seen;
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     if (code === "EACCES")
@@ -126,8 +128,9 @@ function etcdAt(pid: string): EtcdProcess | undefined {
   const identity = identify(Number(pid));
   if (identity === undefined || !basename(wordsIn(pid, "cmdline")[0] ?? "").startsWith("etcd"))
     return undefined;
-  const [segment] = openFiles(pid).find(([, path]) => path.endsWith(".wal")) ?? [];
-  if (segment === undefined) return undefined;
+  const files = openFiles(pid);
+  const [segment] = files.find(([, path]) => path.endsWith(".wal")) ?? [];
+  if (segment === undefined || !files.some(([, path]) => path.endsWith(DATABASE))) return undefined;
   const hasOwnNetwork = readlinkSync(`/proc/${pid}/ns/net`) !== readlinkSync("/proc/self/ns/net");
   return { identity, hasOwnNetwork, ...ownerOfSegment(segment) };
 }
@@ -142,6 +145,8 @@ function openFiles(pid: string): readonly (readonly [descriptor: string, path: s
 /** Finds the file that the process has at `path`, and that this one reaches at `readable`, among the host's mounts. */
 function onHost(pid: string, path: string, readable: string): string | undefined {
   if (!existsSync(readable) || isSameFile(path, readable)) return path;
+  const belowRoot = join(readlinkSync(`/proc/${pid}/root`), path);
+  if (isSameFile(belowRoot, readable)) return belowRoot;
   const inner = mountsOf(pid).findLast(({ point }) => isWithin(path, point));
   // A container's own files vanish with it, and so do the volumes that the kubelet makes.
   if (inner === undefined || inner.point === "/") return undefined;

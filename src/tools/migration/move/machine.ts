@@ -263,3 +263,19 @@ export function withAdvice(error: unknown, advice: string): unknown {
 export function unsafe(code: string, message: string): ProgramError {
   return new ProgramError(message, { reason: "unsafe", code });
 }
+
+/** Throws a ProgramError that lists the differences from etcd. The operator may accept each one that has a name. */
+export function demandNone(
+  differences: readonly { readonly name: string | undefined; readonly text: string }[],
+  { directory }: Plan,
+): void {
+  if (differences.length === 0) return;
+  const names = [...new Set(differences.flatMap(({ name }) => name ?? []))];
+  const accepting =
+    names.length === 0 ? "" : `, or accept the difference with kvadm move run ${directory} --ignore ${names}`;
+  const lines = [
+    ...differences.map(({ text }) => `blocking: ${text}`),
+    `nothing was changed; mend that${accepting}`,
+  ];
+  throw new ProgramError(lines.join("\n"), { reason: "refused", code: "blocked" });
+}

@@ -30,6 +30,7 @@ import { type Journal, type Move, namesIn, type Origin, timeStamp, unsafe } from
 import { databasePath, isStopped, lockDatabase } from "./member-file.ts";
 import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf } from "./serving.ts";
+import { propertiesOf } from "./systemd.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
 import { isEverywhere } from "./verdicts.ts";
 
@@ -68,6 +69,8 @@ export async function prepare(
   const directory = machine.dataDirectory();
   if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
     throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
+  if (machine.services.isConfined && directory !== machine.services.dataDirectory)
+    await demandWritable(directory);
   lockDatabase(member)?.();
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
   const { bavail, bsize } = statfsSync(nearestDirectory(directory));
@@ -78,13 +81,28 @@ export async function prepare(
   const tls = await tlsSetupOf(settingsHere(member), machine.services);
   const isAlone = plan.members.every((one) => one.name === member.name || !sharesLoopback(one, member));
   const settingsBefore = begun === undefined ? machine.settingsText() : begun.settingsBefore;
+  // That one is only a permission: a member whose etcd has TLS keeps it.
+  const { "etcd.plain_http": _, ...common } = plan.settings;
   const settings = machine.settingsWith(settingsBefore, {
     ...(plan.is_encrypted ? { security: "encrypted", backup_key: backupKey } : { security: "plain" }),
     ...(!isAlone && { "http.listen": "off" }),
-    ...plan.settings,
+    ...common,
     ...tls.settings,
   });
   return { member, node, tls, settings, settingsBefore, config: machine.configOf(settings) };
+}
+
+/** A rehearsal runs outside the unit's sandbox, so it would not notice this. */
+async function demandWritable(directory: string): Promise<void> {
+  const property = await propertiesOf("kvd.service");
+  const listed = (name: string) => property(name).flatMap((paths) => paths.split(" "));
+  const folders = [
+    ...listed("StateDirectory").map((name) => join("/var/lib", name)),
+    ...listed("ReadWritePaths"),
+  ];
+  if (folders.some((folder) => join(directory, "/").startsWith(join(folder.replace(/^[-+]+/, ""), "/"))))
+    return;
+  throw localError("file", `kvd.service may not write to '${directory}': add a drop-in with ReadWritePaths=`);
 }
 
 /** Leaves out an advertised address that the node finds by itself, so that it follows a change of the node's address. */

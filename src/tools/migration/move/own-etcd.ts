@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { join } from "node:path";
 import { z } from "zod";
-import { localError, ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import { readText } from "../../../system/files/text-file.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { stateOf } from "../../dev/process-identity.ts";
@@ -13,7 +13,7 @@ import { setupOf } from "./member-setup.ts";
 import { PLAN, type Plan, type PlannedMember } from "./plan-file.ts";
 import { readSaved } from "./saved-start.ts";
 import { USUAL_UNIT } from "./systemd.ts";
-import { isSecret, verdictsOf } from "./verdicts.ts";
+import { isSecret, type Verdict, verdictsOf } from "./verdicts.ts";
 
 // A machine learns its member's flags from the running process, and keeps a record of them in the plan's directory. After
 // the stop it goes by that record. A file counts only if there is no record, or if it has changed since: etcd may then
@@ -24,8 +24,10 @@ export interface OwnEtcd {
   /** Undefined unless etcd runs. */
   readonly running: Observed | undefined;
   readonly unit: string | undefined;
-  /** What kvd cannot carry over, or does not understand, each with its remedy. */
-  readonly blocking: readonly string[];
+  /** As in `Configuration`. */
+  readonly unclear: readonly string[];
+  /** The flags that kvd cannot carry over. */
+  readonly blocking: readonly Verdict[];
 }
 
 type Search = Pick<Move, "etcdConfig"> & {
@@ -42,6 +44,8 @@ const RECORD = z.object({
   process: z.object({ pid: z.number(), startTicks: z.number() }),
   timeMs: z.number(),
   unit: z.string().optional(),
+  /** What the operator gave up then. */
+  ignored: z.array(z.string()).default([]),
   given: pairs,
   flags: pairs,
 });
@@ -65,28 +69,36 @@ export function confirmed(running: Observed, named: Configuration): Observed {
   };
 }
 
-export function unclearLines({ source, unclear }: Configuration): readonly string[] {
-  const remedy = /^\d+$/.test(source) ? "mend that" : "name no file, so that kvd reads the running etcd";
-  return unclear.map((line) => `blocking: ${line}; ${remedy}`);
+export function unclearError({ unclear }: OwnEtcd): Error {
+  const advice = "nothing was changed; let kvd read the running etcd, or name a file with plain lines";
+  const message = [...unclear.map((line) => `blocking: ${line}`), advice].join("\n");
+  return hinted("etcdConfig", new ProgramError(message, { reason: "refused", code: "blocked" }));
 }
 
 export const recordName = ({ name }: PlannedMember): string => `${name}.etcd.json`;
 
-export function formatRecord({ process, timeMs, unit, given, flags }: Observed): string {
+export function formatRecord(
+  { process, timeMs, unit, given, flags }: Observed,
+  ignored: readonly string[],
+): string {
   const [one, other] = [given, flags].map((all) => [...all].filter(([flag]) => !isSecret(flag)));
-  return `${JSON.stringify({ process: process.identity, timeMs, unit, given: one, flags: other })}\n`;
+  return `${JSON.stringify({ process: process.identity, timeMs, unit, ignored, given: one, flags: other })}\n`;
 }
 
-/** Rejects with a ProgramError. */
-export async function keepRecord({ directory }: Plan, { member, running }: OwnEtcd): Promise<void> {
-  if (running !== undefined)
-    await WholeFile.save(join(directory, recordName(member)), Buffer.from(formatRecord(running)), true);
+export async function keepRecord({ plan, job }: Move, { member, running }: OwnEtcd): Promise<void> {
+  if (running === undefined) return;
+  const text = formatRecord(running, plan.ignored_flags);
+  await WholeFile.save(join(plan.directory, recordName(member)), Buffer.from(text), true).catch(
+    (error: Error) =>
+      job.onNote(`once etcd has stopped, its flags must come from its files: ${error.message}`),
+  );
 }
 
 /** Replaces what the plan says of a member by what this machine shows. Rejects with a ProgramError. */
 export async function ownEtcd(search: Search, planned: PlannedMember, purpose: Purpose): Promise<OwnEtcd> {
-  const { plan, etcdConfig } = search;
-  const record = await readRecord(join(plan.directory, recordName(planned)));
+  const { etcdConfig } = search;
+  const record = await readRecord(join(search.plan.directory, recordName(planned)));
+  const plan = { ...search.plan, ignored_flags: [...search.plan.ignored_flags, ...(record?.ignored ?? [])] };
   const named = etcdConfig === undefined ? undefined : await readSource(etcdConfig);
   const owner = (named && ownerOf(named, search, planned)) ?? planned;
   if (owner.etcd_name !== planned.etcd_name)
@@ -95,14 +107,12 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
       `'${etcdConfig}' is the configuration of ${owner.etcd_name}: name that of ${planned.etcd_name}`,
     );
   const saved = named ?? (await savedOf(search, planned, record));
-  const stopped = newer(saved, record, { isNamed: named !== undefined, purpose, plan });
+  const isNews = saved !== undefined && (named !== undefined || saved.timeMs > (record?.timeMs ?? -1));
+  const stopped = isNews ? updated(saved, record, purpose) : record;
   const memberWith = (own: Configuration | undefined): PlannedMember => {
     if (own === undefined) return planned;
     const { wal_dir: _, ...rest } = planned;
-    const flags = new Map([
-      ...(planned.is_assumed ? [] : [["data-dir", planned.data_dir] as const]),
-      ...own.flags,
-    ]);
+    const flags = new Map([["data-dir", planned.data_dir], ...own.flags]);
     return { ...rest, ...setupOf(flags, verdictsOf(own, plan)), is_assumed: false };
   };
   let running = named !== undefined && isObserved(named) ? named : undefined;
@@ -115,37 +125,26 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
     running = found && named ? confirmed(found, named) : found;
   }
   const own = running ?? stopped;
-  const flags = (own === undefined ? [] : verdictsOf(own, plan)).flatMap(({ flag, verdict, note }) =>
-    verdict === "blocking"
-      ? `blocking: --${flag} of ${own?.source}: ${note}; or accept the difference with kvadm move run ${plan.directory} --ignore ${flag}`
-      : [],
-  );
-  const blocking = [...(own === undefined ? [] : unclearLines(own)), ...flags];
-  return { member: memberWith(own), running, unit: own?.unit ?? record?.unit ?? plan.unit, blocking };
+  return {
+    member: memberWith(own),
+    running,
+    unit: own?.unit ?? record?.unit ?? plan.unit,
+    unclear: own?.unclear ?? [],
+    blocking: own === undefined ? [] : verdictsOf(own, plan).filter(({ verdict }) => verdict === "blocking"),
+  };
 }
 
 /**
- * A file may show only a part of the flags. So on the way to kvd it adds to the record, and no check of clients is lost. On
- * the way back it replaces the record, so that no check is taken for granted.
+ * The record knows where an unchanged path lies on the host. On the way to kvd it also fills in a partial file, so that no
+ * check of clients is lost. On the way back it does not, so that none is taken for granted.
  */
-function newer(
-  saved: Configuration | undefined,
-  record: EtcdRecord | undefined,
-  {
-    isNamed,
-    purpose,
-    plan,
-  }: { readonly isNamed: boolean; readonly purpose: Purpose; readonly plan: Search["plan"] },
-): Configuration | undefined {
-  if (saved === undefined || record === undefined) return saved ?? record;
-  if (!isNamed && saved.timeMs < record.timeMs) return record;
-  if (purpose === "back to etcd") return saved;
-  const changed = differing(saved, record).filter(([flag]) => !plan.ignored_flags.includes(flag));
-  const flags = new Map([
-    ...record.flags,
-    ...changed.map(([flag, value]) => [flag, saved.flags.get(flag) ?? value] as const),
-  ]);
-  return { ...saved, flags };
+function updated(saved: Configuration, record: EtcdRecord | undefined, purpose: Purpose): Configuration {
+  if (record === undefined) return saved;
+  const isKept = ([flag]: readonly [string, string]): boolean =>
+    saved.given.has(flag)
+      ? saved.given.get(flag) === record.given.get(flag)
+      : flag === "data-dir" || (saved.isPartial === true && purpose !== "back to etcd");
+  return { ...saved, flags: new Map([...saved.flags, ...[...record.flags].filter(isKept)]) };
 }
 
 function differing(saved: Configuration, real: Configuration): readonly (readonly [string, string])[] {
@@ -158,13 +157,9 @@ async function savedOf(
   member: PlannedMember,
   record: EtcdRecord | undefined,
 ): Promise<Configuration | undefined> {
-  const { source, unit = USUAL_UNIT } = search.plan;
+  const { source = "", unit = USUAL_UNIT } = search.plan;
   // A manifest has been moved up, out of the kubelet's sight.
-  const paths = [
-    record?.flags.get("config-file"),
-    source,
-    source && join(dirname(source), "..", basename(source)),
-  ];
+  const paths = [record?.flags.get("config-file"), source, source.replace(/\/manifests(?=\/[^/]*$)/, "")];
   const ofUnit = await readSaved(record?.unit ?? unit).catch(unlessProgramError);
   const isOwnUnit = ofUnit !== undefined && (record?.unit !== undefined || hasPeerUrl(ofUnit, member));
   if (isOwnUnit && ofUnit.unclear.length === 0) return ofUnit;

@@ -17,7 +17,7 @@ import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-proce
 import { type Login, loginOf, sourceOf } from "./live-etcd.ts";
 import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
-import { confirmed, formatRecord, readSource, recordName, unclearLines } from "./own-etcd.ts";
+import { confirmed, formatRecord, readSource, recordName } from "./own-etcd.ts";
 import {
   clusterFiles,
   endpointOf,
@@ -95,7 +95,13 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
   });
   const sources = request.sources.length > 0 ? request.sources : await usualSources();
   let configurations = (await Promise.all(sources.map(readSource))).map((named) => judge(named));
-  const unclear = () => configurations.flatMap(({ own }) => unclearLines(own));
+  const unclear = () =>
+    configurations.flatMap(({ named, own }) =>
+      own.unclear.map(
+        (line) =>
+          `blocking: ${line}${isObserved(named) ? "" : "; name no file, so that kvd reads the running etcd"}`,
+      ),
+    );
   const blocked = (problems: SiteReport["problems"], etcd?: LiveEtcd): SiteReport => ({
     configurations,
     etcd,
@@ -137,17 +143,18 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     verdicts.some(({ verdict }) => verdict === "blocking"),
   );
   if (isBlocked || problems.length > 0) return { ...blocked(problems, etcd), members };
-  const isPlain = members.every(({ settings }) => settings["tls.cert"] === undefined);
   const known = {
     ...(await placeOf(present(configurations[0], "there is a source"))),
     ignored_flags: [...request.choices.ignored_flags],
-    settings: { ...settingsOfVersion(etcd.version), ...(isPlain && request.choices.settings) },
+    settings: { ...settingsOfVersion(etcd.version), ...request.choices.settings },
     members,
     is_encrypted: !isOpen,
   };
   const records = configurations.flatMap(({ own }, index) => {
     const member = members.find(({ peer_url }) => peer_url === owners[index]?.peerURLs[0]);
-    return member !== undefined && isObserved(own) ? [[recordName(member), formatRecord(own)] as const] : [];
+    return member !== undefined && isObserved(own)
+      ? [[recordName(member), formatRecord(own, [])] as const]
+      : [];
   });
   return { configurations, etcd, members, problems, files: new Map([...filesOf(known, etcd), ...records]) };
 }

@@ -15,7 +15,7 @@ import { type EtcdFile, openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-f
 import { entriesAbove } from "../snapshot/etcd-log.ts";
 import type { EtcdFlags } from "./etcd-flags.ts";
 import { loginOf, sourceOf } from "./live-etcd.ts";
-import { inTemporary, Machine, type Move } from "./machine.ts";
+import { demandNone, inTemporary, Machine, type Move } from "./machine.ts";
 import { databasePath, demandPlanned, isStopped, logPath, raftIndexOf } from "./member-file.ts";
 import { flagsOf } from "./member-setup.ts";
 import { createNode, listenersOf, naming, type Prepared, prepare } from "./node-setup.ts";
@@ -81,7 +81,12 @@ export async function rehearse(
         const asked = keys.filter(({ length }) => length > 0).slice(0, ROLE_KEYS_MAX);
         differences.push(...closed, ...(await differencesOf(ports, callers, asked, job)));
       }
-      demandNone(differences, move);
+      const isAccepted = ({ name }: Difference) => plan.ignored_flags.includes(name);
+      for (const { text } of differences.filter(isAccepted)) job.onNote(text);
+      demandNone(
+        differences.filter((one) => !isAccepted(one)),
+        plan,
+      );
       return { pauseMs, callers: callers.length };
     } finally {
       await trial.machine.services.stopNode();
@@ -208,14 +213,4 @@ async function unreached(call: RollCall, { job }: Move): Promise<Difference[]> {
     name: "udp",
     text: `no datagram comes back from ${name} at ${endpoint}: open that UDP port in the firewalls, and rehearse on both machines at once`,
   }));
-}
-
-function demandNone(differences: readonly Difference[], { plan, job }: Move): void {
-  const blocking = differences.filter(({ name }) => !plan.ignored_flags.includes(name));
-  for (const one of differences) if (!blocking.includes(one)) job.onNote(one.text);
-  if (blocking.length === 0) return;
-  const names = new Set(blocking.map(({ name }) => name));
-  const advice = `nothing was changed; mend that, or accept the difference with kvadm move run ${plan.directory} --ignore ${[...names]}`;
-  const message = [...blocking.map(({ text }) => `blocking: ${text}`), advice].join("\n");
-  throw new ProgramError(message, { reason: "refused", code: "blocked" });
 }

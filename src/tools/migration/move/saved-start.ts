@@ -80,7 +80,8 @@ async function configurationIn(path: string, reading: Reading): Promise<Configur
     if (/(?:^|\s)--?[a-z]/.test(value) && !ARGUMENTS.includes(name))
       reading.doubt(`kvd cannot tell whether etcd gets ${name}`);
   const line = ["etcd", ...ARGUMENTS.flatMap((name) => (variables.has(name) ? `$${name}` : []))].join(" ");
-  return reading.ofStart({ words: etcdWords(wordsOf(line, variables), reading), variables, hostPath });
+  const words = etcdWords(wordsOf(line, variables), reading);
+  return { ...(await reading.ofStart({ words, variables, hostPath })), isPartial: true };
 }
 
 async function ofUnit(path: string, reading: Reading): Promise<Configuration> {
@@ -113,10 +114,9 @@ async function ofUnit(path: string, reading: Reading): Promise<Configuration> {
   const withUnset = new Map([...ARGUMENTS.map((name) => [name, ""] as const), ...variables]);
   const words = etcdWords(wordsOf(script, withUnset), reading);
   const directory = property("WorkingDirectory")[0]?.replace(/^[!-]/, "") ?? "/";
-  return {
-    ...(await reading.ofStart({ words, variables, hostPath: (named) => resolve(directory, named) })),
-    unit,
-  };
+  const read = await reading.ofStart({ words, variables, hostPath: (named) => resolve(directory, named) });
+  const usual = resolve(directory, `${read.flags.get("name") ?? "default"}.etcd`);
+  return { ...read, flags: new Map([["data-dir", usual], ...read.flags]), unit };
 }
 
 function podStart(path: string, content: unknown, reading: Reading): Start {

@@ -36,6 +36,8 @@ export interface Services {
   readonly backupKey: string;
   /** The user and group of the node, unless it runs as this user. */
   readonly owner: string | undefined;
+  /** Whether the node runs in the sandbox of kvd.service. */
+  readonly isConfined: boolean;
   /** How to see the node's log. */
   readonly logAdvice: string;
   /** Rejects unless the node can be set up here. */
@@ -77,6 +79,7 @@ export function packagedServices(): Services {
     backupDirectory: "/var/backups/kvd",
     backupKey: "/var/lib/kvd-backup/key",
     owner: "kvd:kvd",
+    isConfined: true,
     logAdvice: "see journalctl -u kvd",
     async demandUsable() {
       const advice = "install kvd's package and run this as root";
@@ -148,6 +151,7 @@ export function directoryServices(given: string, owner?: string): Services {
     backupDirectory: at("backup"),
     backupKey: at("backup.key"),
     owner,
+    isConfined: false,
     logAdvice: `see ${at("kvd.log")}`,
     demandUsable: async () => undefined,
     follow: () => false,

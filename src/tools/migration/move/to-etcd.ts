@@ -27,7 +27,7 @@ import {
 import { Meeting, meetingOf } from "./meeting.ts";
 import { databasePath, lockDatabase, logPath } from "./member-file.ts";
 import { renamed } from "./member-setup.ts";
-import { ownEtcd } from "./own-etcd.ts";
+import { ownEtcd, unclearError } from "./own-etcd.ts";
 import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
@@ -150,7 +150,9 @@ async function returningOf(move: Move, begun: Journal | undefined): Promise<Retu
   // The members know each other by these.
   const { name, endpoint, etcd_name, peer_url } = own;
   const known = { ...(begun?.member ?? own), name, endpoint, etcd_name, peer_url };
-  const { member } = await ownEtcd(move, known, "back to etcd");
+  const found = await ownEtcd(move, known, "back to etcd");
+  if (found.unclear.length > 0) throw unclearError(found);
+  const { member } = found;
   return {
     stage: "closed",
     plan: plan.cluster_id,

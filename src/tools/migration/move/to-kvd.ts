@@ -4,7 +4,15 @@ import { buffer } from "node:stream/consumers";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
-import { type Journal, type Move, type Origin, ownMember, unsafe, withAdvice } from "./machine.ts";
+import {
+  demandNone,
+  type Journal,
+  type Move,
+  type Origin,
+  ownMember,
+  unsafe,
+  withAdvice,
+} from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import {
   choiceOf,
@@ -16,7 +24,7 @@ import {
   offerOf,
 } from "./member-file.ts";
 import { createNode, demandPorts, naming, type Prepared, prepare, scratchDirectoryOf } from "./node-setup.ts";
-import { keepRecord, type OwnEtcd, ownEtcd } from "./own-etcd.ts";
+import { keepRecord, type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import type { PlannedMember } from "./plan-file.ts";
 import { endRehearsal, type Rehearsed, rehearse, rehearsedText } from "./rehearsal.ts";
 import { RollCall } from "./roll-call.ts";
@@ -110,6 +118,7 @@ async function rehearseUntilStop(
     if (job.signal.aborted || !(isGone || stop.signal.aborted)) throw error;
     if (!call.isReady)
       job.onNote(`the rehearsal was given up, because ${isGone ? error.message : "etcd has stopped"}`);
+    job.onProgress(undefined, "waiting until etcd has stopped");
     while (!stop.signal.aborted) await pause(LOOK_EVERY_MS, job.signal);
   } finally {
     clearInterval(looking);
@@ -157,16 +166,20 @@ async function ownOf(move: Move, isLooking: boolean): Promise<OwnEtcd> {
     await ownMember(move.plan.members, move.node),
     isLooking ? "running" : "to kvd",
   );
-  if (own.blocking.length > 0) {
-    const message = [...own.blocking, "nothing was changed"].join("\n");
-    throw new ProgramError(message, { reason: "refused", code: "blocked" });
-  }
+  if (own.unclear.length > 0) throw unclearError(own);
+  demandNone(
+    own.blocking.map(({ flag, note, isFinal }) => ({
+      name: isFinal ? undefined : flag,
+      text: `--${flag}: ${note}`,
+    })),
+    move.plan,
+  );
   if (own.member.is_assumed)
     move.job.onNote(
       `no configuration of ${own.member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them`,
       "etcdConfig",
     );
-  await keepRecord(move.plan, own);
+  await keepRecord(move, own);
   return own;
 }
 

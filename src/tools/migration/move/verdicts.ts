@@ -274,7 +274,14 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
   }
   if (secure.length > 0 || urls.map(addressOfUrl).every((one) => one === undefined || isLoopback(one)))
     return listening("etcd.listen", urls);
-  if (chosen["etcd.plain_http"] === "on") return listening("etcd.listen", urls);
+  if (chosen["etcd.plain_http"] === "on") {
+    const door = listening("etcd.listen", urls);
+    return {
+      ...door,
+      note: `${door.note}; without TLS`,
+      settings: { ...door.settings, "etcd.plain_http": "on" },
+    };
+  }
   return blocking(
     "without TLS, passwords and data cross the network in clear text: give etcd a certificate and its clients https first, or run kvadm move plan --plain-http",
   );

@@ -40,7 +40,7 @@ t.test("without a record, a machine goes by its file, and never by another membe
   writeFileSync(source, "ETCD_NAME=a\nETCD_DATA_DIR=/changed\nETCD_WARP=on\n");
   t.match(await ownEtcd(search, a, "back to etcd"), {
     member: { data_dir: "/changed" },
-    blocking: [/--warp of .*etcd.env/],
+    blocking: [{ flag: "warp" }],
   });
   t.match(await ownEtcd(search, b, "back to etcd"), { member: b, blocking: { length: 0 } });
   await t.rejects(ownEtcd({ plan, etcdConfig: source }, b, "running"), /configuration of a: name that of b/);
@@ -62,17 +62,17 @@ t.test("a process shows its flags and the host's paths, and its record outlasts 
   await until("etcd serves", () => fetch(`${client}/health`).catch(() => undefined), 60_000);
   const observed = await observe(`${etcd.pid}`);
   t.strictSame([observed.flags.get("data-dir"), observed.remarks], [at("volume/a.etcd"), []]);
-  writeFileSync(at(recordName(a)), formatRecord(observed));
+  writeFileSync(at(recordName(a)), formatRecord(observed, []));
 
   const later = new Date(Date.now() + 60_000);
   utimesSync(at("volume/etcd.yml"), later, later);
   t.match(await ownEtcd(search, a, "to kvd"), {
     running: {},
-    blocking: [/--config-file .*has changed since etcd read it/],
+    blocking: [{ flag: "config-file", note: /has changed since etcd read it/ }],
   });
   writeFileSync(at("other.env"), "ETCD_MAX_TXN_OPS=7\n");
   const named = await ownEtcd({ plan, etcdConfig: at("other.env") }, a, "to kvd");
-  t.match(named.blocking.join(), /--max-txn-ops .*unlike the running etcd/);
+  t.match(named.blocking.at(-1), { flag: "max-txn-ops", note: /unlike the running etcd/ });
 
   etcd.kill();
   await once(etcd, "exit");

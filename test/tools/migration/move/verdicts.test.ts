@@ -76,7 +76,10 @@ t.test("plain HTTP beyond loopback is carried over only on request", async (t) =
     { flags, remarks: [] },
     { ignored_flags: [], settings: { "etcd.plain_http": "on" } },
   );
-  t.match(door, { verdict: "carried over", settings: { "etcd.listen": "10.0.0.1:2379" } });
+  t.match(door, {
+    verdict: "carried over",
+    settings: { "etcd.listen": "10.0.0.1:2379", "etcd.plain_http": "on" },
+  });
 });
 
 t.test("etcd's own compaction goes on", async (t) => {
