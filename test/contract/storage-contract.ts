@@ -226,7 +226,7 @@ function logContract(t: Test, make: MakeStorage): void {
     const first = await subject.open();
     const other = 5 as GroupId;
     const members = { ...first.identity.genesis, epoch: 2 };
-    await new Promise<void>((resolve) => first.addGroup(other, members, resolve));
+    await new Promise<void>((resolve) => first.addGroup(other, members, () => resolve()));
     await new Promise<void>((resolve) =>
       first.writeLog(
         [
@@ -250,7 +250,7 @@ function logContract(t: Test, make: MakeStorage): void {
     const third = await subject.open();
     t.same(third.groups, []);
     t.same(slotsOf(acceptedOf(third)), [1]);
-    await new Promise<void>((resolve) => third.addGroup(other, members, resolve));
+    await new Promise<void>((resolve) => third.addGroup(other, members, () => resolve()));
     t.equal(third.logReader(other).read(slot(2)), undefined);
     await third.close();
     await subject.dispose();

@@ -88,6 +88,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: {
       "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
       "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
+      "src/system/io/memory-usage.ts": { folders: [], outside: ["node:v8"] },
       "src/system/io/private-file.ts": { folders: [], outside: ["node:fs"] },
       "src/system/io/system-timers.ts": { folders: [], outside: ["node:fs"] },
       "src/system/io/udp-network.ts": { folders: [], outside: ["node:events", "node:os"] },

@@ -1,6 +1,7 @@
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
+import { memoryUsage } from "../../system/io/memory-usage.ts";
 import { snapshotMethod } from "../../tools/migration/snapshot/snapshot-service.ts";
 import { DoorServer } from "../etcd/server/door-server.ts";
 import { bindFailure, type Front, type Port } from "./port.ts";
@@ -16,6 +17,8 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
     tls,
     node,
     intake,
+    connectionsMax: front.shares.door,
+    onSurplus: () => front.onSurplus("door"),
     onFault,
     snapshot: snapshotMethod(setup),
     processMetrics: doorProcessMetrics,
@@ -24,7 +27,7 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
   await server.listen(listen).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
   if (metricsListen !== undefined)
     await server
-      .listenForMetrics(metricsListen)
+      .listenForMetrics(metricsListen, front.shares.metrics)
       .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
   front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
   return {
@@ -32,7 +35,7 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
       const { user, system } = process.cpuUsage();
       return new Map(server.figures)
         .set("etcd_cpu_ms", (user + system) / 1_000)
-        .set("etcd_rss_bytes", process.memoryUsage.rss());
+        .set("etcd_rss_bytes", memoryUsage().rss);
     },
     renewTls: (pair) => server.renewTls(pair),
     close: () => server.close(),

@@ -6,6 +6,7 @@ import { streamClients } from "../../client/stream-client.ts";
 import { Intake } from "../../core/admission/intake.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
+import type { Timer } from "../../core/base/seams.ts";
 import { paceCollections } from "../../node/daemon/memory.ts";
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPaths } from "../../node/settings/tls-config.ts";
@@ -16,6 +17,7 @@ import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
 import { SystemTimers } from "../../system/io/system-timers.ts";
 import { LocalNode } from "../etcd/server/local-node.ts";
+import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
 import {
   type Answers,
   type FromFront,
@@ -26,7 +28,11 @@ import {
   type Topic,
 } from "./messages.ts";
 import type { Front, Port } from "./port.ts";
+import { kernelFigures } from "./process-metrics.ts";
 import { readTls, watchTls } from "./tls-files.ts";
+
+/** How long an alarm lasts after the last connection that was refused. */
+const SURPLUS_ALARM_MS = 60_000;
 
 const system = {
   clock: new SystemClock(),
@@ -66,7 +72,10 @@ async function open(setup: FrontSetup): Promise<void> {
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
   const stream = SocketStream.onDescriptor(STREAM_DESCRIPTOR);
   const { client, unsharded } = streamClients(stream, address, system);
-  const shared = { ...system, setup, node, intake: new Intake(system.timers), log, ask };
+  // This read also starts Node's pool of threads. If that failed later, it would end the process while it serves.
+  const shares = connectionShares(setup, (await kernelFigures("self")).filesMax);
+  const onSurplus = surplusAlarm(shares);
+  const shared = { ...system, setup, node, intake: new Intake(system.timers), shares, onSurplus, log, ask };
   const lookMs = lookMsOf(setup);
   system.timers.every(lookMs, () => node.tick(lookMs));
   node.catchUp();
@@ -79,6 +88,18 @@ async function open(setup: FrontSetup): Promise<void> {
     await openPort("http", http, openHttp, { ...shared, client });
   }
   paceCollections();
+}
+
+function surplusAlarm(shares: ConnectionShares): Front["onSurplus"] {
+  const ends = new Map<string, Timer>();
+  return (port) => {
+    alarms.set(port, surplusText(port, shares));
+    ends.get(port)?.cancel();
+    ends.set(
+      port,
+      system.timers.after(SURPLUS_ALARM_MS, () => alarms.delete(port)),
+    );
+  };
 }
 
 /** Opens a port with its certificate, and gives it each renewed one. `name` begins the names of its log events. */

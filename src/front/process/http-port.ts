@@ -8,12 +8,8 @@ import { Gateway, urlOf } from "../gateway/gateway.ts";
 import { HttpError } from "../gateway/http/http-error.ts";
 import { ConsoleService } from "./console/console-service.ts";
 import { bindFailure, type Front, type Port } from "./port.ts";
-import { kernelFigures, processMetrics } from "./process-metrics.ts";
+import { processMetrics } from "./process-metrics.ts";
 
-/** Applies however many descriptors are available: even an idle connection costs about 10 KB. */
-const CONNECTIONS_MAX = 16_384;
-/** Descriptors that the front needs for other things than connections. */
-const DESCRIPTORS_KEPT = 128;
 /** scripts/bundle-page.mjs writes the pages' files here. The path starts at this program's bundle, build/programs/cli. */
 const ASSETS = new URL("../", import.meta.url);
 
@@ -30,7 +26,7 @@ export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, fro
       version: VERSION,
       node,
       address,
-      connectionsMax: await connectionsMax(setup.etcd === undefined ? 1 : 2),
+      connectionsMax: front.shares.http,
       tls,
       openHost: config.auth === "off" ? config.listen.host : undefined,
     },
@@ -46,6 +42,8 @@ export async function openHttp(config: HttpConfig, tls: TlsPair | undefined, fro
     .listen(config.listen)
     .catch(bindFailure(config.listen, "HTTP", "http.listen"));
   log("info", "http_started", { url: urlOf(listening, { tls }), auth: config.auth, pid: process.pid });
+  // An error of `accept`, as when the whole machine has no descriptors, costs only that connection.
+  gateway.app.server.on("drop", () => front.onSurplus("http")).on("error", () => {});
   consoleSource.start();
   return gateway;
 }
@@ -86,10 +84,4 @@ async function readAsset(path: string): Promise<Uint8Array> {
   const bytes = assets.get(path) ?? (await readFile(new URL(path, ASSETS)));
   assets.set(path, bytes);
   return bytes;
-}
-
-/** The connection limit that leaves enough descriptors for the rest of the process, which has this many ports. */
-async function connectionsMax(ports: number): Promise<number> {
-  const { filesMax = Number.POSITIVE_INFINITY } = await kernelFigures("self");
-  return Math.max(16, Math.min(CONNECTIONS_MAX, Math.floor((filesMax - DESCRIPTORS_KEPT) / ports)));
 }

@@ -6,6 +6,7 @@ import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/sea
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";
+import type { ConnectionShares } from "./connection-shares.ts";
 import type { Answers, FrontSetup, Topic } from "./messages.ts";
 
 /** What the ports of a front share. */
@@ -14,6 +15,9 @@ export interface Front {
   readonly client: Client;
   readonly node: LocalNode;
   readonly intake: Intake;
+  readonly shares: ConnectionShares;
+  /** Call for each connection that a port refuses because it has used up its share. */
+  readonly onSurplus: (port: "door" | "http") => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

@@ -1,4 +1,5 @@
 import { readdir, readFile } from "node:fs/promises";
+import { memoryUsage } from "../../system/io/memory-usage.ts";
 import { histogram, type Metric, scalar } from "../gateway/monitoring/exposition.ts";
 import type { ProcessReport } from "./messages.ts";
 
@@ -43,7 +44,7 @@ export async function processMetrics(report: ProcessReport): Promise<readonly Me
     scalar("process_heap_bytes", "data segment of the node", node.dataBytes),
     ...runtimeMetrics(report),
     scalar("kvd_front_cpu_seconds_total", "processor time of the front process", (user + system) / 1e6),
-    scalar("kvd_front_resident_memory_bytes", "memory of the front process", process.memoryUsage.rss()),
+    scalar("kvd_front_resident_memory_bytes", "memory of the front process", memoryUsage().rss),
     scalar("kvd_front_open_fds", "open files and connections of the front process", front.files),
     scalar("kvd_front_max_fds", "limit of its open files and connections", front.filesMax),
   ];

@@ -3,6 +3,7 @@ import { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { unreachable } from "../../core/base/assert.ts";
+import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { loginKeysOf } from "../../front/etcd/server/login-token.ts";
@@ -32,6 +33,8 @@ const OVERDUE_MS_MAX = 2_500;
 /** HTTP gives the requests that are under way five seconds. */
 const STOP_MS = 6_000;
 const LAST_WORDS_MAX = 4_000;
+/** Without a thread, Node aborts or hangs, and says nothing. */
+const NO_THREAD = "it may have met a limit of threads: see ulimit -u, or TasksMax= in the unit";
 
 /** One process of the front. */
 interface Life {
@@ -133,13 +136,14 @@ export class FrontSupervisor {
     let child: ChildProcess;
     try {
       child = fork(LOADER, [PROGRAM], {
-        execArgv: [`--max-old-space-size=${HEAP_MIB_MAX}`],
+        // With its trap handler, bcrypt's WebAssembly would need 10 GiB of address space.
+        execArgv: [`--max-old-space-size=${HEAP_MIB_MAX}`, "--disable-wasm-trap-handler"],
         serialization: "advanced",
         stdio: ["ignore", "ignore", "pipe", "ipc", "pipe"],
       });
     } catch (error) {
       // Such as ENOMEM. Other errors of `fork` come as an event.
-      return this.#onEnd(String(error));
+      return this.#onEnd(machineLimitOf(error) ?? String(error));
     }
     const life: Life = {
       child,
@@ -159,9 +163,13 @@ export class FrontSupervisor {
     });
     child.on("message", (message: FromFront) => this.#onMessage(life, message));
     child.on("error", (error) => {
-      lastWords = error.message;
+      lastWords = machineLimitOf(error) ?? error.message;
     });
-    child.once("close", (status, signal) => this.#onEnd(signal ?? `exit status ${status}`, lastWords));
+    child.once("close", (status, signal) => {
+      const isStuck = !life.isListening && life.seconds > SILENT_SECONDS_MAX;
+      const hint = isStuck || (signal === "SIGABRT" && lastWords === "") ? NO_THREAD : "";
+      this.#onEnd(signal ?? `exit status ${status}`, `${lastWords}\n${hint}`);
+    });
     this.#timer = this.#timers.every(1_000, () => {
       if (++life.seconds - life.heardSeconds <= SILENT_SECONDS_MAX) return;
       lastWords = `it was silent for ${SILENT_SECONDS_MAX} s`;

@@ -3,6 +3,7 @@ import { setImmediate as nextPass } from "node:timers/promises";
 import { getHeapSpaceStatistics } from "node:v8";
 import { Durations } from "../../core/base/time-buckets.ts";
 import type { ProcessReport } from "../../front/process/messages.ts";
+import { memoryUsage } from "../../system/io/memory-usage.ts";
 
 const COLLECTION_KINDS: Readonly<Record<number, string>> = {
   [constants.NODE_PERFORMANCE_GC_MAJOR]: "major",
@@ -37,7 +38,7 @@ export function processReporter(delays: Histogram): () => Promise<ProcessReport>
       pid: process.pid,
       startedMs: performance.timeOrigin,
       cpu: process.cpuUsage(),
-      memory: process.memoryUsage(),
+      memory: memoryUsage(),
       spaces: getHeapSpaceStatistics(),
       active: {
         handles: typesOf("_getActiveHandles"),

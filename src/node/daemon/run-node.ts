@@ -1,6 +1,7 @@
 import { formatEndpoint, isLoopback } from "../../client/endpoint-text.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
+import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Fatal, Random } from "../../core/base/seams.ts";
 import { VERSION } from "../../core/base/version.ts";
@@ -391,6 +392,10 @@ function quarantining(lastWords: LastWords, directory: string): NodeDeps["quaran
 
 function logFatal({ log, output }: LastWords, reason: string, cause: unknown): void {
   const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
-  log("error", "fatal", { reason, detail: detail.replaceAll("\n", " | ") });
+  const limit = machineLimitOf(cause);
+  log("error", "fatal", {
+    reason: limit === undefined ? reason : `a limit of the machine: ${limit}`,
+    detail: detail.replaceAll("\n", " | "),
+  });
   output.handOver();
 }

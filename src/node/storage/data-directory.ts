@@ -34,6 +34,7 @@ import {
 import { GroupDirectory, groupPaths, removeOtherGroups } from "./group-directory.ts";
 import { COMMIT_FAILED, commitNew } from "./lmdb/failed-commits.ts";
 import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
+import { patientDisk } from "./lmdb/patient-disk.ts";
 import { SYSTEM_DISK } from "./lmdb/system-disk.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
@@ -180,7 +181,7 @@ function syncParents(path: string, firstMade: string | undefined, disk: Disk): v
  */
 export async function openDataDirectory(directory: string, given: StorageDeps): Promise<Storage> {
   const path = resolve(directory);
-  const { crypto, disk = SYSTEM_DISK } = given;
+  const { crypto, disk = patientDisk(SYSTEM_DISK, given.timers) } = given;
   const deps = { ...given, disk, fatal: namingFullDisk(path, disk, given.fatal) };
   checkDataDirectory(path, "start", disk);
   const lock = await freeSpace(path, disk)

@@ -41,10 +41,10 @@ export class LmdbSnapshots implements SnapshotStorage {
   /** For the state that is being received. */
   readonly #receivedSpace: SnapshotSpace = {
     fits: (bytes) => this.#givenSpace?.fits(bytes) !== false,
-    onDropped: () => {
+    onDropped: (limit) => {
       this.#deps.onPath?.("snapshot-without-room");
       this.#received?.abandon();
-      this.#givenSpace?.onDropped();
+      this.#givenSpace?.onDropped(limit);
     },
   };
   #lastNumber: number;
@@ -90,11 +90,11 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.writtenBytes = 0;
     directory.space = {
       fits: (bytes) => space?.fits(bytes) !== false,
-      onDropped: () => {
+      onDropped: (limit) => {
         state.writer = undefined;
         this.#deps.onPath?.("snapshot-without-room");
         this.#dropWriting();
-        space?.onDropped();
+        space?.onDropped(limit);
       },
     };
     const writer = new SnapshotWriter({

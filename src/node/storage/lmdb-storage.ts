@@ -1,5 +1,6 @@
 import { assert, present } from "../../core/base/assert.ts";
 import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import type { Timer } from "../../core/base/seams.ts";
 import type { MachineMeta } from "../../core/kv/state.ts";
 import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
@@ -94,7 +95,7 @@ export class LmdbStorage implements Storage {
     return [...this.#groups.keys()].filter((group) => group !== HOME_GROUP);
   }
 
-  addGroup(group: GroupId, membership: Membership, done: () => void): void {
+  addGroup(group: GroupId, membership: Membership, done: (limit?: string) => void): void {
     assert(!this.#groups.has(group), "a group is added once");
     this.#regroup(group, this.#add(group, membership), done);
   }
@@ -263,7 +264,7 @@ export class LmdbStorage implements Storage {
     return metaOperation(crypto, RECORD_TYPE.peer, peerKey(peer.node), encodePeer(peer));
   }
 
-  #regroup(group: GroupId, work: Promise<void>, done: () => void): void {
+  #regroup<Result>(group: GroupId, work: Promise<Result>, done: (result: Result) => void): void {
     this.#regrouped = work.then(done, (error: unknown) =>
       failStop(`group ${group}`, this.#parts.fatal, error),
     );
@@ -271,15 +272,21 @@ export class LmdbStorage implements Storage {
   }
 
   /** The group exists from the commit of its log on, so its state is made first. */
-  async #add(group: GroupId, membership: Membership): Promise<void> {
+  async #add(group: GroupId, membership: Membership): Promise<string | undefined> {
     const { crypto, disk, log, root, directories } = this.#parts;
     const founding = emptyState(membership);
-    await createStateDirectory(
-      await makeGroupPath(root, group, disk),
-      FIRST_STATE,
-      { crypto, disk, identity: log.identityBody },
-      founding,
-    );
+    try {
+      await createStateDirectory(
+        await makeGroupPath(root, group, disk),
+        FIRST_STATE,
+        { crypto, disk, identity: log.identityBody },
+        founding,
+      );
+    } catch (error) {
+      const limit = machineLimitOf(error);
+      if (limit === undefined) throw error;
+      return limit;
+    }
     await this.#log.checkpoint(newLogOperations(crypto, group, founding.mark));
     const added = new LogGroup(this.#groupParts, group, recoverGroup(this.#log.rows, crypto, group));
     directories.set(
@@ -291,6 +298,7 @@ export class LmdbStorage implements Storage {
       }),
     );
     this.#groups.set(group, added);
+    return undefined;
   }
 
   async #remove(group: GroupId): Promise<void> {

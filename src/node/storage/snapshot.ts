@@ -45,8 +45,8 @@ export interface SnapshotManifest extends StateMark {
 export interface SnapshotSpace {
   /** Asked before each commit. */
   fits(bytes: number): boolean;
-  /** The snapshot was dropped, because a commit did not fit or found the disk full. */
-  onDropped(): void;
+  /** The snapshot was dropped, because a commit did not fit or found the disk full. Or else `limit` is the limit of the machine that it met. */
+  onDropped(limit?: string): void;
 }
 
 /** A snapshot that is being written. Its first chunks are final, so they can be sent before it has a manifest. */

@@ -165,8 +165,11 @@ export interface Storage {
   readonly peers: readonly PeerRecord[];
   /** The groups on this disk besides home. The methods below take only these, and home. */
   readonly groups: readonly GroupId[];
-  /** Makes an empty log and state. `done` runs in a later callback once they are on disk. One at a time. */
-  addGroup(group: GroupId, membership: Membership, done: () => void): void;
+  /**
+   * Makes an empty log and state. `done` runs in a later callback once they are on disk, or with the limit of the machine that
+   * has prevented it. One at a time.
+   */
+  addGroup(group: GroupId, membership: Membership, done: (limit?: string) => void): void;
   /** Deletes all of a group. None of its log commits or flushes may be under way, and no `addGroup`. */
   removeGroup(group: GroupId, done: () => void): void;
   recoverLog(group: GroupId): RecoveredLog;

@@ -14,6 +14,8 @@ export type PasswordJob = { readonly password: Uint8Array } & (
 const COST = 10;
 /** bcrypt ignores the rest. */
 const PASSWORD_BYTES_MAX = 72;
+/** V8 would reserve far more address space for code, and end the whole process if it did not get it. */
+const WORKER_LIMITS = { codeRangeSizeMb: 16 };
 
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
@@ -45,12 +47,12 @@ function enqueue(job: PasswordJob): Promise<unknown> {
 }
 
 async function run(job: PasswordJob): Promise<unknown> {
-  worker ??= new Worker(new URL("./password-worker.js", import.meta.url), { execArgv: [] }).once(
-    "error",
-    () => {
-      worker = undefined;
-    },
-  );
+  worker ??= new Worker(new URL("./password-worker.js", import.meta.url), {
+    execArgv: [],
+    resourceLimits: WORKER_LIMITS,
+  }).once("error", () => {
+    worker = undefined;
+  });
   worker.ref();
   worker.postMessage(job);
   try {

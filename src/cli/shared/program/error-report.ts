@@ -1,4 +1,5 @@
 import { KvdError } from "../../../core/base/errors.ts";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
@@ -61,7 +62,9 @@ function explainError(program: CommandTree, error: unknown, argv: readonly strin
     return { exitCode, message, json: { code, message, ...details } };
   }
   if (error instanceof KvdError) return explainFailure(program, error, argv);
-  const message = error instanceof Error ? error.message : String(error);
+  const said = error instanceof Error ? error.message : String(error);
+  const limit = machineLimitOf(error);
+  const message = limit === undefined ? said : `${said}: ${limit}`;
   return { exitCode: EXIT_CODES.local, message, json: { code: "local", message } };
 }
 

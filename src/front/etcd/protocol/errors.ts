@@ -1,4 +1,5 @@
 import { type ErrorCode, KvdError } from "../../../core/base/errors.ts";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 
 /** gRPC's status codes, indexed by their number. */
 export const GRPC_CODES = [
@@ -128,10 +129,10 @@ const TRANSLATIONS: Record<ErrorCode, KnownError | { readonly code: GrpcCode }> 
  */
 export function toEtcdError(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
-  if (!(error instanceof KvdError))
-    return new EtcdError("Internal", "kvd: the request failed unexpectedly; see the node's log", {
-      cause: error,
-    });
+  if (!(error instanceof KvdError)) {
+    const why = machineLimitOf(error) ?? "see the node's log";
+    return new EtcdError("Internal", `kvd: the request failed unexpectedly; ${why}`, { cause: error });
+  }
   const { code, outcome, message } = error.failure;
   const translation = outcome === "unknown" ? "timeout" : TRANSLATIONS[code];
   if (typeof translation === "string") return etcdError(translation);

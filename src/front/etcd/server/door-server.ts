@@ -14,7 +14,7 @@ import { FirstRevision } from "./first-revision.ts";
 import type { HealthCheck } from "./health.ts";
 import type { ReportOptions } from "./json-gateway.ts";
 import { SILENT_MS } from "./limits.ts";
-import { Listener } from "./listener.ts";
+import { type ConnectionLimit, Listener } from "./listener.ts";
 import { hasLeader, isLearner, isQuarantined, type LocalNode } from "./local-node.ts";
 import { maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
@@ -28,7 +28,7 @@ const PROBE_MS = 900;
 const STOP_MS = 1_000;
 const STOP_POLL_MS = 10;
 
-export interface DoorOptions extends Required<CallersOptions> {
+export interface DoorOptions extends Required<CallersOptions>, ConnectionLimit {
   /** The version of etcd that the door reports. */
   readonly version: string;
   /** For each list of a transaction. */
@@ -60,7 +60,7 @@ export class DoorServer {
 
   constructor(door: Door, options: DoorOptions) {
     const { clock, client } = door;
-    const { node, intake } = options;
+    const { node, intake, connectionsMax, onSurplus } = options;
     const firstRevision = new FirstRevision(client, node);
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers, {
@@ -85,7 +85,14 @@ export class DoorServer {
       metrics: () => this.#scrape(options.processMetrics),
     };
     const needsCertificate = options.clientCert !== "optional";
-    this.#listener = new Listener(options.tls, door, { ...this.#reports, calls, intake, needsCertificate });
+    this.#listener = new Listener(options.tls, door, {
+      ...this.#reports,
+      calls,
+      intake,
+      needsCertificate,
+      connectionsMax,
+      onSurplus,
+    });
     this.#door = door;
     this.#address = options.address;
     this.#node = node;
@@ -107,8 +114,8 @@ export class DoorServer {
   }
 
   /** Rejects with the system's error. */
-  async listenForMetrics(address: Address): Promise<void> {
-    this.#metricsPort = await openMetricsPort(address, this.#reports);
+  async listenForMetrics(address: Address, connectionsMax: number): Promise<void> {
+    this.#metricsPort = await openMetricsPort(address, connectionsMax, this.#reports);
   }
 
   renewTls(pair: TlsPair): void {

@@ -8,10 +8,6 @@ export const BYTES_PER_CALL = 16 * 1024;
 export const OPEN_MESSAGE_BYTES_MAX = 4096;
 /** The compares and operations of one request together. That is far more than a transaction may run. */
 export const PARTS_MAX = 20_000;
-/** A Kubernetes API server opens about 200. */
-export const CONNECTIONS_MAX = 8192;
-/** On the port of `etcd.metrics_listen`, which serves only scrapers and probes. */
-export const METRICS_CONNECTIONS_MAX = 256;
 /** Open calls of all connections together. One stream can carry any number of watches. */
 export const CALLS_MAX = 16_384;
 /** Open calls without a principal. Each further one displaces the oldest, so strangers cannot keep others out. */

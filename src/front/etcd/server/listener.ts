@@ -22,7 +22,7 @@ import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
-import { CALLS_MAX, CONNECTIONS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
+import { CALLS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
 
 const TLS_HANDSHAKE = 0x16;
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the door serves begins with these two bytes. */
@@ -42,7 +42,13 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
   streamResetRate: 1_000,
 };
 
-interface ListenerOptions extends JsonOptions {
+export interface ConnectionLimit {
+  readonly connectionsMax: number;
+  /** Gets called for each connection beyond that, which is closed at once. */
+  readonly onSurplus: () => void;
+}
+
+interface ListenerOptions extends JsonOptions, ConnectionLimit {
   readonly intake: Intake;
   /** Whether a connection without a valid client certificate gets only errors. */
   readonly needsCertificate?: boolean;
@@ -66,8 +72,13 @@ export class Listener {
     this.#options = options;
     this.#timers = timers;
     this.#intake = options.intake;
-    this.#port.maxConnections = CONNECTIONS_MAX;
-    this.#port.on("connection", (socket) => this.#accept(socket)).on("drop", () => this.#dropped++);
+    this.#port.maxConnections = options.connectionsMax;
+    this.#port
+      .on("connection", (socket) => this.#accept(socket))
+      .on("drop", () => {
+        this.#dropped++;
+        options.onSurplus();
+      });
     this.#http = this.#openHttp();
     this.#tls = tls && this.#openTls(tls);
     this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock);

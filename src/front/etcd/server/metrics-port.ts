@@ -2,16 +2,20 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { Address } from "../../../core/base/seams.ts";
 import { type ReportOptions, serveReport } from "./json-gateway.ts";
-import { METRICS_CONNECTIONS_MAX, OPENING_MS } from "./limits.ts";
+import { OPENING_MS } from "./limits.ts";
 
 /** Opens a second port without TLS, which serves no keys. Rejects with the system's error. */
-export async function openMetricsPort({ host, port }: Address, options: ReportOptions): Promise<Server> {
+export async function openMetricsPort(
+  { host, port }: Address,
+  connectionsMax: number,
+  options: ReportOptions,
+): Promise<Server> {
   const server = createServer(
     { headersTimeout: OPENING_MS, requestTimeout: OPENING_MS },
     (request, response) => serveReport(request, response, options),
   );
   server.timeout = OPENING_MS;
-  server.maxConnections = METRICS_CONNECTIONS_MAX;
+  server.maxConnections = connectionsMax;
   await once(server.listen({ host, port }), "listening");
   // Such as running out of file descriptors, which costs only the connection that was being accepted.
   return server.on("error", () => {});

@@ -92,5 +92,6 @@ export function headOf(record: KeyRecord): Readonly<Record<string, unknown>> {
     create_revision: record.createRevision,
     version: record.version,
     lease: record.leaseId === 0 ? null : record.leaseId,
+    ...(record.wideLeaseId && { etcd_lease: record.wideLeaseId }),
   };
 }

@@ -31,7 +31,13 @@ export function octets(name: string): Readonly<Record<string, Schema>> {
   return { [`${name}?`]: TEXT, [`${name}_b64?`]: BASE64 };
 }
 
-const RECORD = { revision: COUNT, create_revision: COUNT, version: COUNT, lease: orNull(COUNT) } as const;
+const RECORD = {
+  revision: COUNT,
+  create_revision: COUNT,
+  version: COUNT,
+  lease: orNull(COUNT),
+  "etcd_lease?": TEXT,
+} as const;
 const HEAD = { ...RECORD, ttl_ms: orNull(COUNT) } as const;
 
 /** A record without its value. */

@@ -13,7 +13,7 @@ const BODY_BYTES_MAX = 4 * 1024;
 const IDS = { min: 1, max: Number.MAX_SAFE_INTEGER } as const;
 const PATH = { id: "the lease's id" };
 const ABSENT = jsonContent("no such lease", object({}));
-const LEASE = { id: COUNT, ttl_ms: COUNT, time_left_ms: COUNT, key_count: COUNT } as const;
+const LEASE = { id: COUNT, ttl_ms: COUNT, time_left_ms: COUNT, key_count: COUNT, "etcd_id?": TEXT } as const;
 const KEYS = list({ anyOf: [TEXT, object({ key_b64: BASE64 })] });
 const GRANTED = object({ id: COUNT, ttl_ms: COUNT, revision: COUNT });
 const TAG = "leases";
@@ -205,6 +205,12 @@ function leaseId(segments: Input["segments"]): number {
 }
 
 function leaseFields(lease: LeasesPage["leases"][number]): Readonly<Record<string, unknown>> {
-  const { id, ttlMs, timeLeftMs, keyCount } = lease;
-  return { id, ttl_ms: ttlMs, time_left_ms: timeLeftMs, key_count: keyCount };
+  const { id, ttlMs, timeLeftMs, keyCount, wideLeaseId } = lease;
+  return {
+    id,
+    ...(wideLeaseId && { etcd_id: wideLeaseId }),
+    ttl_ms: ttlMs,
+    time_left_ms: timeLeftMs,
+    key_count: keyCount,
+  };
 }

@@ -23,6 +23,8 @@ import { HostedGroup } from "./hosted-group.ts";
 
 /** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;
+/** The pause after a limit of the machine has kept a group from being added. */
+const ADD_PAUSE_MS = 5_000;
 
 /** A node that has not learned of a group's loss serves it until its copy of home is too old. This adds a margin. */
 const GRACE_PERIOD_MS = HOME_AGE_MS_MAX + 2_000;
@@ -57,6 +59,7 @@ export class Groups {
   /** A group that the map has dropped, and the slot of home below which it did so. */
   #leaving: { readonly group: Group; readonly below: Slot } | undefined;
   #isRegrouping = false;
+  #addsFromMs = Number.NEGATIVE_INFINITY;
   /** The map's groups as of the last time that this node had no group left to add or remove. */
   #followed: ShardMap["groups"] | undefined;
   /** The inputs from which the leaders were spread last. */
@@ -279,19 +282,25 @@ export class Groups {
     const missing = map.groups.find(
       ({ id, members, isLost }) => !isLost && members.includes(self) && !this.#hosted.has(id),
     );
-    if (missing !== undefined) return this.#add(missing);
+    if (missing !== undefined && this.#context.clock.nowMs() >= this.#addsFromMs) return this.#add(missing);
     if (this.#leaving !== undefined) return this.#remove(this.#leaving.group, this.#leaving.below);
     const dropped = [...this.#hosted.values()].find(
       ({ group: { id } }) => id < map.nextGroup && groupOf(map, id) === undefined,
     );
-    if (dropped === undefined) this.#followed = map.groups;
-    else this.#close(dropped);
+    if (dropped !== undefined) return this.#close(dropped);
+    if (missing !== undefined) return;
+    this.#followed = map.groups;
+    this.#context.alarms.clear("new group");
   }
 
   #add({ id, members }: ShardGroup): void {
     this.#isRegrouping = true;
-    this.#context.storage.addGroup(id, fixedMembership(members), () => {
+    this.#context.storage.addGroup(id, fixedMembership(members), (limit) => {
       this.#isRegrouping = false;
+      if (limit !== undefined) {
+        this.#addsFromMs = this.#context.clock.nowMs() + ADD_PAUSE_MS;
+        return this.#context.alarms.raise("new group", `group ${id} has to wait: ${limit}`);
+      }
       this.#context.log("info", "group_added", { group: id });
       this.#open(id);
     });

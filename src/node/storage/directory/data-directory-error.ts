@@ -1,7 +1,9 @@
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
+
 /**
  * Why a data directory cannot be used:
  *
- *   missing, unreadable  no such directory; the system refuses access
+ *   missing, unreadable  no such directory; the system refuses access, or a limit of the machine is reached
  *   empty                nothing in it, or an `init` that did not finish
  *   not_empty            `init` found something in it
  *   not_kvd              it holds something else
@@ -32,6 +34,9 @@ export class DataDirectoryError extends Error {
   }
 }
 
+/** LMDB gives the numbers. */
+const REFUSALS: ReadonlySet<unknown> = new Set(["EPERM", 1, "EACCES", 13, "EROFS", 30]);
+
 /** Advice for a node whose log is lost. */
 export const REPLACE_NODE_ADVICE =
   "put the right directory back, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
@@ -49,6 +54,8 @@ export const RESTORE_ADVICE =
 
 /** Turns a file system error about `path` into a DataDirectoryError. Returns any other error unchanged. */
 export function fileSystemError(path: string, error: unknown): unknown {
+  const limited = limitError(path, error);
+  if (limited !== undefined) return limited;
   if (!(error instanceof Error && "syscall" in error && "code" in error)) return error;
   const code = String(error.code);
   if (code === "ENOENT") {
@@ -65,6 +72,25 @@ export function fileSystemError(path: string, error: unknown): unknown {
     `${path} cannot be read (${code}): check its owner, its permissions and the disk`,
     { cause: error },
   );
+}
+
+/**
+ * Call before an error counts as damage. Throws DataDirectoryError `unreadable` if the machine has refused the work, because
+ * nothing must then be repaired, removed or replaced.
+ */
+export function throwIfRefused(path: string, error: unknown): void {
+  const limited = limitError(path, error);
+  if (limited !== undefined) throw limited;
+  const root = error instanceof DataDirectoryError ? error.cause : error;
+  if (!(root instanceof Error && "code" in root && REFUSALS.has(root.code))) return;
+  const message = `${path} cannot be opened (${root.message}): check its owner, its permissions and its mount`;
+  throw new DataDirectoryError("unreadable", message, { cause: root });
+}
+
+function limitError(path: string, cause: unknown): DataDirectoryError | undefined {
+  const limit = machineLimitOf(cause);
+  if (limit === undefined) return undefined;
+  return new DataDirectoryError("unreadable", `${path} cannot be opened: ${limit}`, { cause });
 }
 
 function notADirectory(path: string, cause: unknown): DataDirectoryError {
@@ -88,9 +114,11 @@ export function isOutOfSpace(error: unknown): boolean {
 export function unwritable(path: string, cause: unknown): DataDirectoryError {
   if (isOutOfSpace(cause)) return diskFull(path, cause);
   const reason = cause instanceof Error ? cause.message : String(cause);
-  const advice = hasCode(cause, "EACCES")
-    ? "check its owner and its permissions"
-    : "make room on that disk, or use another one";
+  const advice =
+    machineLimitOf(cause) ??
+    (hasCode(cause, "EACCES")
+      ? "check its owner and its permissions"
+      : "make room on that disk, or use another one");
   const message = `${path} cannot be written (${reason}): ${advice}`;
   return new DataDirectoryError("unreadable", message, { cause });
 }

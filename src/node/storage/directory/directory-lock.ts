@@ -91,9 +91,9 @@ export function refuseSameProcessId(directory: string): void {
 
 function listen(directory: string): Promise<Server> {
   const { dev, ino } = statSync(directory);
-  const server = createServer();
+  const server = createServer((socket) => socket.destroy());
   return new Promise((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) => {
+    server.on("error", (error: NodeJS.ErrnoException) => {
       reject(
         error.code === "EADDRINUSE"
           ? inUse(directory, readHolder(join(directory, LOCK_FILE)))

@@ -1,3 +1,4 @@
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import type { Fatal } from "../../../core/base/seams.ts";
 import { isOutOfSpace, unwritable } from "../directory/data-directory-error.ts";
 import type { Environment } from "../disk.ts";
@@ -14,9 +15,9 @@ export function failStop(what: string, fatal: Fatal, error: unknown): never {
   return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
 }
 
-/** Whether work failed for lack of space. If so, handles both promises of the commit. */
+/** Whether work failed for lack of space, or at a limit of the machine. If so, handles both promises of the commit. */
 export function failedForSpace(isFull: boolean, error: unknown): boolean {
-  if (!isOutOfSpace(error) && !isFull) return false;
+  if (!isOutOfSpace(error) && !isFull && machineLimitOf(error) === undefined) return false;
   commitErrorOf(error)?.catch(() => undefined);
   return true;
 }

@@ -16,6 +16,7 @@ import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLES, GROUPS_DIRECTORY, TAILS_TABLE } from "../format/schema.ts";
 import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
+import { demandRoomToOpen } from "./room-to-open.ts";
 import { CUT_TABLE, headBytes, joinTail, mayHaveTail } from "./row-tails.ts";
 
 /*
@@ -104,6 +105,8 @@ export class LmdbEnvironment implements Environment {
   constructor(options: EnvironmentOptions) {
     this.options = options;
     mapSize ??= mapBytes();
+    const ownMapSize = OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize;
+    demandRoomToOpen(options, ownMapSize);
     this.#root = open<Uint8Array, Uint8Array>({
       path: options.path,
       noSubdir: false,
@@ -113,7 +116,7 @@ export class LmdbEnvironment implements Environment {
       encoding: "binary",
       keyEncoding: "binary",
       pageSize: PAGE_BYTES,
-      mapSize: OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize,
+      mapSize: ownMapSize,
       maxDbs: TABLES_MAX,
       // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
       // times as long. Scans of such pages take twice as long without it.

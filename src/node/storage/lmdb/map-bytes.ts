@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 
 /**
  * This takes address space, not disk. Maps do not grow later, because growing one at run time leaves the old
@@ -19,10 +20,18 @@ const PAGE_BYTES = 2 ** 16;
 export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
   const share = Math.floor(spaceBytes / MAPS_MAX / PAGE_BYTES) * PAGE_BYTES;
   if (share >= MAP_BYTES_MIN) return Math.min(MAP_BYTES_MAX, share);
-  const mebibytes = Math.floor(Math.max(0, spaceBytes) / 2 ** 20);
-  throw new Error(
-    `this process has only ${mebibytes} MiB of address space left, which is too little: raise ulimit -v`,
-  );
+  throw tooLittle(spaceBytes);
+}
+
+/** Throws if a map of this size would not fit below the process's limit, or would leave it nothing for its heap. */
+export function demandAddressSpace(bytes: number): void {
+  const freeBytes = freeBelowLimit();
+  if (freeBytes < bytes + MAP_BYTES_MIN) throw tooLittle(freeBytes);
+}
+
+function tooLittle(freeBytes: number): Error {
+  const mebibytes = Math.floor(Math.max(0, freeBytes) / 2 ** 20);
+  return new Error(`this process has only ${mebibytes} MiB of address space left`);
 }
 
 /**
@@ -36,22 +45,27 @@ export function groupMapBytes(homeBytes: number): number {
 
 /** How much this process may still map. Without /proc: as much as there is on large machines. */
 function freeAddressSpace(): number {
-  const limits = text("/proc/self/limits");
-  const limit = Number(/^Max address space\s+(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
-  const used = Number(/^VmSize:\s+(\d+) kB/m.exec(text("/proc/self/status"))?.[1] ?? 0) * 1024;
   // The stack is at the upper end of the space that the processor gives to a process.
   const top = Number.parseInt(
     /^[0-9a-f]+-([0-9a-f]+) .*\[stack\]$/m.exec(text("/proc/self/maps"))?.[1] ?? "",
     16,
   );
   const space = Number.isNaN(top) ? 2 ** 47 : 2 ** Math.ceil(Math.log2(top));
+  return freeBelowLimit(space);
+}
+
+function freeBelowLimit(space = Number.POSITIVE_INFINITY): number {
+  const limit = Number(/^Max address space\s+(\d+)/m.exec(text("/proc/self/limits"))?.[1] ?? space);
+  const used = Number(/^VmSize:\s+(\d+) kB/m.exec(text("/proc/self/status"))?.[1] ?? 0) * 1024;
   return Math.min(limit, space) - used;
 }
 
 function text(path: string): string {
   try {
     return readFileSync(path, "utf8");
-  } catch {
+  } catch (error) {
+    // Otherwise a process without descriptors would take its address space for unlimited.
+    if (machineLimitOf(error) !== undefined) throw error;
     return "";
   }
 }

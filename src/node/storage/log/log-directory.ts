@@ -3,7 +3,11 @@ import { type GroupId, HOME_GROUP, type NodeId } from "../../../core/base/ids.ts
 import { FieldReader, FieldWriter } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { decodeCount, encodeCount } from "../../../core/kv/row-bodies.ts";
-import { DataDirectoryError, REPLACE_NODE_ADVICE } from "../directory/data-directory-error.ts";
+import {
+  DataDirectoryError,
+  REPLACE_NODE_ADVICE,
+  throwIfRefused,
+} from "../directory/data-directory-error.ts";
 import { FIRST_STATE } from "../directory/directory-contents.ts";
 import type { Disk, Environment } from "../disk.ts";
 import { decodeIdentity, decodePeer } from "../format/identity-record.ts";
@@ -264,7 +268,9 @@ export function countOperation(
   return metaOperation(crypto, type, key, encodeCount(count));
 }
 
+/** Throws another error if the log is not to blame. */
 function lost(path: string, why: string, cause?: unknown): DataDirectoryError {
+  throwIfRefused(path, cause);
   // The reason may already begin with the path.
   const what = why.startsWith(path) ? why : `${path} ${why}`;
   return new DataDirectoryError("amnesia", `${what}: ${REPLACE_NODE_ADVICE}`, { cause });

@@ -2,6 +2,7 @@ import { join, resolve } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { throwIfRefused } from "../directory/data-directory-error.ts";
 import { ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
 import { wholeRows } from "../format/shared-values.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
@@ -67,6 +68,7 @@ async function* reading(
     yield* rowsOf(environment);
   } catch (error) {
     if (error instanceof UnsoundBaseError) throw error;
+    throwIfRefused(path, error);
     const reason = error instanceof Error ? error.message : String(error);
     throw new UnsoundBaseError(`it cannot be read: ${reason}`, { cause: error });
   } finally {

@@ -1,5 +1,6 @@
 import { join, resolve } from "node:path";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { throwIfRefused } from "../directory/data-directory-error.ts";
 import { quarantineOf, readReason } from "../directory/directory-contents.ts";
 import type { Environment } from "../disk.ts";
 import {
@@ -46,6 +47,7 @@ export async function readStateOffline(
       bytes: environment.bytes(),
     }));
   } catch (error) {
+    throwIfRefused(path, error);
     return { kind: "unusable", directory, reason: error instanceof Error ? error.message : String(error) };
   }
 }
@@ -63,7 +65,7 @@ export async function readSnapshotsOffline(
       const manifest = storedManifest(environment, crypto);
       if (manifest !== undefined)
         found.push({ directory, manifest, chunks: environment.count("chunks", EVERY_CHUNK) });
-    }).catch(() => undefined);
+    }).catch((error: unknown) => throwIfRefused(dataDirectory, error));
   }
   return found;
 }

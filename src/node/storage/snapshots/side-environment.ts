@@ -1,10 +1,11 @@
 import { dirname } from "node:path";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { detached, type GroupDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
 import { failedForSpace, failStop } from "../lmdb/failed-commits.ts";
 import type { SnapshotSpace } from "../snapshot.ts";
 
-/** The environment of a snapshot, or of a state that is being built. The node can do without it when the disk is full. */
+/** The environment of a snapshot, or of a state that is being built. The node can do without it when the disk is full, or the machine at a limit. */
 export class SideEnvironment {
   readonly path: string;
   readonly #deps: GroupDeps;
@@ -84,7 +85,7 @@ export class SideEnvironment {
       (error: unknown) => {
         if (this.space === undefined || !failedForSpace(disk.isFull(dataDirectory), error))
           failStop(this.#what, fatal, error);
-        if (!this.#isClosed) this.space.onDropped();
+        if (!this.#isClosed) this.space.onDropped(machineLimitOf(error));
       },
     );
     this.#ended = detached(this.#deps, ended);

@@ -3,7 +3,7 @@ import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Slot } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { GroupDeps } from "../deps.ts";
-import { DataDirectoryError } from "../directory/data-directory-error.ts";
+import { DataDirectoryError, throwIfRefused } from "../directory/data-directory-error.ts";
 import type { Disk, Environment } from "../disk.ts";
 import { makeRecord, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import {
@@ -137,7 +137,9 @@ function openSound(number: number, deps: GroupDeps): SnapshotDirectory | undefin
   } catch (error) {
     // A read error may be temporary, so only a damaged snapshot is removed.
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
-    deps.disk.remove(join(deps.dataDirectory, snapshotDirectoryName(number)));
+    const path = join(deps.dataDirectory, snapshotDirectoryName(number));
+    throwIfRefused(path, error);
+    deps.disk.remove(path);
     return undefined;
   }
 }

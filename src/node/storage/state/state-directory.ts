@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import type { GroupDeps } from "../deps.ts";
@@ -39,6 +40,7 @@ export class StateDirectory {
     this.number = number;
     this.#deps = deps;
     const damaged: OnDamage = (reason, cause) => {
+      if (machineLimitOf(cause) !== undefined) return deps.fatal(`state: ${reason}`, cause);
       const { path } = this.#parts.environment.options;
       try {
         deps.disk.overwrite(join(path, CONDEMNED_FILE), [new TextEncoder().encode(`${reason}\n`)]);

@@ -4,7 +4,7 @@ import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { GroupDeps } from "../deps.ts";
-import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
+import { DataDirectoryError, RESTORE_ADVICE, throwIfRefused } from "../directory/data-directory-error.ts";
 import { STREAM_START } from "../format/snapshot-chunks.ts";
 import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
 import { StateBuild } from "../snapshots/state-build.ts";
@@ -45,6 +45,7 @@ export async function openUsableState(
   try {
     return await StateDirectory.open(stateNumber, deps, recovered);
   } catch (error) {
+    throwIfRefused(path, error);
     const number = Math.max(stateNumber, ...spared) + 1;
     const reason = group === HOME_GROUP ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
     if (rebuildsLeft === 0 || !(await makeState(number, deps, source))) {

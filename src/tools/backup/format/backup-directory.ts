@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { type BackupDisk, SYSTEM_BACKUP_DISK } from "../disk.ts";
 import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
@@ -214,7 +215,9 @@ function listed(disk: BackupDisk, path: string): readonly string[] {
   }
 }
 
-function unreadable(path: string, error: unknown): BackupDamage {
+function unreadable(path: string, error: unknown): Error {
+  const limit = machineLimitOf(error);
+  if (limit !== undefined) return localError("file", `cannot read '${path}': ${limit}`, error);
   const { code } = error as NodeJS.ErrnoException;
   return new BackupDamage(path, code === "ENOENT" ? "is missing" : `cannot be read (${code})`);
 }

@@ -1,6 +1,7 @@
 import { pipeline, Readable } from "node:stream";
 import { crc32, createGunzip } from "node:zlib";
 import yauzl, { type Entry } from "yauzl";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { damaged, SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import type { ReadableFile } from "../bolt/bolt-reader.ts";
@@ -68,6 +69,7 @@ class ArchiveReader extends yauzl.RandomAccessReader {
 }
 
 function asDamage(packing: string, error: unknown): unknown {
-  if (error instanceof SnapshotFileError || error instanceof ProgramError) return error;
+  if (error instanceof SnapshotFileError || error instanceof ProgramError || machineLimitOf(error))
+    return error;
   return damaged(`it cannot be unpacked as ${packing} (${(error as Error).message})`);
 }

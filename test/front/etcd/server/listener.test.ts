@@ -122,6 +122,8 @@ async function openDoor(
     tls,
     { clock, timers },
     {
+      connectionsMax: 999,
+      onSurplus: () => t.fail("there is room for each connection"),
       calls,
       intake,
       version: "3.5.30",

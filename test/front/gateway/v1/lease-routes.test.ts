@@ -38,12 +38,15 @@ t.test("a lease is granted, kept alive, shown and ended with its keys", async (t
 });
 
 t.test("a lease of etcd is known by its id of 63 bits, as a number or as text", async (t) => {
-  const { ask } = simulatedGateway(t);
+  const { ask, world } = simulatedGateway(t);
+  const client = world.client();
+  t.teardown(() => client.close());
   const wide = 7587891234567890123n;
   const { leaseId } = leaseIdsOf(wide);
-  await ask("POST /v1/leases", { body: `{"ttl":"1m","id":${leaseId}}` });
+  await world.resolve(client.grantLease({ ttlMs: 60_000, ...leaseIdsOf(wide) }));
   await ask(`PUT /v1/kv/a?lease=${wide}`, { body: "x" });
-  t.match((await ask("GET /v1/kv/a")).json, { lease: leaseId });
+  t.match((await ask("GET /v1/kv/a")).json, { lease: leaseId, etcd_lease: `${wide}` });
+  t.match((await ask(`GET /v1/leases/${wide}`)).json, { id: leaseId, etcd_id: `${wide}` });
   const holds = async (lease: string) =>
     (
       await ask("POST /v1/txn", {

@@ -7,7 +7,7 @@ import { scratch } from "../scratch.ts";
 t.test("a map fits the address space, or there is a reason", async (t) => {
   t.equal(mapBytes(2 ** 47), 2 ** 40);
   t.equal(mapBytes(2 ** 39), 2 ** 36, "a small processor");
-  t.throws(() => mapBytes(2 ** 30), /raise ulimit -v/);
+  t.throws(() => mapBytes(2 ** 30), /only 1024 MiB of address space left/);
 });
 
 t.test("kvd init makes a node below a limit of address space", async (t) => {

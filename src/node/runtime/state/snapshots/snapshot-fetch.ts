@@ -120,6 +120,8 @@ export class SnapshotFetch {
   #hopeMs: number | undefined;
   /** The snapshot that was offered last does not fit on the disk. */
   lacksSpace = false;
+  /** While it lacks space: the limit of the machine that it met, if it was that and not the disk. */
+  limit: string | undefined;
 
   constructor(
     context: GroupContext,
@@ -257,7 +259,7 @@ export class SnapshotFetch {
       ? receiving
       : snapshotStorage.receive(offered.manifest, {
           fits: (bytes) => space.canSpare(bytes),
-          onDropped: () => this.#waitForSpace(clock.nowMs()),
+          onDropped: (limit) => this.#waitForSpace(clock.nowMs(), limit),
         });
     const state: Receiving = {
       kind: "receiving",
@@ -319,7 +321,8 @@ export class SnapshotFetch {
     this.#state = IDLE;
   }
 
-  #waitForSpace(nowMs: number): void {
+  #waitForSpace(nowMs: number, limit?: string): void {
+    this.limit = limit;
     this.lacksSpace = true;
     this.#state = { kind: "idle", untilMs: nowMs + NO_SPACE_MS };
   }

@@ -32,6 +32,8 @@ export class SnapshotMaker {
   begun: { readonly id: Uint8Array; readonly manifest?: SnapshotManifest } | undefined;
   /** A snapshot is due, and the disk has no space for it. */
   lacksSpace = false;
+  /** The limit of the machine that the last snapshot met, if it was that and not the disk. */
+  limit: string | undefined;
   /** Set to have the latest snapshot replaced, however far it reaches. It is `refused` when the disk has no space. */
   renewal: "wanted" | "begun" | "done" | "refused" = "done";
 
@@ -82,6 +84,7 @@ export class SnapshotMaker {
     if (isDue && isRenewing) this.renewal = this.lacksSpace ? "refused" : "begun";
     if (!isDue || this.lacksSpace) return;
     const bytes = this.#bytes;
+    this.limit = undefined;
     this.#bytes = 0;
     const id = random.bytes(SNAPSHOT_HASH_BYTES);
     this.begun = { id };
@@ -92,7 +95,8 @@ export class SnapshotMaker {
     };
     snapshotStorage.write(onWritten, {
       fits: (chunkBytes) => space.canSpare(chunkBytes),
-      onDropped: () => {
+      onDropped: (limit) => {
+        this.limit = limit;
         this.#bytes += bytes;
         this.#droppedMs = clock.nowMs();
         if (this.renewal === "begun") this.renewal = "refused";

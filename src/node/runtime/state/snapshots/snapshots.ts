@@ -286,7 +286,9 @@ export class Snapshots {
 
   #reportSpace(): void {
     const { alarms } = this.#context;
-    if (this.#fetch.lacksSpace)
+    const limit = [this.#fetch, this.#maker].find(({ lacksSpace }) => lacksSpace)?.limit;
+    if (limit !== undefined) alarms.raise("snapshot", `a snapshot has to wait: ${limit}`);
+    else if (this.#fetch.lacksSpace)
       alarms.raise("snapshot", "the disk has no room for the snapshot that this node needs: make room on it");
     else if (this.#maker.lacksSpace)
       alarms.raise("snapshot", "the disk has no room for a new snapshot of the state: make room on it");

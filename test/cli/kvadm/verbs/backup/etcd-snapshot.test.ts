@@ -83,7 +83,7 @@ t.test("the revision stays, even above the last row, unless the cluster was lost
   });
   t.match(await run("restore", file, "--after-loss"), {
     status: 0,
-    stdout: /above 1000009, and jump to 15 digits/,
+    stdout: /above 1000009, and jump above all/,
   });
 });
 

@@ -1,0 +1,41 @@
+/**
+ * The limits of a machine that a process can run into, each with the signs by which Node, V8, LMDB and the C library
+ * report it. LMDB and other threads pass on only a message.
+ */
+const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
+  [
+    /\bENFILE\b|Too many open files in system/i,
+    "the machine has no file descriptors left; raise the sysctl fs.file-max",
+  ],
+  [
+    /\bEMFILE\b|Too many open files/i,
+    "the process has no file descriptors left; raise ulimit -n, or LimitNOFILE= in its unit",
+  ],
+  [
+    /of address space left|MDB_MAP_FULL/,
+    "the process has too little address space; raise ulimit -v, or LimitAS= in its unit",
+  ],
+  [
+    /\bENOMEM\b|Cannot allocate|allocation failed|out.of.memory/i,
+    "the process gets no more memory or address space; free some, or raise ulimit -v, LimitAS= or MemoryMax=",
+  ],
+  [
+    /ERR_WORKER_INIT_FAILED|^EAGAIN spawn|Resource temporarily unavailable/,
+    "the process can start no more threads or processes; raise ulimit -u, or TasksMax= in its unit",
+  ],
+];
+const CAUSES_MAX = 8;
+
+/**
+ * If a limit of the machine has caused this error: which one, and what to do. Such an error says nothing about the data, and
+ * the same work may succeed later.
+ */
+export function machineLimitOf(error: unknown): string | undefined {
+  let root = error;
+  for (let depth = 0; depth < CAUSES_MAX && root instanceof Error && root.cause instanceof Error; depth++)
+    root = root.cause;
+  if (!(root instanceof Error)) return undefined;
+  // A message may quote a key or a path.
+  const told = `${"code" in root ? root.code : ""} ${root.message.replaceAll(/'[^']*'|"[^"]*"|\/\S*/g, "")}`;
+  return LIMITS.find(([signs]) => signs.test(told))?.[1];
+}

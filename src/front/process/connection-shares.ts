@@ -1,0 +1,44 @@
+import type { FrontSetup } from "./messages.ts";
+
+/** The limits that apply however many descriptors there are, because even an idle connection costs about 10 KB. */
+const CONNECTIONS_MAX = {
+  /** A Kubernetes API server opens about 200. */
+  door: 8192,
+  /** `etcd.metrics_listen` serves only scrapers and probes. */
+  metrics: 256,
+  http: 16_384,
+};
+/** What the front keeps for other things than connections. It needs about 30 while it is idle. */
+const DESCRIPTORS_KEPT = 96;
+const SHARE_MIN = 4;
+
+/** How many connections each port may have. */
+export type ConnectionShares = typeof CONNECTIONS_MAX;
+
+/** Divides the front's descriptors, so that the clients of one port leave some for the others, and for the front's own work. */
+export function connectionShares(
+  { etcd, http }: Pick<FrontSetup, "etcd" | "http">,
+  descriptorsMax = Number.POSITIVE_INFINITY,
+): ConnectionShares {
+  let left = descriptorsMax - DESCRIPTORS_KEPT;
+  const take = (port: keyof ConnectionShares, part: number): number => {
+    const share = Math.max(SHARE_MIN, Math.min(CONNECTIONS_MAX[port], Math.floor(left * part)));
+    left -= share;
+    return share;
+  };
+  return {
+    metrics: etcd?.metricsListen === undefined ? 0 : take("metrics", 1 / 16),
+    door: etcd === undefined ? 0 : take("door", http === undefined ? 1 : 7 / 8),
+    http: http === undefined ? 0 : take("http", 1),
+  };
+}
+
+/** The alarm for a port that refuses connections. */
+export function surplusText(port: "door" | "http", shares: ConnectionShares): string {
+  const what = port === "door" ? "the etcd door" : "the HTTP interface";
+  const limit =
+    shares[port] < CONNECTIONS_MAX[port]
+      ? ", all that its file descriptors allow; raise ulimit -n, or LimitNOFILE= in the unit, or"
+      : ", which is its limit;";
+  return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that opens so many`;
+}

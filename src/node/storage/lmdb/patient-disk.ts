@@ -1,0 +1,24 @@
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
+import type { Timers } from "../../../core/base/seams.ts";
+import type { Disk } from "../disk.ts";
+
+const RETRY_MS = 1_000;
+
+/** The disk of a running node. Its work in the background waits at a limit of the machine, because a failure ends the node. */
+export function patientDisk(disk: Disk, timers: Timers): Disk {
+  const patiently = (work: (path: string) => Promise<void>) => async (path: string) => {
+    for (;;) {
+      try {
+        return await work(path);
+      } catch (error) {
+        if (machineLimitOf(error) === undefined) throw error;
+        await new Promise<void>((resolve) => timers.after(RETRY_MS, resolve));
+      }
+    }
+  };
+  return {
+    ...disk,
+    removeInBackground: patiently(disk.removeInBackground),
+    syncInBackground: patiently(disk.syncInBackground),
+  };
+}

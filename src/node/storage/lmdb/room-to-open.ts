@@ -1,0 +1,29 @@
+import { accessSync, closeSync, constants, openSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { EnvironmentOptions } from "../disk.ts";
+import { DATA_FILE } from "../format/schema.ts";
+import { demandAddressSpace } from "./map-bytes.ts";
+
+/** An environment takes three. The others stay free for the work that cannot wait, such as a sync or a new front. */
+const DESCRIPTORS_NEEDED = 16;
+const LOCK_FILE = "lock.mdb";
+
+/**
+ * lmdb ends the process by a signal when the system refuses it a file or a map. So this asks for the same things first, and
+ * throws the system's error.
+ */
+export function demandRoomToOpen({ path, mode }: EnvironmentOptions, mapBytes: number): void {
+  const probes: number[] = [];
+  try {
+    // Closing one of LMDB's own files would release this process's locks on it.
+    while (probes.length < DESCRIPTORS_NEEDED) probes.push(openSync("/dev/null", "r"));
+  } finally {
+    for (const probe of probes) closeSync(probe);
+  }
+  const [data, lock] = [DATA_FILE, LOCK_FILE].map((name) => {
+    const stats = statSync(join(path, name), { throwIfNoEntry: false });
+    if (stats !== undefined && mode !== "read") accessSync(join(path, name), constants.R_OK | constants.W_OK);
+    return stats?.size ?? 0;
+  });
+  demandAddressSpace(Math.max(mapBytes, data ?? 0) + (lock ?? 0));
+}

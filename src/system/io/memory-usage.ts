@@ -1,0 +1,17 @@
+import { getHeapStatistics } from "node:v8";
+
+/** Like `process.memoryUsage`, but never throws. That one opens a file, so without descriptors `rss` is the peak here. */
+export function memoryUsage(): NodeJS.MemoryUsage {
+  try {
+    return process.memoryUsage();
+  } catch {
+    const heap = getHeapStatistics();
+    return {
+      rss: 1024 * process.resourceUsage().maxRSS,
+      heapTotal: heap.total_heap_size,
+      heapUsed: heap.used_heap_size,
+      external: heap.external_memory,
+      arrayBuffers: 0,
+    };
+  }
+}

@@ -1,0 +1,124 @@
+// A real node below limits of descriptors and address space.
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { isInstalled } from "../../bench/systems/processes.ts";
+import { openClient } from "../../src/client/open.ts";
+import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
+import { scratch } from "../node/storage/scratch.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
+import { until } from "../until.ts";
+import { runProgram } from "./programs.ts";
+
+const host = "127.0.0.1";
+const skip = process.platform !== "linux" && "needs Linux";
+
+async function newNode(t: Test) {
+  const [port = 0, doorPort = 0, httpPort = 0] = await freePorts(3);
+  const [address, dir] = [{ host, port }, scratch(t)];
+  await runProgram("kvd", ["init", "--single", "--listen", `${host}:${port}`, "--data-dir", dir]);
+  const client = await openClient({ endpoints: [address], timeoutMs: 60_000 });
+  const etcd = new GrpcClient(`http://${host}:${doorPort}`);
+  const children: ChildProcess[] = [];
+  t.teardown(() => {
+    client.close();
+    etcd.close();
+    for (const child of children) child.kill("SIGKILL");
+  });
+  /** Resolves once the node serves, or has ended. */
+  const start = async (limit: string, ...more: readonly string[]) => {
+    const ports = ["--etcd-listen", `${host}:${doorPort}`, "--http-listen", `${host}:${httpPort}`];
+    const words = [
+      process.execPath,
+      join(REPOSITORY, "bin/kvd"),
+      "start",
+      "--security",
+      "plain",
+      "--data-dir",
+      dir,
+    ];
+    const child = spawn("bash", ["-c", `ulimit ${limit}; exec "$@"`, "bash", ...words, ...ports, ...more]);
+    children.push(child);
+    const life = { child, log: "", ended: once(child, "close"), hasEnded: false };
+    child.stderr.on("data", (text) => {
+      life.log += text;
+    });
+    child.once("close", () => {
+      life.hasEnded = true;
+    });
+    await until("the node starts or ends", async () => life.hasEnded || life.log.includes(" started "));
+    return life;
+  };
+  const alarms = async () => (await client.status(address)).alarms.join("\n");
+  return { dir, doorPort, httpPort, client, etcd, start, alarms };
+}
+
+t.test("a start below a limit names it, and leaves the directory as it was", { skip }, async (t) => {
+  const { dir, client, etcd, start } = await newNode(t);
+  const first = await start("-v 6000000");
+  await client.put("a", "1");
+  await t.resolves(etcd.call("Auth.UserAdd", { name: "ada", password: "secret" }), "bcrypt fits too");
+  first.child.kill();
+  await first.ended;
+  const files = readdirSync(dir);
+  for (const [limit, advice] of [
+    ["-v 2400000", /too little address space; raise ulimit -v/],
+    ["-n 30", /no file descriptors left; raise ulimit -n/],
+  ] as const) {
+    const { hasEnded, child, log } = await start(limit);
+    t.strictSame([hasEnded, child.exitCode], [true, 9], limit);
+    t.match(log, advice);
+    t.notMatch(log, /state_rebuilt|replace|restore/);
+    t.strictSame(readdirSync(dir), files);
+  }
+});
+
+t.test(
+  "a port refuses the connections that it has no descriptors for, and the others go on",
+  { skip },
+  async (t) => {
+    const { doorPort, httpPort, etcd, start, alarms } = await newNode(t);
+    const life = await start("-n 200");
+    await etcd.call("KV.Put", { key: Buffer.from("a") });
+    const sockets = Array.from({ length: 220 }, () => connect(doorPort, host).on("error", () => {}));
+    t.teardown(() => {
+      for (const socket of sockets) socket.destroy();
+    });
+    t.match(
+      await until("an alarm", async () => (await alarms()) || undefined),
+      /^the etcd door refuses .*raise ulimit -n/,
+    );
+    await t.resolves(etcd.call("KV.Put", { key: Buffer.from("b") }));
+    t.equal((await fetch(`http://${host}:${httpPort}/metrics`)).status, 200);
+    t.notMatch(life.log, /etcd_ended/);
+  },
+);
+
+t.test(
+  "a node that runs out of descriptors serves on, and makes its snapshot later",
+  { skip: skip || (!isInstalled("prlimit") && "needs prlimit") },
+  async (t) => {
+    const { dir, httpPort, client, start, alarms } = await newNode(t);
+    const life = await start("-n 1024", "--snapshot-slots", "100");
+    const limitTo = (count: number) =>
+      execFileSync("prlimit", [`--pid=${life.child.pid}`, `--nofile=${count}:`]);
+    await client.put("a", "0");
+    limitTo(8);
+    t.equal((await fetch(`http://${host}:${httpPort}/metrics`)).status, 200);
+    const alarm = await until("a snapshot is due", async () => {
+      for (let count = 0; count < 50; count++) await client.put("a", `${count}`);
+      return (await alarms()) || undefined;
+    });
+    t.match(alarm, /^a snapshot has to wait: the process has no file descriptors left/);
+    limitTo(1024);
+    await until("the alarm ends", async () => (await alarms()) === "");
+    await until("there is a snapshot", async () =>
+      readdirSync(dir).some((name) => name.startsWith("snapshot-")),
+    );
+    t.equal(life.hasEnded, false);
+  },
+);
