@@ -231,7 +231,7 @@ export class Machine {
   }
 
   /** The audit trail. It is empty outside of home. */
-  get audit(): Pick<AuditTrail, "newestFirst" | "limit" | "dropped"> {
+  get audit(): Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "doubts"> {
     return this.#audit;
   }
 

@@ -72,6 +72,8 @@ export class Changes {
         checkCompaction(this.#model, batch.stampMs, operation.revision);
         continue;
       }
+      // A leader notes the jumps of its clock.
+      if (senders.size === 0 && operation.kind === "audit-note") continue;
       // The first batch of a cluster with keys makes an admin of its founder.
       const isFirst = this.#model.metaAt(at).timeMs === 0;
       if (senders.size === 0 && operation.kind === "principal-create" && isFirst) continue;

@@ -20,7 +20,7 @@ export function fakeContext(parts: Fake<Context>): Context {
     counters: new Counters(),
     measures: { answered: () => undefined },
     sources: { of: () => "10.0.0.9", senderAt: () => ({ who: "", source: "10.0.0.9" }) },
-    auditNotes: { add: () => undefined },
+    auditNotes: { add: () => undefined, doubts: [] },
     load: new Load(0),
     founding: { reason: undefined },
     vouching: { mayVote: true },

@@ -1,13 +1,15 @@
 import { compareBytes, prefixEnd } from "../../base/bytes.ts";
+import { HOME_GROUP } from "../../base/ids.ts";
 import { AUDIT_PAGE_MAX } from "../../base/limits.ts";
 import { BOOLEAN, BYTES, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
+import type { TimeDoubt, TimeSpan } from "./time-doubts.ts";
 import type { AuditTrail } from "./trail.ts";
 
 /** Selects entries of the audit trail. A field that is undefined selects all. */
 export interface AuditQuestion {
-  /** In ms since 1970, both included. */
+  /** In ms since 1970, both included. An entry whose time is uncertain matches if it may lie between them. */
   readonly sinceMs: number | undefined;
   readonly untilMs: number | undefined;
   readonly who: string | undefined;
@@ -46,19 +48,37 @@ export const AUDIT_ANSWER = struct<AuditAnswer>({
   dropped: WHOLE,
 });
 
+/** The newest entries that match the question. */
 export function auditPage(
-  trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped">,
+  trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "doubts">,
   question: AuditQuestion,
 ): AuditAnswer {
   const { sinceMs = 0, untilMs = Infinity, before = Infinity, who, what, prefix } = question;
   const keys = prefix && { start: prefix, end: prefixEnd(prefix) };
+  const doubts = trail.doubts.flatMap((doubt) => {
+    const span = spanOf(doubt);
+    return span !== undefined && span.fromMs < untilMs && span.untilMs >= sinceMs
+      ? { ...doubt, ...span }
+      : [];
+  });
+  const mayBeWithin = (id: number, wallMs: number): boolean =>
+    doubts.some(
+      (one) => (id >= one.firstId && id <= one.lastId) || (wallMs > one.fromMs && wallMs <= one.untilMs),
+    );
   const found = trail
     .newestFirst()
-    .filter(({ id, wallMs }) => id < before && wallMs >= sinceMs && wallMs <= untilMs)
+    .filter(({ id }) => id < before)
+    .filter(({ id, wallMs }) => (wallMs >= sinceMs && wallMs <= untilMs) || mayBeWithin(id, wallMs))
     .filter((entry) => entry.who === (who ?? entry.who) && entry.what === (what ?? entry.what))
     .filter(({ deleted }) => keys === undefined || (deleted !== undefined && overlap(deleted, keys)));
   const entries = found.slice(0, Math.min(question.limit, AUDIT_PAGE_MAX));
   return { entries, more: found.length > entries.length, limit: trail.limit, dropped: trail.dropped };
+}
+
+/** Another group may end before its standstill does. */
+function spanOf(doubt: TimeDoubt): TimeSpan | undefined {
+  if (doubt.kind !== "stands") return doubt;
+  return doubt.group === HOME_GROUP ? { fromMs: doubt.clockMs, untilMs: Infinity } : undefined;
 }
 
 function overlap(left: KeyInterval, right: KeyInterval): boolean {

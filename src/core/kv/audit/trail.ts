@@ -3,6 +3,7 @@ import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
 import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/shape.ts";
 import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion } from "./entry.ts";
+import { type TimeDoubt, withEntry } from "./time-doubts.ts";
 
 /** An entry of the audit trail, or the trail's setting. Only this file knows the layout of the body. */
 export interface AuditRow {
@@ -28,6 +29,7 @@ export class AuditTrail {
   readonly #changed = new Set<number>();
   #limit = AUDIT_ENTRIES_DEFAULT;
   #lastId = 0;
+  #doubts: readonly TimeDoubt[] = [];
 
   /** `recovered` ascends by id. */
   constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
@@ -45,6 +47,11 @@ export class AuditTrail {
   /** How many entries the limit has pushed out. */
   get dropped(): number {
     return this.#lastId - this.#entries.size;
+  }
+
+  /** What the kept entries say of wrong clocks, oldest first. */
+  get doubts(): readonly TimeDoubt[] {
+    return this.#doubts;
   }
 
   newestFirst(): readonly AuditEntry[] {
@@ -103,6 +110,7 @@ export class AuditTrail {
     this.#lanes.set(laneOf(entry), lane);
     this.#entries.set(entry.id, entry);
     this.#lastId = entry.id;
+    this.#doubts = withEntry(this.#doubts, entry, entry.id);
   }
 
   #put(entry: AuditEntry): void {
@@ -121,6 +129,10 @@ export class AuditTrail {
       const dropped = this.#get(lane.shift());
       this.#entries.delete(dropped.id);
       this.#changed.add(dropped.id);
+      if (dropped.what === "setting")
+        this.#doubts = this.#doubts.filter(
+          ({ kind, firstId, lastId }) => (kind === "stands" ? firstId : lastId) !== dropped.id,
+        );
       if (lane.length === 0) this.#lanes.delete(laneOf(dropped));
       else this.#put({ ...this.#get(lane[0]), droppedBefore: dropped.droppedBefore + 1 });
     }

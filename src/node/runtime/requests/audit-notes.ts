@@ -4,6 +4,7 @@ import { FieldWriter } from "../../../core/base/layout.ts";
 import type { Clock, Random } from "../../../core/base/seams.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { AUDIT_NOTES, type AuditNote } from "../../../core/kv/audit/entry.ts";
+import { standstillOf, type TimeDoubt } from "../../../core/kv/audit/time-doubts.ts";
 import { CLIENT_BYTES, type RequestIdentity } from "../../../core/kv/command.ts";
 import type { Machine } from "../../../core/kv/machine.ts";
 import { encodeCommand } from "../../../core/wire/commands/command-codec.ts";
@@ -27,7 +28,7 @@ interface Waiting {
 }
 
 interface Home {
-  readonly state: { readonly machine: Pick<Machine, "clusterVersion"> };
+  readonly state: { readonly machine: Pick<Machine, "clusterVersion" | "audit"> };
   readonly time: { readonly timeMs: number };
 }
 
@@ -43,14 +44,22 @@ export class AuditNotes {
     this.#home = home;
   }
 
+  /** What home's trail says of wrong clocks. */
+  get doubts(): readonly TimeDoubt[] {
+    return this.#home.state.machine.audit.doubts;
+  }
+
   /** Notes what this node has done for an operator. There is no trail before all members are upgraded. */
   add(note: Omit<AuditNote, "wallMs">): void {
     if (this.#home.state.machine.clusterVersion < CLUSTER_0_3) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
+    // While home's time stands still, it would take every later note of the same words for a retry.
+    const isStill = standstillOf(this.doubts, HOME_GROUP) !== undefined;
+    const wallMs = isStill ? Math.max(0, Math.floor(this.#services.clock.wallMs())) : 0;
     this.#queue(
       { client, sequence: 1, acknowledged: 0, deadlineMs },
-      [{ ...note, wallMs: 0 }],
+      [{ ...note, wallMs }],
       2 * WAITING_BYTES_MAX,
     );
   }

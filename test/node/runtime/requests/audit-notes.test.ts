@@ -39,6 +39,8 @@ t.test("the trail names the principal and its address, whichever node it asked",
 
 t.test("what other groups delete reaches home once, and stays when they are gone", async (t) => {
   const { cluster, client, ended, node, leader } = virtualCluster(4);
+  // Clocks that differ would leave entries of their own.
+  for (const { host } of cluster.members) host.jumpWallClock(node(1).host.wallMs() - host.wallMs());
   await ended(client.shards.spread("p/", 2));
   await ended(client.shards.settled());
   await ended(Promise.all(Array.from({ length: 30 }, (_, tag) => client.put(`p/{${tag}}`, "v"))));

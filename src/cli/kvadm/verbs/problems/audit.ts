@@ -2,10 +2,11 @@ import type { Client } from "../../../../client/client.ts";
 import type { AuditEntry, AuditOptions, AuditPage } from "../../../../client/reports.ts";
 import { AUDIT_ENTRIES_MAX } from "../../../../core/base/limits.ts";
 import { AUDIT_KINDS } from "../../../../core/kv/audit/entry.ts";
+import { clockEventIn } from "../../../../core/kv/audit/time-doubts.ts";
 import { auditEntryJson, auditJson } from "../../../../front/gateway/v1/report-routes.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
@@ -46,7 +47,15 @@ async function audit(run: Run): Promise<Result> {
     prefix: prefix === undefined ? undefined : keyBoundOf(args, prefix),
   };
   const limit = args.integer("limit", 1, AUDIT_ENTRIES_MAX) ?? LIMIT;
-  const found = await withClient(run, (client) => newest(client, filter, limit));
+  const found = await withClient(run, async (client) => {
+    const { since, until } = filter;
+    const settings =
+      (since ?? until) && (await client.operator.audit({ since, until, what: "setting", who: "" }));
+    const doubt = settings?.entries.find(clockEventIn);
+    if (doubt !== undefined)
+      print(run, { note: `kvadm: some entries may lie outside these times, because ${doubt.detail}\n` });
+    return newest(client, filter, limit);
+  });
   return {
     kind: "audit",
     json: () => auditJson(found),

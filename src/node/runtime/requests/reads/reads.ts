@@ -11,7 +11,7 @@ import type { PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
 import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
-import { revisionAt } from "./time-reads.ts";
+import { doubtReason, revisionAt } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
 const NO_LEADER = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
@@ -215,6 +215,8 @@ export class Reads {
     const { origin, request } = read;
     const found = revisionAt(atMs, request, state, clock.wallMs());
     if ("code" in found) return replies.refuse(origin, found);
+    const doubt = doubtReason(atMs, this.#context);
+    if (doubt !== undefined) return replies.refuse(origin, doubt);
     const { revision, wallMs } = found;
     if (request.kind === "get" || request.kind === "range")
       return this.#search({ ...request, revision }, read, freshness);

@@ -1,6 +1,7 @@
 import { CLUSTER_0_3, laterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import { clockText } from "../../../../core/kv/audit/time-doubts.ts";
 import { changesAround, firstChangeFrom, SKEW_MS_MAX } from "../../../../core/kv/history/revision-at.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { State } from "../../state/state.ts";
@@ -47,9 +48,45 @@ export function revisionAt(
 /** `nextMs` is the first time that the history has after `atMs`. */
 function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failure | undefined {
   if (nextMs <= clockMs + SKEW_MS_MAX) return undefined;
+  return unknownReason(
+    atMs,
+    `the history goes on at ${shown(nextMs)}, but this node's clock says ${shown(clockMs)}`,
+  );
+}
+
+/** Why nobody knows what the store held at this time: a clock has jumped, as the audit trail says. */
+export function doubtReason(
+  atMs: number,
+  { state, auditNotes, group, clock }: Pick<GroupContext, "state" | "auditNotes" | "group" | "clock">,
+): Failure | undefined {
+  const { machine, reader } = state;
+  const around = (wallMs: number) => changesAround(reader, machine, wallMs);
+  for (const doubt of auditNotes.doubts) {
+    if (doubt.group !== group) continue;
+    if (doubt.kind === "stands") {
+      // A clock that was ahead has left a gap as long as the step back. If this node's clock is past it, the leader's is behind.
+      const { before, after } = around(atMs);
+      const [fromMs = machine.sinceMs, nextMs = 0] = [before?.wallMs, after?.wallMs];
+      const hasGap = nextMs > doubt.clockMs && nextMs - fromMs >= doubt.standsMs - doubt.clockMs;
+      const mayBeAhead = hasGap && clock.wallMs() < doubt.standsMs;
+      if (atMs >= doubt.standsMs || mayBeAhead) return unknownReason(atMs, clockText(group, doubt));
+    } else if (atMs > doubt.fromMs && atMs < doubt.untilMs) {
+      // A standstill without a change has hidden nothing.
+      const lastMs = around(doubt.untilMs - 1).before?.wallMs ?? machine.sinceMs;
+      if (doubt.kind === "leaps" || lastMs > doubt.fromMs)
+        return unknownReason(
+          atMs,
+          `times are uncertain from ${shown(doubt.fromMs)} to ${shown(doubt.untilMs)}`,
+        );
+    }
+  }
+  return undefined;
+}
+
+function unknownReason(atMs: number, evidence: string): Failure {
   return badRequest(
-    `the store at ${shown(atMs)} is not known, because a clock is or was wrong: the history goes on at ${shown(nextMs)}, ` +
-      `but this node's clock says ${shown(clockMs)}; name a revision in place of the time, and run kvadm doctor`,
+    `the store at ${shown(atMs)} is not known, because a clock is or was wrong: ${evidence}; ` +
+      "name a revision in place of the time, and run kvadm doctor",
   );
 }
 

@@ -36,6 +36,7 @@ import type { NodeKeys } from "../../access/node-keys.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
+import { ClockWatch } from "./clock-watch.ts";
 import type { Compaction } from "./compaction.ts";
 import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
 import { EtcdUpkeep } from "./etcd-upkeep.ts";
@@ -56,6 +57,7 @@ export class Writes {
   readonly #proposals: Proposals;
   readonly #emptyBatches = new EmptyBatchPacer();
   readonly #compaction: Compaction;
+  readonly #clockWatch: ClockWatch;
   readonly #etcd: EtcdUpkeep;
   readonly #ownRequests: OwnRequests;
   /** This node leads, and may propose once every slot below is applied: only then can it stamp. */
@@ -70,6 +72,7 @@ export class Writes {
   constructor(context: GroupContext) {
     this.#context = context;
     this.#compaction = context.compaction;
+    this.#clockWatch = new ClockWatch(context);
     this.#proposals = context.proposals;
     this.#etcd = new EtcdUpkeep(context);
     this.#ownRequests = new OwnRequests(context.random);
@@ -150,10 +153,13 @@ export class Writes {
       this.#founding = undefined;
       return this.#batchOf(founding);
     }
-    if (this.#isClearingDue()) return this.#batchOf([]);
-    if (this.#proposals.queued > 0) return this.#batchOf(this.#proposals.takeBatch());
+    const isClearing = this.#isClearingDue();
+    const hasCommands = !isClearing && this.#proposals.queued > 0;
     // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
-    return this.#isEmptyBatchDue() ? this.#batchOf([]) : undefined;
+    const isDue = isClearing || hasCommands || this.#isEmptyBatchDue();
+    const note = this.#clockWatch.next(isDue);
+    if (note !== undefined) return this.#batchOf([this.#ownCommand(note)]);
+    return isDue ? this.#batchOf(hasCommands ? this.#proposals.takeBatch() : []) : undefined;
   }
 
   /** A batch that `next` gave was proposed in this slot. */
@@ -193,6 +199,7 @@ export class Writes {
     this.#readyAt = undefined;
     time.lead(ballot);
     this.#etcd.onLeading();
+    this.#clockWatch.onLeading();
     if (!isFounding) return;
     // These commands form the very first batch, so a later leader finds all of them applied, or none.
     this.#founding = foundingOperations(founder, state.machine.principals.get(founder.id)).map((operation) =>

@@ -2,6 +2,7 @@ import t from "tap";
 import { Client } from "../../../../../src/client/client.ts";
 import type { WatchEvent } from "../../../../../src/client/replies.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
+import { slot } from "../../../../../src/core/base/ids.ts";
 import { keyText } from "../../../../../src/core/kv/key-text.ts";
 import { awaitMoves } from "../../../../../src/lab/shards/recovery.ts";
 import { virtualCluster } from "../../virtual-cluster.ts";
@@ -161,3 +162,97 @@ t.test("a sharded prefix is read by the clock, back to the last move", async (t)
   await awaitMoves(cluster);
   t.ok((await put("p/{0}", "moved")) >= last, "a key's time does not fall when it moves");
 });
+
+const UNKNOWN = /is not known, because a clock is or was wrong/;
+
+t.test("a clock that was behind leaves its own times unknown, and no others", async (t) => {
+  const { cluster, client, ended, leader, put, valueAt } = await timedCluster();
+  const jump = (byMs: number): void => {
+    for (const { host } of cluster.members) host.jumpWallClock(byMs);
+  };
+  const [first, last] = [await put("a", "1"), await put("a", "2")];
+  await cluster.runFor(5000);
+  jump(-24 * HOUR_MS);
+  await put("a", "3");
+  await ended(client.deleteRange({ prefix: "a" }));
+  await cluster.runFor(5000);
+  jump(24 * HOUR_MS);
+  const right = await put("a", "4");
+  // Every node knows it, also after a restart.
+  const old = leader();
+  old.cutPower();
+  old.start();
+  t.same([await valueAt("a", first), await valueAt("a", right)], ["1", "4"]);
+  await t.rejects(valueAt("a", later(last, 2000)), UNKNOWN);
+
+  const { entries } = await ended(
+    client.operator.audit({ since: later(last, 4000), until: later(last, 6000) }),
+  );
+  t.same(
+    entries.map(({ detail }) => /resumes|1 key|stands still/.exec(detail)?.[0]),
+    ["resumes", "1 key", "stands still"],
+    "the audit trail finds the delete at its true time, and says why",
+  );
+  t.same((await ended(client.operator.audit({ until: first }))).entries, []);
+});
+
+t.test(
+  "the times of a clock that was a little ahead stay unknown after the true time has caught up",
+  async (t) => {
+    const { cluster, leader, put, valueAt } = await timedCluster();
+    const [first, second] = [await put("a", "1"), await put("a", "2")];
+    leader().host.jumpWallClock(6000);
+    await put("a", "3");
+    leader().host.jumpWallClock(-6000);
+    await cluster.runFor(2000);
+    await t.rejects(valueAt("a", later(second, 1000)), UNKNOWN);
+    await cluster.runFor(6000);
+    await t.rejects(valueAt("a", later(second, 1000)), UNKNOWN);
+    t.same([await valueAt("a", first), await valueAt("a", await put("a", "4"))], ["1", "4"]);
+  },
+);
+
+t.test("the times that a clock skips are unknown, unless it returns before any write", async (t) => {
+  const { cluster, leader, put, valueAt } = await timedCluster();
+  const first = await put("a", "1");
+  for (const byMs of [HOUR_MS, -HOUR_MS]) {
+    leader().host.jumpWallClock(byMs);
+    await cluster.runFor(3000);
+  }
+  t.ok((await put("a", "2")) < later(first, 60_000));
+  t.equal(await valueAt("a", later(first, 1000)), "1");
+  for (const { host } of cluster.members) host.jumpWallClock(HOUR_MS);
+  await t.rejects(valueAt("a", later(first, HOUR_MS / 2)), UNKNOWN);
+});
+
+t.test("a group of shards knows which times its own leader's clock has made unknown", async (t) => {
+  const { cluster, client, ended, put, valueAt } = await timedCluster();
+  await ended(client.shards.spread("p/", 1));
+  await awaitMoves(cluster);
+  const [first, last] = [await put("p/{0}", "1"), await put("p/{0}", "2")];
+  await cluster.runFor(5000);
+  for (const { host } of cluster.members) host.jumpWallClock(-HOUR_MS);
+  await put("p/{0}", "3");
+  await cluster.runFor(2000);
+  for (const { host } of cluster.members) host.jumpWallClock(HOUR_MS);
+  const right = await put("p/{0}", "4");
+  await cluster.runFor(2000);
+  await t.rejects(valueAt("p/{0}", later(last, 1000)), UNKNOWN);
+  t.same([await valueAt("p/{0}", first), await valueAt("p/{0}", right)], ["1", "4"]);
+});
+
+t.test(
+  "while the time of changes stands still, the audit trail takes no later act for a retry",
+  async (t) => {
+    const { cluster, client, ended, leader, put } = await timedCluster();
+    leader().host.jumpWallClock(HOUR_MS);
+    await put("a", "1");
+    leader().host.jumpWallClock(-HOUR_MS);
+    for (let count = 0; count < 2; count++) {
+      await cluster.runFor(count === 0 ? 2000 : 61_000);
+      await ended(client.operator.snapshot(leader().address, { least: slot(1) }));
+    }
+    await cluster.runFor(2000);
+    t.equal((await ended(client.operator.audit({ what: "snapshot" }))).entries.length, 2);
+  },
+);

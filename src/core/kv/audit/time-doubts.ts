@@ -1,0 +1,75 @@
+// Changes get the leader's wall clock as their time, but that time never falls. So a clock that jumps leaves times of which
+// nobody knows what the store held then. The leader notes them in the audit trail, where operators see them, and from where
+// they reach every node and every backup. They are entries of the kind `setting`, which earlier releases store and show
+// too. This file writes and reads their text, so the wording is part of the format.
+import { type GroupId, HOME_GROUP } from "../../base/ids.ts";
+import type { AuditNote } from "./entry.ts";
+
+/** The wall-clock times between these two, both excluded, in ms since 1970. */
+export interface TimeSpan {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** What the leader of a group has seen of its clock. */
+export type ClockEvent =
+  /** The clock is behind the time of changes. Either it is wrong, or the one before it was. */
+  | { readonly kind: "stands"; readonly standsMs: number; readonly clockMs: number }
+  | ({ readonly kind: "resumes" | "leaps" } & TimeSpan);
+
+/** An event, and the ids of the entries that were filed from its beginning to its end. */
+export type TimeDoubt = ClockEvent & {
+  readonly group: GroupId;
+  readonly firstId: number;
+  readonly lastId: number;
+};
+
+const TEXT = /^(?:group (\d+): )?the time of changes (stands|resumes|leaps)\b\D*([\d:.TZ-]+)\D+([\d:.TZ-]+)$/;
+
+export function clockText(group: GroupId, event: ClockEvent): string {
+  const shown = (ms: number): string => new Date(ms).toISOString();
+  const what =
+    event.kind === "stands"
+      ? `stands still at ${shown(event.standsMs)} while the leader's clock says ${shown(event.clockMs)}`
+      : `${event.kind}, and is uncertain from ${shown(event.fromMs)} to ${shown(event.untilMs)}`;
+  return `${group === HOME_GROUP ? "" : `group ${group}: `}the time of changes ${what}`;
+}
+
+/** Undefined for any other entry. */
+export function clockEventIn({
+  what,
+  detail,
+}: Pick<AuditNote, "what" | "detail">): (ClockEvent & { readonly group: GroupId }) | undefined {
+  const [, number, kind, first = "", second = ""] = (what === "setting" && TEXT.exec(detail)) || [];
+  const group = number === undefined ? HOME_GROUP : (Number(number) as GroupId);
+  if (kind === "stands") return { kind, group, standsMs: Date.parse(first), clockMs: Date.parse(second) };
+  if (kind !== "resumes" && kind !== "leaps") return undefined;
+  return { kind, group, fromMs: Date.parse(first), untilMs: Date.parse(second) };
+}
+
+/** The doubts after one more entry. A standstill is among them only while it lasts. */
+export function withEntry(doubts: readonly TimeDoubt[], note: AuditNote, id: number): readonly TimeDoubt[] {
+  const event = clockEventIn(note);
+  if (event === undefined) return doubts;
+  const standing = standstillOf(doubts, event.group);
+  if (event.kind === "stands")
+    return standing ? doubts : [...doubts, { ...event, firstId: id, lastId: Number.POSITIVE_INFINITY }];
+  if (event.kind === "leaps") return [...doubts, { ...event, firstId: id, lastId: id }];
+  const earlier = doubts
+    .filter((doubt) => doubt !== standing)
+    // After a reset, the times that an earlier leap has skipped are used after all.
+    .map((doubt) =>
+      doubt.kind !== "stands" && doubt.group === event.group && doubt.untilMs > event.untilMs
+        ? { ...doubt, untilMs: event.untilMs }
+        : doubt,
+    );
+  return [...earlier, { ...event, firstId: standing?.firstId ?? id, lastId: id }];
+}
+
+export function standstillOf(
+  doubts: readonly TimeDoubt[],
+  group: GroupId,
+): Extract<TimeDoubt, { kind: "stands" }> | undefined {
+  for (const doubt of doubts) if (doubt.kind === "stands" && doubt.group === group) return doubt;
+  return undefined;
+}

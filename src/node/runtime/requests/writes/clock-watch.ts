@@ -1,0 +1,95 @@
+import { CLUSTER_0_3 } from "../../../../core/base/cluster-version.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { encodeShape } from "../../../../core/base/shape.ts";
+import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
+import {
+  type ClockEvent,
+  clockText,
+  standstillOf,
+  type TimeSpan,
+} from "../../../../core/kv/audit/time-doubts.ts";
+import type { Operation } from "../../../../core/kv/command.ts";
+import { changesAround, SKEW_MS_MAX } from "../../../../core/kv/history/revision-at.ts";
+import type { GroupContext } from "../../group-context.ts";
+
+/** Clocks that are kept right differ by less. */
+const BEHIND_MS_MAX = 2_000;
+/** An idle leader looks at its clock about once a second. */
+const LOOK_MS_MAX = 5_000;
+/** A note that is not in the trail after this long is made again. */
+const FILING_MS = 10_000;
+
+type Context = Pick<GroupContext, "group" | "clock" | "state" | "auditNotes">;
+
+/** Compares a leader's wall clock with the time of changes, and notes in the audit trail which times become uncertain. */
+export class ClockWatch {
+  readonly #context: Context;
+  /** The clocks at the last look of this leadership. */
+  #seen: { readonly wallMs: number; readonly nowMs: number } | undefined;
+  /** The times that the clock has skipped since the last batch. */
+  #leap: TimeSpan | undefined;
+  /** The last note of a standstill's beginning or end. */
+  #noted: { readonly kind: ClockEvent["kind"]; readonly nowMs: number } | undefined;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  onLeading(): void {
+    [this.#seen, this.#leap, this.#noted] = [undefined, undefined, undefined];
+  }
+
+  /** The operation that home must propose before any other batch, so that no read sees a time without its doubt. */
+  next(isBatchDue: boolean): Operation | undefined {
+    const { group, auditNotes } = this.#context;
+    const event = this.#look(isBatchDue);
+    if (event === undefined) return undefined;
+    const note = { what: "setting", who: "", source: "", detail: clockText(group, event) } as const;
+    if (group !== HOME_GROUP) return void auditNotes.add(note);
+    return { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, [{ ...note, wallMs: 0 }]) };
+  }
+
+  #look(isBatchDue: boolean): ClockEvent | undefined {
+    const { clock, state, auditNotes, group } = this.#context;
+    const { wallMs: changesMs, clusterVersion, hasBegun } = state.machine;
+    if (clusterVersion < CLUSTER_0_3 || !hasBegun) return undefined;
+    const [wallMs, nowMs] = [Math.max(0, Math.floor(clock.wallMs())), clock.nowMs()];
+    const seen = this.#seen ?? { wallMs, nowMs };
+    this.#seen = { wallMs, nowMs };
+    const standstill = standstillOf(auditNotes.doubts, group);
+    if (standstill === undefined && wallMs >= changesMs - BEHIND_MS_MAX)
+      return this.#leapt(wallMs - seen.wallMs - (nowMs - seen.nowMs), seen.wallMs, isBatchDue);
+    this.#leap = undefined;
+    if (standstill !== undefined && wallMs < changesMs) return undefined;
+    const kind = standstill === undefined ? "stands" : "resumes";
+    if (this.#noted?.kind === kind && nowMs - this.#noted.nowMs < FILING_MS) return undefined;
+    this.#noted = { kind, nowMs };
+    if (standstill === undefined) return { kind: "stands", standsMs: changesMs, clockMs: wallMs };
+    const { standsMs, clockMs } = standstill;
+    // A clock that jumps forward again was behind. If it goes on evenly instead, the one before it was ahead.
+    const wasAhead = wallMs < standsMs || (seen.wallMs < changesMs && wallMs - seen.wallMs <= LOOK_MS_MAX);
+    return {
+      kind: "resumes",
+      fromMs: wasAhead ? this.#lastTimeUpTo(clockMs) : standsMs - 1,
+      untilMs: wallMs,
+    };
+  }
+
+  /** The note waits for a batch, because its own would give changes a time that may be corrected in a moment. */
+  #leapt(byMs: number, seenMs: number, isBatchDue: boolean): ClockEvent | undefined {
+    if (Math.abs(byMs) > SKEW_MS_MAX) {
+      const [fromMs, untilMs] = [this.#leap?.fromMs ?? seenMs, this.#seen?.wallMs ?? seenMs];
+      this.#leap = byMs > 0 ? { fromMs, untilMs } : undefined;
+    }
+    const leap = this.#leap;
+    if (leap === undefined || !isBatchDue) return undefined;
+    this.#leap = undefined;
+    return { kind: "leaps", ...leap };
+  }
+
+  /** The next change was made after this time, but nobody knows how long after. */
+  #lastTimeUpTo(wallMs: number): number {
+    const { machine, reader } = this.#context.state;
+    return changesAround(reader, machine, wallMs).before?.wallMs ?? Math.min(machine.sinceMs, wallMs);
+  }
+}
