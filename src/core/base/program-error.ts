@@ -49,7 +49,7 @@ export class ProgramError extends Error {
  * adds the flag that gives this input (cli/shared/program/hints.ts).
  */
 export type Hint = MomentHint | SourceHint | FileHint | ImportHint | MoveHint;
-type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last";
+type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "folder";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin";
 type FileHint = "identity" | "authority" | "replace";
 type ImportHint = "notJson" | "escapes" | "noFormat" | "base64" | "otherValue" | "otherLifetime";

@@ -32,7 +32,7 @@ export function changeBoth(client: Client, model: Model, random: SeededRandom): 
   return random.pick([changeKey, changeKey, changeKey, changeLease, changePrincipal])(client, model, random);
 }
 
-async function changeKey(client: Client, model: Model, random: SeededRandom): Promise<void> {
+export async function changeKey(client: Client, model: Model, random: SeededRandom): Promise<void> {
   const [key, hours, value] = [`k${random.below(4)}`, random.between(1, 9), toHex(random.bytes(4))];
   const kind = random.pick(["delete", "touch", "touch", "permanent", "expiring", "leased"]);
   if (kind === "touch" && model.keys[key]?.lease === 0n) {
@@ -64,7 +64,11 @@ async function changeLease(client: Client, model: Model, random: SeededRandom): 
   for (const [key, { lease }] of Object.entries(model.keys)) if (lease === id) delete model.keys[key];
 }
 
-async function changePrincipal(client: Client, { principals }: Model, random: SeededRandom): Promise<void> {
+export async function changePrincipal(
+  client: Client,
+  { principals }: Model,
+  random: SeededRandom,
+): Promise<void> {
   const [id, verifier] = [`p${random.below(3)}`, random.bytes(32)];
   const isNew = principals[id] === undefined;
   principals[id] = toHex(verifier);

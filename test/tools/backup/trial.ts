@@ -75,6 +75,8 @@ export class BackupTrial {
     this.#random = new SeededRandom(seed);
     this.#count = count;
     this.#world = virtualCluster(1, seed);
+    // The revisions of a restored cluster rise with the clock only from 2024 on.
+    this.#world.node(1).host.jumpWallClock(Date.UTC(2030, 0) - this.#wallMs());
     const onNote = (message: string): void => {
       if (message.includes("has a gap")) this.#reachedMs = undefined;
     };

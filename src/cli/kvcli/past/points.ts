@@ -5,11 +5,11 @@ import { MOMENT_FORMS } from "../../../core/base/moment.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
-import { momentOption } from "../../shared/syntax/moment-option.ts";
+import { momentOption, timeText } from "../../shared/syntax/moment-option.ts";
 
 /** The revision or time that an option names, if it is given. */
 export function pointOption(args: Arguments, name: string): PastPoint | undefined {
-  const text = args.optionalText(name);
+  const text = timeText(args, name);
   if (text === undefined) return undefined;
   const point = parsePoint(text, new Date());
   if (point !== undefined) return point;

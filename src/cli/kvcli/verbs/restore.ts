@@ -10,7 +10,7 @@ import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
+import { FOLDER_OPTION, IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { AT_OPTION } from "../../shared/syntax/moment-option.ts";
 import { stampWords } from "../data/change-lines.ts";
@@ -52,6 +52,7 @@ export const restoreCommand: Command = {
       type: "string",
       describe: "take the keys from this directory of kvadm backup run; without --at, from its last moment",
     },
+    ...FOLDER_OPTION,
     ...IDENTITY_OPTION,
     "keep-new": {
       type: "boolean",
@@ -150,7 +151,8 @@ function keysOf(args: Arguments): KeysOptions {
 }
 
 function pointOf(args: Arguments): PastPoint {
-  if (args.has("identity")) throw usageError("--identity requires --from");
+  const needless = ["identity", "folder"].find((name) => args.has(name));
+  if (needless !== undefined) throw usageError(`--${needless} requires --from`);
   const { at } = atOf(args, "rev");
   if (at !== undefined) return at;
   const text = args.optionalText("rev");

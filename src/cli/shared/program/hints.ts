@@ -8,6 +8,7 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   olderState: ", and --at TIME restores an older state",
   earlier: " for --at",
   last: ", or leave out --at for the last one",
+  folder: " with --folder, for kvadm backup restore or kvcli restore",
   backup: " with --from",
   scope: ", or use --selector or --release",
   endpoints: ": add a reachable address for it to --endpoints",

@@ -11,9 +11,11 @@ import type { Address } from "../../../core/base/seams.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";
+import { checkAges, hasAges } from "../syntax/moment-option.ts";
 import { accessOf, keyOptionsOf } from "./cluster-access.ts";
 
 const TIMEOUT_MS = 5_000;
+const LEADER_MS = 1_000;
 /** A change can be retried under its request id for this long. */
 const REPEATABLE_MS = 10 * 60_000;
 
@@ -29,13 +31,26 @@ export async function withClient<T>(run: Run, use: (client: Client) => Promise<T
     repeatableMs: REPEATABLE_MS,
     ...(await keyOptionsOf(run)),
   };
-  if (run.session !== undefined) return withShared(run.session, options, use);
+  const checked = async (client: Client): Promise<T> => {
+    if (hasAges(run.args)) await compareClocks(run, client);
+    return use(client);
+  };
+  if (run.session !== undefined) return withShared(run.session, options, checked);
   const client = await openClient(options);
   try {
-    return await use(client);
+    return await checked(client);
   } finally {
     client.close();
   }
+}
+
+/** An age counts from this machine's clock, but changes have their times from the leader's. */
+async function compareClocks(run: Run, client: Client): Promise<void> {
+  await client.ping();
+  const leader = client.members.find(({ name }) => name === client.leader);
+  // The command itself may need no leader, or reach it through another member.
+  const status = leader && (await client.status(leader, { timeoutMs: LEADER_MS }).catch(() => undefined));
+  if (status?.measures !== undefined) checkAges(run, status.measures.wallMs, `that of ${status.name}`);
 }
 
 async function withShared<T>(

@@ -9,12 +9,19 @@ import type { Reading } from "../../../tools/backup/format/file-content.ts";
 import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
-import { momentOption } from "./moment-option.ts";
+import { checkAges, momentOption } from "./moment-option.ts";
 
 export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
   identity: {
     type: "string",
     describe: "the private key of an encrypted backup, as age-keygen wrote it; - reads stdin",
+  },
+};
+
+export const FOLDER_OPTION: Readonly<Record<string, Options>> = {
+  folder: {
+    type: "string",
+    describe: "a folder of kvadm backup ls: its last moment, or --at by its clock if the clock was set back",
   },
 };
 
@@ -50,8 +57,10 @@ export async function restoredBackup(
   const namedMs = momentOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
   const directory = BackupDirectory.existing(path);
+  const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
+  if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's last moment");
   const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
-  const plan = await planRestore(directory, atMs, replaying.job);
+  const plan = await planRestore(directory, { atMs, folder: run.args.optionalText("folder") }, replaying.job);
   const state = await withScratch(beside, (scratch) =>
     ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
   );

@@ -1,5 +1,7 @@
+import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import { type BackupRecord, continues } from "../format/backup-record.ts";
+import { erasOf, uncertainIn } from "./eras.ts";
 
 /** A stretch of time in which the backup has every moment. */
 export interface Span {
@@ -15,10 +17,12 @@ export interface Chain {
   readonly last: BackupRecord;
 }
 
-/** What a backup offers, oldest first. */
+/** What a backup offers, in the order in which it was written. */
 export interface Contents {
   readonly chains: readonly Chain[];
   readonly spans: readonly Span[];
+  /** The times between spans that a wrong clock has made uncertain. */
+  readonly doubts: readonly TimeSpan[];
   /** The first damage in each folder. */
   readonly damages: readonly BackupDamage[];
 }
@@ -28,23 +32,54 @@ export function contentsOf(directory: BackupDirectory): Contents {
   const chains: Chain[] = [];
   const spans: Span[] = [];
   const damages: BackupDamage[] = [];
-  let before: BackupRecord | undefined;
-  for (const folder of directory.folders) {
-    let chain = undefined as Chain | undefined;
-    const damage = orDamage(() => {
-      for (const last of directory.records(folder)) chain = { full: chain?.full ?? last, last };
-    });
-    if (chain !== undefined) {
-      const { full, last } = chain;
-      const isExact = last.index > 0;
-      const joined = isExact && before !== undefined && continues(before, full) ? spans.pop() : undefined;
-      spans.push({ fromMs: joined?.fromMs ?? full.until_ms, untilMs: last.until_ms, isExact });
-      chains.push(chain);
+  const doubts: TimeSpan[] = [];
+  const eras = erasOf(directory);
+  for (const era of eras) {
+    let before: BackupRecord | undefined;
+    for (const folder of era.folders) {
+      let chain = undefined as Chain | undefined;
+      const within: TimeSpan[] = [];
+      const damage = orDamage(() => {
+        for (const last of directory.records(folder)) {
+          const previous = chain?.last ?? (before && continues(before, last) ? before : undefined);
+          const doubt = previous && uncertainIn([previous, last], era, eras);
+          if (doubt !== undefined && doubt.fromMs + 1 < doubt.untilMs) join(within, doubt);
+          chain = { full: chain?.full ?? last, last };
+        }
+      });
+      if (chain !== undefined) {
+        const { full, last } = chain;
+        const isExact = last.index > 0;
+        const joined = isExact && before !== undefined && continues(before, full) ? spans.pop() : undefined;
+        spans.push(
+          ...around({ fromMs: joined?.fromMs ?? full.until_ms, untilMs: last.until_ms, isExact }, within),
+        );
+        for (const doubt of within) join(doubts, doubt);
+        chains.push(chain);
+      }
+      if (damage instanceof BackupDamage) damages.push(damage);
+      before = damage instanceof BackupDamage ? undefined : chain?.last;
     }
-    if (damage instanceof BackupDamage) damages.push(damage);
-    before = damage instanceof BackupDamage ? undefined : chain?.last;
   }
-  return { chains, spans, damages };
+  return { chains, spans, doubts, damages };
+}
+
+function join(doubts: TimeSpan[], { fromMs, untilMs }: TimeSpan): void {
+  const joined = doubts.at(-1)?.untilMs === fromMs ? doubts.pop() : undefined;
+  doubts.push({ fromMs: joined?.fromMs ?? fromMs, untilMs });
+}
+
+/** The parts of a span between ascending doubts. */
+function around(span: Span, doubts: readonly TimeSpan[]): readonly Span[] {
+  const starts = [span.fromMs, ...doubts.map(({ untilMs }) => untilMs)];
+  return starts
+    .map((fromMs, at) => ({ ...span, fromMs, untilMs: doubts[at]?.fromMs ?? span.untilMs }))
+    .filter(({ fromMs, untilMs }) => fromMs <= untilMs);
+}
+
+export function showDoubt({ fromMs, untilMs }: TimeSpan): string {
+  const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
+  return `a clock of the cluster was wrong from ${from} to ${until}, so only the end of each round has a time`;
 }
 
 export function showSpan({ fromMs, untilMs, isExact }: Span): string {

@@ -27,6 +27,7 @@ import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
+import { isSetBack } from "../format/round-times.ts";
 import { momentMsOf, type RestorePlan } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
@@ -92,10 +93,14 @@ export class ReplayedState {
         await state.#load(source.rows());
         return state;
       });
+      // Changes from before the clock was set back precede the moment, whatever their times.
+      const timedFrom = changes.findLastIndex((record, index) =>
+        isSetBack(changes[index - 1] ?? full, record.until_ms),
+      );
       for (const [index, record] of changes.entries()) {
         job.onProgress(index / changes.length, `${index} of ${changes.length} files of changes applied`);
         await replaying.directory.check(record, job.signal);
-        await loaded.apply(record, atMs);
+        await loaded.apply(record, index < timedFrom ? undefined : atMs);
       }
       await loaded.#applyTouches();
       return loaded;
@@ -165,7 +170,8 @@ export class ReplayedState {
       );
 
     const revision = Math.max(this.#base.machine.revision, newest.revision);
-    const lastMs = Math.max(this.#base.machine.wall?.lastMs ?? 0, momentMsOf(plan));
+    // The full copy's own time may lie in the future, after a wrong clock.
+    const lastMs = momentMsOf(plan);
     const machine = {
       ...this.#base.machine,
       revision,

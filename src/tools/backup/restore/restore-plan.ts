@@ -1,10 +1,17 @@
 import { present } from "../../../core/base/assert.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
-import { asDamage, BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
+import {
+  asDamage,
+  BackupDamage,
+  type BackupDirectory,
+  type Folder,
+  orDamage,
+} from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
 import { contentsOf, showSpan } from "./contents.ts";
+import { eraOf, folderNamed } from "./eras.ts";
 
 // A restore makes the state of one moment from the newest sound full copy before it, and the files of changes that
 // follow that copy. This file chooses them by their records, which must continue each other without a gap.
@@ -23,26 +30,51 @@ export interface RestorePlan {
   readonly newest: BackupRecord;
 }
 
+/** Where a restore ends. */
+interface Target {
+  readonly atMs: number | undefined;
+  /** Later ones are not needed. */
+  readonly folders: readonly Folder[];
+  /** The number of the folder with which the era of the moment begins. Earlier ones lie before it, whatever their times. */
+  readonly timedFrom: number;
+}
+
+/** By default the last moment. With `folder`, the last one of that folder, or the time by its clock. */
+export type Wanted =
+  | number
+  | undefined
+  | { readonly atMs: number | undefined; readonly folder: string | undefined };
+
 /**
- * Chooses the files for a moment, by default for the last one. A damaged full copy is replaced by an earlier one, if
- * the changes in between are there. Rejects with BackupDamage, or if the backup lacks the moment.
+ * Chooses the files for a moment. A damaged full copy is replaced by an earlier one, if the changes in between are
+ * there. Rejects with BackupDamage, or if the backup lacks the moment or cannot tell which one is meant.
  */
 export async function planRestore(
   directory: BackupDirectory,
-  atMs: number | undefined,
+  wanted: Wanted,
   job: Job,
 ): Promise<RestorePlan> {
+  const { atMs, folder: named } = typeof wanted === "object" ? wanted : { atMs: wanted, folder: undefined };
+  const { folders } = directory;
+  const era = atMs === undefined ? undefined : eraOf(directory, { atMs, folder: named }, job.onNote);
+  const last = era?.folders.at(-1) ?? (named === undefined ? undefined : folderNamed(directory, named));
+  const target = {
+    atMs,
+    folders: last === undefined ? folders : folders.slice(0, folders.indexOf(last) + 1),
+    timedFrom: era?.folders[0]?.number ?? 0,
+  };
   let damage: BackupDamage | undefined;
-  for (const folder of directory.folders.toReversed()) {
-    if (atMs !== undefined && folder.begunMs > atMs) continue;
+  for (const folder of target.folders.toReversed()) {
+    const isTimed = atMs !== undefined && folder.number >= target.timedFrom;
     const full = orDamage(() => directory.record(folder.name, 0));
     if (full instanceof BackupDamage) {
-      damage ??= full;
+      if (!isTimed || folder.begunMs <= atMs) damage ??= full;
       continue;
     }
-    if (atMs !== undefined && full.until_ms > atMs) continue;
-    const changes = await changesFor(directory, full, atMs, job);
-    if (changes === undefined) break;
+    if (isTimed && full.until_ms > atMs) continue;
+    const changes = await changesFor(directory, full, target, job);
+    // Without an era, the search only tells whether damage hides the moment.
+    if (changes === undefined || (atMs !== undefined && era === undefined)) break;
     const flaw = await directory.check(full, job.signal).catch(asDamage);
     if (flaw instanceof BackupDamage) {
       damage ??= flaw;
@@ -86,12 +118,12 @@ export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">)
 async function changesFor(
   directory: BackupDirectory,
   full: BackupRecord,
-  atMs: number | undefined,
+  target: Target,
   { signal }: Job,
 ): Promise<readonly BackupRecord[] | undefined> {
-  if (atMs !== full.until_ms) return changesUpTo(directory, full, atMs);
+  if (target.atMs !== full.until_ms) return changesUpTo(directory, full, target);
   try {
-    const changes = changesUpTo(directory, full, atMs) ?? [];
+    const changes = changesUpTo(directory, full, target) ?? [];
     for (const record of changes) await directory.check(record, signal);
     return changes;
   } catch (error) {
@@ -107,11 +139,12 @@ async function changesFor(
 function changesUpTo(
   directory: BackupDirectory,
   full: BackupRecord,
-  atMs: number | undefined,
+  { atMs, folders, timedFrom }: Target,
 ): readonly BackupRecord[] | undefined {
   const changes: BackupRecord[] = [];
-  const { folders } = directory;
-  for (const { name, count } of folders.slice(folders.findIndex(({ name }) => name === full.folder))) {
+  for (const { name, number, count } of folders.slice(
+    folders.findIndex(({ name }) => name === full.folder),
+  )) {
     for (let index = name === full.folder ? 1 : 0; index < count; index++) {
       const record = directory.record(name, index);
       if (!continues(changes.at(-1) ?? full, record)) {
@@ -121,7 +154,7 @@ function changesUpTo(
       if (index === 0) continue;
       // A day has some 30,000 records, and each may list 1,000 principals.
       changes.push({ ...record, principals: [] });
-      if (atMs !== undefined && record.until_ms >= atMs) return changes;
+      if (atMs !== undefined && number >= timedFrom && record.until_ms >= atMs) return changes;
     }
   }
   return atMs === undefined ? changes : undefined;
@@ -129,7 +162,10 @@ function changesUpTo(
 
 function uncovered(directory: BackupDirectory, atMs: number): Error {
   const { spans } = contentsOf(directory);
-  const nearest = [spans.findLast(({ fromMs }) => fromMs <= atMs), spans.find(({ fromMs }) => fromMs > atMs)];
+  const nearest = [
+    spans.filter(({ fromMs }) => fromMs <= atMs).sort((left, right) => right.untilMs - left.untilMs)[0],
+    spans.filter(({ fromMs }) => fromMs > atMs).sort((left, right) => left.fromMs - right.fromMs)[0],
+  ];
   const offer = nearest.flatMap((span) => (span === undefined ? [] : [showSpan(span)])).join(", and ");
   const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment`;
   return hinted("last", new ProgramError(message, { reason: "refused", code: "not_covered" }));

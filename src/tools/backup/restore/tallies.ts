@@ -2,6 +2,7 @@ import { hasBytesAt } from "../../../core/base/bytes.ts";
 import type { Author } from "../../../core/kv/history/authors.ts";
 import { blocksIn, type SavedChange } from "../format/change-file.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
+import { erasOf } from "./eras.ts";
 
 interface Filter {
   readonly prefix: Uint8Array;
@@ -34,10 +35,11 @@ export async function visitChanges(
   const { directory, job } = reading;
   const isWanted = ({ key, timeMs }: SavedChange): boolean =>
     timeMs >= sinceMs && timeMs <= untilMs && hasBytesAt(key, 0, prefix);
+  const hasOneClock = erasOf(directory).length === 1;
   for (const [at, { name, count }] of directory.folders.entries()) {
     // A folder's name has its time in whole seconds. Its first changes may be older, but not older than the folder before.
     const endMs = (directory.folders[at + 1]?.begunMs ?? Number.POSITIVE_INFINITY) + 1000;
-    if (endMs < sinceMs || (directory.folders[at - 1]?.begunMs ?? 0) > untilMs) continue;
+    if (hasOneClock && (endMs < sinceMs || (directory.folders[at - 1]?.begunMs ?? 0) > untilMs)) continue;
     for (let index = 1; index < count; index++) {
       job.onProgress(index / count, `${name}: ${index} of ${count} files read`);
       // A file may have changes from after its record's time, but not from after the next record's time.

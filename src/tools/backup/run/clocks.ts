@@ -1,7 +1,10 @@
 import type { Clock } from "../../../core/base/seams.ts";
-
-/** Clocks that are further apart than this cannot both be right. */
-export const CLOCK_ERROR_MS = 60_000;
+import { decodeShape } from "../../../core/base/shape.ts";
+import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
+import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
+import type { SideEntry } from "../../../core/kv/side-log.ts";
+import type { BackupRecord } from "../format/backup-record.ts";
+import { CLOCK_ERROR_MS, isMistimed, leapMs, markOf, type RoundDoubt } from "../format/round-times.ts";
 
 /** The leader's time, because its clock stamps the changes; but the members' median if that says it is wrong. */
 export function believedMs(leaderMs: number, membersMs: readonly number[]): number {
@@ -9,12 +12,84 @@ export function believedMs(leaderMs: number, membersMs: readonly number[]): numb
   return Math.floor(Math.abs(leaderMs - medianMs) > CLOCK_ERROR_MS ? medianMs : leaderMs);
 }
 
-/**
- * Corrects the times of the changes that a round copies, beginning now, at `begunMs`. After a leader whose clock was
- * ahead they lie in the future, and a restore of any earlier moment would leave them out.
- */
-export function timeCorrection(begunMs: number, clock: Clock): (timeMs: number) => number {
-  const startMs = clock.nowMs();
-  const latestMs = begunMs + CLOCK_ERROR_MS;
-  return (timeMs) => (timeMs > latestMs && timeMs > latestMs + clock.nowMs() - startMs ? begunMs : timeMs);
+type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
+
+/** Sees the time of each change that a round copies, corrects those in the future, and finds the moments that are uncertain. */
+export class RoundTimes {
+  readonly #last: Clocks & Pick<BackupRecord, "side" | "index">;
+  readonly #round: Clocks;
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  /** How far beyond the round a time may be right. */
+  readonly #marginMs: number;
+  /** What the leaders have noted of their clocks. */
+  readonly #noted: TimeSpan[] = [];
+  #count = 0;
+  /** Whether a time lay far beyond the round, or far before the last one. */
+  #hasFuture = false;
+  #hasPast = false;
+  /** The latest time in the round, and the one before it, which all changes get while a clock is behind. */
+  #latestMs: readonly [number, number];
+  /** The latest time before the gap that a leap of the clock has left. */
+  #beforeLeapMs: number;
+
+  /** `changesMs` is the cluster's time of changes when the round began. */
+  constructor(
+    last: Clocks & Pick<BackupRecord, "side" | "index">,
+    round: Clocks,
+    changesMs: number,
+    clock: Clock,
+  ) {
+    this.#last = last;
+    this.#round = round;
+    this.#clock = clock;
+    this.#startMs = clock.nowMs();
+    this.#marginMs = changesMs > round.until_ms + CLOCK_ERROR_MS ? 0 : CLOCK_ERROR_MS;
+    this.#latestMs = [last.until_ms, last.until_ms];
+    this.#beforeLeapMs = last.until_ms;
+  }
+
+  /** The time with which a change is stored. A restore would leave out one from the future, so that gets the round's. */
+  readonly corrected = (timeMs: number): number => {
+    const { until_ms: untilMs } = this.#round;
+    const limitMs = untilMs + this.#marginMs;
+    this.#count++;
+    if (timeMs > limitMs && timeMs > limitMs + this.#clock.nowMs() - this.#startMs) {
+      this.#hasFuture = true;
+      return untilMs;
+    }
+    // The first changes after a full copy begin before it.
+    this.#hasPast ||= this.#last.index > 0 && timeMs < this.#last.until_ms - CLOCK_ERROR_MS;
+    if (timeMs > this.#latestMs[0] && timeMs <= untilMs) this.#latestMs = [timeMs, this.#latestMs[0]];
+    if (timeMs - this.#beforeLeapMs < leapMs(this.#last, this.#round) / 2)
+      this.#beforeLeapMs = Math.max(this.#beforeLeapMs, timeMs);
+    return timeMs;
+  };
+
+  readonly onSideEntry = ({ change }: SideEntry): void => {
+    const entry = change.kind === "audit" && change.body ? decodeShape(AUDIT_ENTRY, change.body) : undefined;
+    const event = typeof entry === "object" ? clockEventIn(entry) : undefined;
+    if (event !== undefined && event.kind !== "stands") this.#noted.push(event);
+  };
+
+  /** Call after the last change, with the round's position in the side log. */
+  doubt(side: BackupRecord["side"]): RoundDoubt | undefined {
+    const [fromMs, untilMs] = [this.#last.until_ms, this.#round.until_ms];
+    const hasLeapt = leapMs(this.#last, this.#round) > CLOCK_ERROR_MS;
+    const spans = [...this.#noted];
+    const isChanged = this.#count > 0;
+    const resumedMs = spans.length === 0 ? untilMs : Math.max(...spans.map((span) => span.untilMs));
+    if (this.#hasFuture || (isChanged && isMistimed({ ...this.#round, side, index: this.#last.index + 1 }))) {
+      const [latestMs, earlierMs] = this.#latestMs;
+      spans.push({ fromMs: latestMs === markOf({ side })?.until_ms ? earlierMs : latestMs, untilMs });
+    }
+    if ((isMistimed(this.#last) && (isChanged || hasLeapt)) || this.#hasPast)
+      spans.push({ fromMs, untilMs: resumedMs });
+    const doubt = {
+      fromMs: Math.max(fromMs, Math.min(...spans.map((span) => span.fromMs))),
+      untilMs: Math.min(untilMs, Math.max(...spans.map((span) => span.untilMs))),
+    };
+    if (doubt.fromMs + 1 < doubt.untilMs) return { ...doubt, isSure: true };
+    return hasLeapt ? { fromMs: Math.min(this.#beforeLeapMs, untilMs), untilMs, isSure: false } : undefined;
+  }
 }

@@ -14,6 +14,7 @@ import {
 } from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
+import { CLOCK_ERROR_MS, doubtText, isSetBack } from "../format/round-times.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
 import { saveWhole } from "../snapshot/whole-snapshot.ts";
@@ -26,11 +27,11 @@ import {
   presentPosition,
   revisionBefore,
 } from "./change-feed.ts";
-import { believedMs, CLOCK_ERROR_MS, timeCorrection } from "./clocks.ts";
+import { believedMs, RoundTimes } from "./clocks.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
 import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
-import { type KeepRule, keepRuleOf, keptRecords } from "./thinning.ts";
+import { type KeepRule, keepRuleOf, keptRecords, withCopies } from "./thinning.ts";
 
 // A backup is a row of folders. Each holds one full copy, and then files of the changes that followed it: a chain. A run
 // works in rounds. A round checks the newest chain, appends the changes that the cluster has acknowledged since its last
@@ -106,6 +107,8 @@ export class Rounds {
   #answering: readonly PolledMember[] = [];
   /** The cluster's wall clock at the last poll. */
   #clockMs = 0;
+  /** The latest time that a change had got by the last poll. */
+  #changesMs = 0;
   /** Whether all members ran 0.4.0 or later at the last poll. */
   #hasSideLog = false;
   /** The shard map at the last poll, if the cluster has ever had groups and all members ran 0.5.0 or later. */
@@ -182,7 +185,7 @@ export class Rounds {
     if ("cause" in this.#chain) return this.#chain.cause;
     const { full, last } = this.#chain;
     // The times within a folder never fall, so they would stay in the future.
-    if (last.until_ms - this.#clockMs > CLOCK_ERROR_MS) return "clocks";
+    if (isSetBack(last, this.#clockMs)) return "clocks";
     const ageMs = last.until_ms - full.until_ms;
     if (ageMs >= this.#context.settings.fullEveryMs) return "age";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes)) return "size";
@@ -197,7 +200,7 @@ export class Rounds {
 
   /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
   async #copy(due: CopyReason, keepsAll: boolean): Promise<BackupRecord> {
-    const { client, clock, job, writer, settings } = this.#context;
+    const { client, job, writer, settings } = this.#context;
     const { facts: before } = await this.#poll();
     const last = "cause" in this.#chain ? undefined : this.#chain.last;
     const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
@@ -210,12 +213,9 @@ export class Rounds {
       ...(logs && { group_logs: logs }),
       after_gap: last === undefined,
     };
-    const { folders } = writer.read();
+    const directory = writer.read();
+    const { folders } = directory;
     const filled = folders.filter(({ files }) => files.size > 0);
-    // One clock that is far ahead must not make everything look old.
-    const earlier = keepsAll
-      ? Object.fromEntries(filled.map(({ name, count }) => [name, count]))
-      : keptRecords(filled, this.#keep, Math.min(before.until_ms, clock.wallMs()));
     const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
     const file = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
     const full = await writer.addFolder(file, async (write) => {
@@ -228,6 +228,9 @@ export class Rounds {
       const { revision, keyCount: keys } = manifest.machine;
       // A principal that was created meanwhile may be missing in the snapshot.
       const facts = { ...(await this.#poll()).facts, principals: before.principals };
+      const earlier = keepsAll
+        ? Object.fromEntries(filled.map(({ name, count }) => [name, count]))
+        : keptRecords(withCopies(directory, filled), this.#keep, { ...facts, revision });
       return { ...facts, ...start, revision, keys, folder_changes: 0, reason: reasonText(due), earlier };
     });
     this.#chain = { full, last: full };
@@ -255,7 +258,9 @@ export class Rounds {
     if ("cause" in this.#chain) return 0;
     const { full, last } = this.#chain;
     const { facts: polled, leader } = await this.#poll();
-    const facts = { ...polled, until_ms: Math.max(last.until_ms, polled.until_ms) };
+    // After the clock was set back, this round ends the folder. Its changes keep the times that the former clock gave them.
+    const reachedMs = isSetBack(last, this.#clockMs) ? this.#changesMs : polled.until_ms;
+    const facts = { ...polled, until_ms: Math.max(last.until_ms, reachedMs) };
     try {
       const hasChanged =
         (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
@@ -288,20 +293,23 @@ export class Rounds {
 
   async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
     const { client, clock, job, writer } = this.#context;
-    const corrected = timeCorrection(facts.until_ms, clock);
+    const times = new RoundTimes(last, facts, this.#changesMs, clock);
     await passTime(client, facts.until_ms, job.signal);
     const { target, keys } = await this.#target(leader);
     const { folder, recipients } = last;
     const file = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
     return writer.addChanges(file, async (write) => {
-      const feed = { client, job, write, corrected };
+      const feed = { client, job, write, corrected: times.corrected, onSideEntry: times.onSideEntry };
       const { to, count } = await copyChanges(last.to, target, feed);
       const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
+      const side = last.side && { from: last.side.to, to: await copySideLog(last.side.to, feed) };
+      const doubt = times.doubt(side);
       return {
         ...facts,
         from: last.to,
         to,
-        ...(last.side && { side: { from: last.side.to, to: await copySideLog(last.side.to, feed) } }),
+        ...(side && { side }),
+        ...(doubt && { reason: doubtText(doubt) }),
         ...(logs && { group_logs: logs }),
         revision: Math.max(last.revision, revisionBefore(to)),
         ...(to === target && keys !== undefined && { keys }),
@@ -346,6 +354,7 @@ export class Rounds {
     const changesMs = members.flatMap(
       (member) => member.status?.measures?.figures.get("change_time_ms") ?? [],
     );
+    this.#changesMs = Math.max(0, ...changesMs);
     const facts = {
       cluster_id: clusterId,
       until_ms: Math.max(this.#clockMs, ...changesMs.filter((ms) => ms <= this.#clockMs + CLOCK_ERROR_MS)),

@@ -11,6 +11,8 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 /** Without a group, it reads home's side log. */
 export type Reader = Pick<Feed, "client" | "job"> & { readonly group?: GroupId };
 
+type SideFeed = Feed & Reader & { readonly onSideEntry?: (entry: SideEntry) => void };
+
 function operatorOf({ client, group }: Reader): Operator {
   return group === undefined ? client.operator : client.shards.operator(group);
 }
@@ -59,8 +61,8 @@ export function isQuiet({ first, newest, entries }: SidePage): boolean {
  * Sets a mark, writes the entries from a position up to that mark at least, and returns where they end. Call it after
  * the keys are copied: a cluster that has the returned entry then has all those changes too.
  */
-export async function copySideLog(from: string, feed: Feed & Reader): Promise<string> {
-  const { job, write, corrected } = feed;
+export async function copySideLog(from: string, feed: SideFeed): Promise<string> {
+  const { job, write, corrected, onSideEntry } = feed;
   await operatorOf(feed).markSideLog({ signal: job.signal });
   let page = await sidePageAt(from, feed);
   for (const { newest } = page; ; page = await sidePageAt(endOf(page), feed)) {
@@ -68,6 +70,7 @@ export async function copySideLog(from: string, feed: Feed & Reader): Promise<st
       .slice(1)
       .filter(({ change }) => change.kind !== "mark")
       .map((entry) => ({ ...entry, wallMs: corrected(entry.wallMs) }));
+    for (const entry of side) onSideEntry?.(entry);
     if (side.length > 0) await write(encodeBlock({ changes: [], side }));
     if (page.first + page.entries.length > newest) return endOf(page);
   }

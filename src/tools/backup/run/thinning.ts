@@ -1,4 +1,5 @@
-import type { Folder } from "../format/backup-directory.ts";
+import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
+import type { BackupRecord } from "../format/backup-record.ts";
 
 const DAY_MS = 24 * 3_600_000;
 /** 1970 began on a Thursday, and weeks begin on Monday. */
@@ -23,28 +24,69 @@ export function keepRuleOf(stored: KeepRule | undefined, named: Partial<KeepRule
   return { ...(stored ?? DEFAULT_KEEP), ...named };
 }
 
+type Copy = Pick<BackupRecord, "until_ms" | "cluster_time_ms" | "revision">;
+
+/** A folder, and the record of its full copy unless that is damaged. */
+export type DatedFolder = Pick<Folder, "name" | "begunMs" | "count"> & { readonly copy: Copy | undefined };
+
+export function withCopies(directory: BackupDirectory, folders: readonly Folder[]): readonly DatedFolder[] {
+  return folders.map((folder) => {
+    const copy = orDamage(() => directory.record(folder.name, 0));
+    return { ...folder, copy: copy instanceof BackupDamage ? undefined : copy };
+  });
+}
+
 /**
- * Decides how many records each folder keeps once a new full copy has begun at `nowMs`: all, or COPY_RECORDS.
- * Folders that are to go are left out.
+ * Decides how many records each folder keeps once there is a new full copy: all, or COPY_RECORDS. Folders that are to
+ * go are left out.
  */
 export function keptRecords(
-  folders: readonly Pick<Folder, "name" | "begunMs" | "count">[],
+  folders: readonly DatedFolder[],
   rule: KeepRule,
-  nowMs: number,
+  newest: Copy,
 ): Record<string, number> {
+  const agesMs = agesOf(folders, newest);
   const firstOfEach = (periodMs: number, periods: number): readonly string[] => {
     const periodOf = (ms: number): number => Math.floor((ms + WEEK_OFFSET_MS) / periodMs);
-    const firsts = folders.filter(
-      ({ begunMs }, at) => periodOf(begunMs) !== periodOf(folders[at - 1]?.begunMs ?? 0),
+    const firsts = folders.flatMap(({ name, begunMs }, at) =>
+      periodOf(begunMs) === periodOf(folders[at - 1]?.begunMs ?? 0) ? [] : { name, ageMs: agesMs[at] ?? 0 },
     );
-    return firsts.slice(Math.max(0, firsts.length - periods)).map(({ name }) => name);
+    // Each jump of the clock begins another period, which must not push out a real one.
+    return firsts
+      .filter(({ ageMs }, at) => at >= firsts.length - periods || ageMs < (periods - 1) * periodMs)
+      .map(({ name }) => name);
   };
   const copies = new Set([...firstOfEach(DAY_MS, rule.days), ...firstOfEach(7 * DAY_MS, rule.weeks)]);
   const kept: Record<string, number> = {};
   for (const [at, { name, count }] of folders.entries()) {
     // A folder's moments end where the next one begins.
-    if ((folders[at + 1]?.begunMs ?? nowMs) > nowMs - rule.ms) kept[name] = count;
+    if ((agesMs[at + 1] ?? 0) < rule.ms) kept[name] = count;
     else if (copies.has(name)) kept[name] = Math.min(count, COPY_RECORDS);
   }
   return kept;
+}
+
+/** How old each full copy is at least. One whose record is damaged counts as being as young as the next. */
+function agesOf(folders: readonly DatedFolder[], newest: Copy): readonly number[] {
+  let [ageMs, later] = [0, newest];
+  return folders
+    .toReversed()
+    .map(({ copy = later }) => {
+      ageMs += passedMs(copy, later);
+      later = copy;
+      return ageMs;
+    })
+    .reverse();
+}
+
+/** Cluster time never jumps, so no wrong clock makes a copy old. It only stops while the cluster is down. */
+function passedMs(earlier: Copy, later: Copy): number {
+  // A cluster that was made anew takes its cluster time from the wall clock.
+  if (later.revision < earlier.revision) return 0;
+  const [wallMs, clusterMs] = [
+    later.until_ms - earlier.until_ms,
+    later.cluster_time_ms - earlier.cluster_time_ms,
+  ];
+  // Cluster time runs a little fast while it makes up for an outage.
+  return Math.max(0, wallMs > 0 ? Math.min(wallMs, clusterMs) : clusterMs);
 }

@@ -15,6 +15,7 @@ import { BackupDamage, BackupDirectory, orDamage } from "../../backup/format/bac
 import { type BackupRecord, continues } from "../../backup/format/backup-record.ts";
 import { blocksIn, type SavedChange } from "../../backup/format/change-file.ts";
 import { type Reading, withContent } from "../../backup/format/file-content.ts";
+import { isSetBack } from "../../backup/format/round-times.ts";
 import { ReplayedState } from "../../backup/restore/replayed-state.ts";
 import { momentMsOf, planRestore } from "../../backup/restore/restore-plan.ts";
 import { ScratchFile } from "../../migration/snapshot/scratch-file.ts";
@@ -24,7 +25,7 @@ import type { Cluster } from "./registry.ts";
 /** Returns the private keys of an encrypted backup. */
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
 
-/** Folders whose changes follow each other without a gap. */
+/** Folders whose changes follow each other without a gap, and whose times do not fall. */
 type Stretch = readonly { readonly full: BackupRecord; readonly last: BackupRecord }[];
 
 /** The newest backup of this cluster in these directories, or else why the first has none. */
@@ -138,7 +139,8 @@ function stretchesOf(directory: BackupDirectory): readonly Stretch[] {
     const end = orDamage(() => directory.record(name, count - 1));
     const folder = { full, last: end instanceof BackupDamage ? full : end };
     const before = stretches.at(-1)?.at(-1)?.last;
-    if (before !== undefined && continues(before, full)) stretches.at(-1)?.push(folder);
+    if (before !== undefined && continues(before, full) && !isSetBack(before, full.until_ms))
+      stretches.at(-1)?.push(folder);
     else stretches.push([folder]);
   }
   return stretches;

@@ -1,10 +1,10 @@
 import { printable } from "../../../../system/text/key-text.ts";
 import { BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
-import { contentsOf, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import { contentsOf, showDoubt, showSpan } from "../../../../tools/backup/restore/contents.ts";
 import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { IDENTITY_OPTION, identitiesOf } from "../../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
@@ -46,7 +46,12 @@ async function changes(run: Run): Promise<Result> {
   const rows = authors.map(({ change, count, author, first, last }) => {
     return [`${count}`, change, author === null ? "-" : printable(authorName(author)), first, last];
   });
-  const spans = contentsOf(directory).spans.filter(({ fromMs, untilMs }) => fromMs < untilMs);
+  const contents = contentsOf(directory);
+  const doubts = contents.doubts.filter(
+    ({ fromMs, untilMs }) => fromMs < filter.untilMs && untilMs > filter.sinceMs,
+  );
+  for (const doubt of doubts) print(run, { note: `kvadm: ${showDoubt(doubt)}\n` });
+  const spans = contents.spans.filter(({ fromMs, untilMs }) => fromMs < untilMs);
   return {
     kind: "backup_changes",
     json: { authors },

@@ -3,7 +3,7 @@ import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import { type BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
-import { contentsOf, type Span, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import { contentsOf, type Span, showDoubt, showSpan } from "../../../../tools/backup/restore/contents.ts";
 import { momentMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
 import { Verification } from "../../../../tools/backup/restore/verification.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
@@ -13,7 +13,12 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { IDENTITY_OPTION, identitiesOf, restoredBackup } from "../../../shared/syntax/backup-options.ts";
+import {
+  FOLDER_OPTION,
+  IDENTITY_OPTION,
+  identitiesOf,
+  restoredBackup,
+} from "../../../shared/syntax/backup-options.ts";
 import { AT_OPTION } from "../../../shared/syntax/moment-option.ts";
 import { backupChanges } from "./backup-changes.ts";
 import { runBackup } from "./backup-run.ts";
@@ -54,6 +59,7 @@ const restoreBackup: Command = {
   positionals: DIRECTORY,
   options: {
     ...AT_OPTION,
+    ...FOLDER_OPTION,
     ...IDENTITY_OPTION,
     "without-revoked": {
       type: "boolean",
@@ -79,7 +85,7 @@ export const backupCommand: Command = {
 
 async function list(run: Run): Promise<Result> {
   const directory = BackupDirectory.existing(run.args.text("directory"));
-  const { chains, spans, damages } = contentsOf(directory);
+  const { chains, spans, doubts, damages } = contentsOf(directory);
   const folders = chains.map(({ full, last }) => {
     return {
       folder: full.folder,
@@ -100,6 +106,7 @@ async function list(run: Run): Promise<Result> {
     json: {
       folders,
       spans: spans.map(spanJson),
+      uncertain: doubts.map((doubt) => spanJson({ ...doubt, isExact: false })),
       damaged: damages.map(damageJson),
       removed: directory.removed,
     },
@@ -108,6 +115,7 @@ async function list(run: Run): Promise<Result> {
       "\n",
       ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
+      ...doubts.map((doubt) => `${showDoubt(doubt)}\n`),
       ...damages.map((damage) => damageLine(damage)),
     ],
     status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,

@@ -24,7 +24,7 @@ import { BackupDirectory, recordName } from "../../../../../src/tools/backup/for
 import { type BackupRecord, encodeRecord } from "../../../../../src/tools/backup/format/backup-record.ts";
 import { blocksIn, encodeBlock } from "../../../../../src/tools/backup/format/change-file.ts";
 import { copyChanges } from "../../../../../src/tools/backup/run/change-feed.ts";
-import { timeCorrection } from "../../../../../src/tools/backup/run/clocks.ts";
+import { RoundTimes } from "../../../../../src/tools/backup/run/clocks.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { REPOSITORY } from "../../../../tidy/source-files.ts";
 import { until } from "../../../../until.ts";
@@ -544,9 +544,53 @@ t.test("once clocks that were ahead are set back, a new full copy has the right 
   t.strictSame((await restored(`@/ahead --at ${time}`)).keys, await liveKeys());
 });
 
+t.test("a time that the clock has shown twice is restored only with its folder", async (t) => {
+  await backup("run --to @/twice");
+  await client.put("twice", "1");
+  await backup("run --to @/twice");
+  const first = await liveKeys();
+  // By this record, the clock ran two minutes further, and was then set back.
+  const on = (ms: number): number => ms + 120_000;
+  forge("twice", 2, (one) => ({
+    ...one,
+    until_ms: on(one.until_ms),
+    cluster_time_ms: on(one.cluster_time_ms),
+  }));
+  await backup("run --to @/twice");
+  await client.put("twice", "2");
+  const time = await mark();
+  await backup("run --to @/twice");
+  const [old, fresh] = (await json("ls @/twice")).folders.map(({ folder }: { folder: string }) => folder);
+  t.match(await backup(`restore @/twice --at ${time} --out @/none.snap`), {
+    status: 5,
+    stderr: new RegExp(`is ambiguous.* in ${old}, then in ${fresh}.* --folder`),
+  });
+  t.strictSame((await restored(`@/twice --at ${time} --folder ${old}`)).keys, first);
+  t.strictSame((await restored(`@/twice --folder ${old}`)).keys, first);
+  t.strictSame((await restored(`@/twice --at ${time} --folder ${fresh}`)).keys, await liveKeys());
+  t.match(await backup("restore @/twice --folder 7 --out @/none.snap"), {
+    status: 2,
+    stderr: /no folder '7'/,
+  });
+});
+
+t.test("an age is refused if this machine's clock is not the cluster's", async (t) => {
+  await backup("run --to @/age");
+  const { now } = Date;
+  t.teardown(() => void Object.assign(Date, { now }));
+  const refusal = { status: 2, stderr: /--at 1ms is \S+ by this machine's clock, but \S+ by/ };
+  for (const byMs of [HOUR_MS, -HOUR_MS]) {
+    Date.now = () => now() + byMs;
+    t.match(await restoreKeys("twice --at 1ms --dry-run"), refusal);
+  }
+  t.match(await backup("restore @/age --at 1ms --out @/none.snap"), refusal);
+  t.match(await restoreKeys(`twice --at ${new Date(now()).toISOString()} --dry-run`), { status: 0 });
+});
+
 t.test("a change whose time lies in the future gets that of its round", async (t) => {
   const { revision } = await client.put("future", "");
   const begunMs = Date.now() - HOUR_MS;
+  const round = { until_ms: begunMs, cluster_time_ms: begunMs };
   const job = {
     signal: new AbortController().signal,
     onProgress: () => undefined,
@@ -558,7 +602,7 @@ t.test("a change whose time lies in the future gets that of its round", async (t
     client,
     job,
     write,
-    corrected: timeCorrection(begunMs, new SystemClock()),
+    corrected: new RoundTimes({ ...round, index: 1 }, round, 0, new SystemClock()).corrected,
   });
   t.match((await blocksIn(Readable.from(blocks)).next()).value, { changes: [{ revision, timeMs: begunMs }] });
 });

@@ -1,0 +1,52 @@
+// What a record says of the cluster's clock. It has the wall clock, which may jump, and cluster time, which never does but
+// stops while the cluster is down. So their difference stays the same from round to round, unless one of these has happened.
+import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
+import type { BackupRecord } from "./backup-record.ts";
+
+/** Clocks that are further apart than this cannot both be right. */
+export const CLOCK_ERROR_MS = 60_000;
+
+type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
+
+/** Times within one round. Unless `isSure`, they are uncertain only if the clock turns out to have been wrong. */
+export interface RoundDoubt extends TimeSpan {
+  readonly isSure: boolean;
+}
+
+const SURE = "the cluster's clock was wrong";
+const UNSURE = "the cluster was down, or its clock was wrong";
+
+/** How much further the wall clock has moved than cluster time. */
+export function leapMs(before: Clocks, record: Clocks): number {
+  return record.until_ms - before.until_ms - (record.cluster_time_ms - before.cluster_time_ms);
+}
+
+export function isSetBack(before: Pick<Clocks, "until_ms">, clockMs: number): boolean {
+  return before.until_ms - clockMs > CLOCK_ERROR_MS;
+}
+
+/** The time of changes and the cluster time at the mark that has ended a round. */
+export function markOf({ side }: Pick<BackupRecord, "side">): Clocks | undefined {
+  const [, , until_ms, cluster_time_ms] = side?.to.split(":").map(Number) ?? [];
+  return until_ms === undefined || cluster_time_ms === undefined ? undefined : { until_ms, cluster_time_ms };
+}
+
+/** Whether changes got another time than the cluster's clock showed, when this round ended. */
+export function isMistimed(record: Clocks & Pick<BackupRecord, "side" | "index">): boolean {
+  const mark = markOf(record) ?? record;
+  // A full copy has the mark of an earlier round. Any other mark follows its record, unless the leader's clock is behind.
+  return (
+    Math.abs(leapMs(mark, record)) > CLOCK_ERROR_MS || (record.index > 0 && mark.until_ms < record.until_ms)
+  );
+}
+
+/** The `reason` of a file of changes. Earlier releases ignore it. */
+export function doubtText({ isSure, fromMs, untilMs }: RoundDoubt): string {
+  return `${isSure ? SURE : UNSURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
+}
+
+export function doubtIn({ index, reason = "" }: BackupRecord): RoundDoubt | undefined {
+  const [, cause, from = "", until = ""] = /^(.*): (\S+) to (\S+)$/.exec(reason) ?? [];
+  if (index === 0 || cause === undefined) return undefined;
+  return { isSure: cause === SURE, fromMs: Date.parse(from), untilMs: Date.parse(until) };
+}

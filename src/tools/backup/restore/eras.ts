@@ -1,0 +1,172 @@
+// The numbers of its folders order a backup, not their times. Each time that the cluster's clock is set back, a new folder
+// begins a new era. Times never fall within an era, but two eras can show the same time, and nothing proves which clock was
+// right. A clock that leaps forward skips times instead. A moment is restored only if one era has really shown it, and if
+// the changes around it have their right times.
+import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
+import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
+import type { BackupRecord } from "../format/backup-record.ts";
+import { CLOCK_ERROR_MS, doubtIn, isMistimed, isSetBack, leapMs } from "../format/round-times.ts";
+
+/** Folders between which the clock was not set back. It has the times of its first and last readable record. */
+export interface Era {
+  readonly folders: readonly Folder[];
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** Two records in a row. The second has the changes between their times. */
+type Round = readonly [before: BackupRecord, record: BackupRecord];
+
+/** Oldest first. It reads only the first and the last record of each folder, because a week may have 200,000. */
+export function erasOf(directory: BackupDirectory): readonly Era[] {
+  const eras: Era[] = [];
+  for (const folder of directory.folders) {
+    const last = readableUpTo(directory, folder, folder.count - 1);
+    const fromMs = readableUpTo(directory, folder, 0)?.until_ms ?? last?.until_ms;
+    const before = eras.at(-1);
+    const isNew = fromMs !== undefined && before && isSetBack({ until_ms: before.untilMs }, fromMs);
+    const era = isNew ? undefined : eras.pop();
+    eras.push({
+      folders: [...(era?.folders ?? []), folder],
+      fromMs: Math.min(era?.fromMs ?? Number.POSITIVE_INFINITY, fromMs ?? Number.POSITIVE_INFINITY),
+      untilMs: Math.max(era?.untilMs ?? 0, last?.until_ms ?? 0),
+    });
+  }
+  return eras;
+}
+
+/** The moments between two records of an era for which the backup does not know the state. */
+export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeSpan | undefined {
+  const [before, record] = round;
+  const whole = { fromMs: before.until_ms, untilMs: record.until_ms };
+  const doubt = doubtIn(record);
+  if (doubt?.isSure) return doubt;
+  if (record.index === 0 && round.some(isMistimed)) return whole;
+  const byMs = leapMs(before, record);
+  if (byMs <= CLOCK_ERROR_MS) return undefined;
+  // An outage leaps as well. This leap was none if a later step back undoes it, or if it undoes an earlier one.
+  const at = eras.indexOf(era);
+  const isWithin = (ms: number): boolean => ms >= whole.fromMs && ms <= whole.untilMs;
+  const next = eras[at + 1];
+  const isUndone = next && (isWithin(next.fromMs) || byMs + CLOCK_ERROR_MS >= era.untilMs - next.fromMs);
+  const isReturn = eras.slice(0, at).some(({ untilMs }) => isWithin(untilMs));
+  return isReturn ? whole : isUndone ? (doubt ?? whole) : undefined;
+}
+
+/** A moment that a person names. `folder` says whose clock is meant. */
+interface Moment {
+  readonly atMs: number;
+  readonly folder?: string | undefined;
+}
+
+/** The era that has a moment; undefined if none has. Throws if the moment is ambiguous or uncertain. */
+export function eraOf(
+  directory: BackupDirectory,
+  { atMs, folder }: Moment,
+  onNote: (note: string) => void,
+): Era | undefined {
+  const eras = erasOf(directory);
+  if (folder !== undefined) folderNamed(directory, folder);
+  const holding = eras
+    .filter(({ folders }) => folder === undefined || folders.some(({ name }) => name === folder))
+    .filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs <= untilMs)
+    .map((era) => placeOf(directory, atMs, era, eras));
+  const showing = holding.filter(({ isSkipped }) => !isSkipped);
+  if (showing.length > 1) throw ambiguous(atMs, showing);
+  const place = showing[0] ?? holding.at(-1);
+  if (place === undefined) return undefined;
+  if (place.doubt !== undefined) throw uncertain(atMs, place.doubt, place.folder);
+  const at = eras.indexOf(place.era);
+  const isContested = eras.some((era, index) =>
+    index < at ? atMs < era.untilMs : index > at && atMs > era.fromMs,
+  );
+  if (isContested && folder === undefined)
+    onNote(
+      `the cluster's clock was once set back past ${shown(atMs)}; this is the moment by the clock of ${place.folder}`,
+    );
+  return place.era;
+}
+
+export function folderNamed({ folders, path }: BackupDirectory, named: string): Folder {
+  const folder = folders.find(({ name }) => name === named);
+  if (folder !== undefined) return folder;
+  throw usageError(`'${path}' has no folder '${named}'; kvadm backup ls shows them`);
+}
+
+/** Where an era has a time. */
+interface Place {
+  readonly era: Era;
+  readonly folder: string;
+  readonly doubt: TimeSpan | undefined;
+  /** The clock has leapt over the time, or the cluster was down then. */
+  readonly isSkipped: boolean;
+}
+
+function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: readonly Era[]): Place {
+  const round = roundAround(directory, era, atMs);
+  const folder = round?.[1].folder ?? era.folders[0]?.name ?? "";
+  if (round === undefined) return { era, folder, doubt: undefined, isSkipped: false };
+  const covers = (span: TimeSpan | undefined) =>
+    span !== undefined && span.fromMs < atMs && atMs < span.untilMs;
+  const span = uncertainIn(round, era, eras);
+  const [before, record] = round;
+  const leap = span ?? doubtIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
+  const isSkipped = leapMs(before, record) > CLOCK_ERROR_MS && covers(leap);
+  return { era, folder, doubt: covers(span) ? span : undefined, isSkipped };
+}
+
+/** The first record that reaches the time, and the one before it. Undefined if that is the era's first. */
+function roundAround(directory: BackupDirectory, { folders }: Era, atMs: number): Round | undefined {
+  let before: BackupRecord | undefined;
+  for (const folder of folders) {
+    let record = readableUpTo(directory, folder, folder.count - 1);
+    if (record === undefined || record.until_ms < atMs) {
+      before = record ?? before;
+      continue;
+    }
+    for (let low = 0, high = record.index; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const found = readableUpTo(directory, folder, middle);
+      if (found === undefined || found.until_ms < atMs) [low, before] = [middle + 1, found ?? before];
+      else [high, record] = [found.index, found];
+    }
+    return before && [before, record];
+  }
+  return undefined;
+}
+
+function readableUpTo(directory: BackupDirectory, { name }: Folder, index: number): BackupRecord | undefined {
+  for (let at = index; at >= 0; at--) {
+    const record = orDamage(() => directory.record(name, at));
+    if (!(record instanceof BackupDamage)) return record;
+  }
+  return undefined;
+}
+
+function ambiguous(atMs: number, places: readonly Place[]): Error {
+  const folders = places.map(({ folder }) => folder);
+  const message =
+    `${shown(atMs)} is ambiguous, because the cluster's clock was set back and has shown it more than once: ` +
+    `first in ${folders.join(", then in ")}; name one of these folders`;
+  return hinted(
+    "folder",
+    new ProgramError(message, { reason: "refused", code: "ambiguous_time", details: { folders } }),
+  );
+}
+
+function uncertain(atMs: number, { fromMs, untilMs }: TimeSpan, folder: string): Error {
+  const [before, after] = [shown(fromMs), shown(untilMs)];
+  const message =
+    `the state at ${shown(atMs)} is not known, because a clock of the cluster was wrong: ` +
+    `name ${before} for the state before that, or ${after} for the one after it`;
+  return new ProgramError(message, {
+    reason: "refused",
+    code: "uncertain_time",
+    details: { before, after, folder },
+  });
+}
+
+function shown(ms: number): string {
+  return new Date(ms).toISOString();
+}
