@@ -52,10 +52,10 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
       t.strictSame(await formats(), [21, 21, 21]);
     });
 
-    await t.test("a cluster that is restored from it can go back too", async (t) => {
+    await t.test("a cluster that is restored from it is a new one, and begins finished", async (t) => {
       const restored = await files.restore("before.kvd", "127.22.0.4:7422");
       t.match(await restored(KVCLI, "put a b"), { status: 0 });
-      t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.5.0\n");
+      t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.6.0\n");
     });
 
     await t.test("a member that is down may have gone back, so the upgrade cannot be finished", async (t) => {

@@ -74,7 +74,7 @@ export function restoredState(source: RestoredSource, membership: Membership): F
         revision,
         compacted: revision - 1,
         stampBallot: BALLOT_ZERO,
-        // A restore leaves the way back open, if the snapshot's cluster had one.
+        // Members that 0.5.0 restores from the same snapshot must get the same state. The first batch raises the version.
         clusterVersion: laterVersion(CLUSTER_AUTOMATIC_MAX, machine.clusterVersion),
         // A snapshot of 0.2.0 has no times. The first batch sets them.
         wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },

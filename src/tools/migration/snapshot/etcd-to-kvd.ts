@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
 import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -79,7 +79,7 @@ function withFounder({ auth, principals }: EtcdStore, id: string): readonly Prin
 function metaOf({ keys, leases, principals, census, floor }: EtcdStore): MachineMeta {
   return {
     ...FRESH_META,
-    clusterVersion: CLUSTER_LATEST,
+    clusterVersion: CLUSTER_0_4,
     revision: keys.revision,
     compacted: keys.compacted,
     keyCount: census.keys,

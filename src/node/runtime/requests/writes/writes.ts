@@ -1,6 +1,5 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import {
-  CLUSTER_0_2,
   CLUSTER_0_3,
   CLUSTER_AUTOMATIC_MAX,
   CLUSTER_LATEST,
@@ -317,9 +316,8 @@ export class Writes {
     const { clusterVersion, hasBegun } = state.machine;
     if (group !== HOME_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
     const { commonVersion } = disks;
-    // A restored cluster has not begun either, but it has the version of its snapshot.
-    const isNew = !hasBegun && clusterVersion === CLUSTER_0_2;
-    if (isNew || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
+    // A cluster that has not begun is new, also a restored one, and has no release to go back to.
+    if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
     return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
   }
 
