@@ -1,7 +1,6 @@
 import { tmpdir } from "node:os";
 import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { CLUSTER_0_6 } from "../../../../core/base/cluster-version.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { shownPrincipals } from "../../../../core/kv/state.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
@@ -165,7 +164,7 @@ async function createNode(
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
-  const { keyCount, revision, mustSkip, clusterVersion } = founding.mark.machine;
+  const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(
     "\n  ",
   );
@@ -177,9 +176,8 @@ async function createNode(
     revision,
     ...(commands.length > 0 && { shard_commands: commands }),
   };
-  const isLong = clusterVersion !== undefined && clusterVersion < CLUSTER_0_6;
   const why = mustSkip
-    ? `and jump ${isLong ? "to 15 digits, as in 0.5.0, " : ""}above all that the lost cluster has used`
+    ? "and jump above all that the lost cluster has used"
     : "the file's own; if clients have seen later ones, restore with --after-loss";
   const text =
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
