@@ -1,8 +1,10 @@
 import * as machine from "../../src/core/kv/machine.ts";
 import * as advance from "../../src/core/kv/operations/advance-revision.ts";
 import * as sideLog from "../../src/core/kv/side-log.ts";
+import { ClockWatch } from "../../src/node/runtime/requests/writes/clock-watch.ts";
 import { BackupDirectory } from "../../src/tools/backup/format/backup-directory.ts";
 import * as records from "../../src/tools/backup/format/backup-record.ts";
+import * as roundTimes from "../../src/tools/backup/format/round-times.ts";
 import * as plans from "../../src/tools/backup/restore/restore-plan.ts";
 import * as sideFeed from "../../src/tools/backup/run/side-feed.ts";
 import * as thinning from "../../src/tools/backup/run/thinning.ts";
@@ -10,6 +12,7 @@ import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 const BY_TRIAL = { invariants: [], detectors: [testFile("tools/backup/trial")] };
+const BY_CLOCKS = { invariants: [], detectors: [testFile("tools/backup/jumping-clock")] };
 
 /** The rules of backups and restores. */
 export const BACKUP_MUTANTS: readonly Mutant[] = [
@@ -82,6 +85,35 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("tools/backup/run/thinning")],
     apply() {
       override(thinning, "keepRuleOf", (ruleOf) => (_, named) => ruleOf(undefined, named));
+    },
+  },
+  {
+    name: "restore-trusts-every-time",
+    breaks: "no moment is mistaken: a restore ignores that changes got wrong times",
+    ...BY_CLOCKS,
+    apply() {
+      override(roundTimes, "doubtIn", () => () => undefined);
+    },
+  },
+  {
+    name: "backup-ages-by-the-wall-clock",
+    breaks: "a wrong clock deletes nothing: a leap of the clock makes folders old",
+    invariants: [],
+    detectors: [testFile("tools/backup/run/thinning")],
+    apply() {
+      override(thinning, "keptRecords", (kept) => (folders, rule, newest) => {
+        const byWall = (copy: typeof newest) => ({ ...copy, cluster_time_ms: copy.until_ms });
+        const dated = folders.map((folder) => ({ ...folder, copy: folder.copy && byWall(folder.copy) }));
+        return kept(dated, rule, byWall(newest));
+      });
+    },
+  },
+  {
+    name: "leader-notes-no-jump",
+    breaks: "no moment is mistaken: the history answers for a time at which the clock stood still",
+    ...BY_CLOCKS,
+    apply() {
+      override(ClockWatch.prototype, "next", () => () => undefined);
     },
   },
   {

@@ -1,5 +1,6 @@
 // A cluster is written to and backed up while its wall clocks jump. The test knows the true time of every state, and what
 // the clock showed meanwhile. A restore may refuse a moment near a wrong clock, but it must never give another state.
+import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { isDeepStrictEqual } from "node:util";
 import t from "tap";
@@ -61,6 +62,7 @@ class ClockTrial {
   /** The first sample since the clocks are right, and changes have their time. Infinite while they are not. */
   #soundFrom = 0;
   #latestMs = 0;
+  #rounds: Rounds | undefined;
 
   constructor(seed: number, members: number) {
     this.#random = new SeededRandom(seed);
@@ -178,9 +180,13 @@ class ClockTrial {
     const writer = await BackupWriter.open(PATH, new TrialDisk(this.#volume));
     const settings = { recipients: [], fullEveryMs: this.#random.pick([1, DAY_MS, DAY_MS]), keep: KEEP };
     const context = { client, timeoutMs: 10_000, clock: this.#tool, job: this.#job, writer, settings };
-    const { removed, thinned } = await ended(new Rounds(context).next());
-    if (removed.length + thinned.length > 0) throw new Error(`thinned ${removed} ${thinned}`);
-    for (const sample of this.samples.slice(this.#soundFrom)) sample.isSafe = true;
+    // A run that follows lives through the jumps.
+    if (this.#rounds === undefined || this.#random.isLucky(0.5)) this.#rounds = new Rounds(context);
+    const { removed, thinned, last } = await ended(this.#rounds.next());
+    if (removed.length + thinned.length > 0)
+      assert.fail(`fresh folders were thinned: ${[...removed, ...thinned]}`);
+    for (const sample of this.samples.slice(this.#soundFrom))
+      sample.isSafe ||= sample.trueMs <= last.until_ms;
   }
 
   #trueMs(): number {
