@@ -34,6 +34,23 @@ function openFilesOf(pid: number): Promise<readonly string[]> {
   return Promise.all(readdirSync(folder).map((name) => readlink(join(folder, name)).catch(() => "")));
 }
 
+t.test("a defragmentation returns the space of what was deleted and compacted", async (t) => {
+  const { etcd } = await ownDoors(t, {});
+  const sizes = async () => {
+    const { dbSize, dbSizeInUse } = await etcd.call("Maintenance.Status", {});
+    return { all: Number(dbSize), used: Number(dbSizeInUse) };
+  };
+  await etcd.call("KV.Put", { key: bytes("kept"), value: bytes("v") });
+  for (let at = 0; at < 6; at++)
+    await etcd.call("KV.Put", { key: bytes(`large/${at}`), value: Buffer.alloc(1_000_000) });
+  await until("the values are in the state", async () => (await sizes()).used > 11_000_000);
+  const { header } = await etcd.call("KV.DeleteRange", { key: bytes("large/"), rangeEnd: bytes("large0") });
+  await etcd.call("KV.Compact", { revision: header?.revision ?? 0 });
+  await etcd.call("Maintenance.Defragment", {});
+  await until("both sizes are small", async () => (await sizes()).all < 2_000_000);
+  t.match((await etcd.call("KV.Range", { key: bytes("kept") })).kvs, [{ value: bytes("v") }]);
+});
+
 t.test("the door of a plain node", async (t) => {
   const metricsEndpoint = `127.0.0.1:${(await freePorts(1, "tcp"))[0]}`;
   const startArguments = ["--etcd-max-txn-ops", "875", "--etcd-metrics-listen", metricsEndpoint];

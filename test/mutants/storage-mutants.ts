@@ -7,10 +7,12 @@ import * as record from "../../src/node/storage/format/record.ts";
 import { RowJoiner } from "../../src/node/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
 import { LmdbSnapshots } from "../../src/node/storage/lmdb-snapshots.ts";
+import { JournaledLog } from "../../src/node/storage/log/journaled-log.ts";
 import * as snapshotWriter from "../../src/node/storage/snapshots/snapshot-writer.ts";
 import * as builtRows from "../../src/node/storage/state/built-rows.ts";
 import { ChangeSearch } from "../../src/node/storage/state/change-search.ts";
 import { FlushPieces } from "../../src/node/storage/state/flush-pieces.ts";
+import { GroupState } from "../../src/node/storage/state/group-state.ts";
 import { PieceWriter } from "../../src/node/storage/state/piece-writer.ts";
 import { PinnedState } from "../../src/node/storage/state/pinned-state.ts";
 import * as undoRows from "../../src/node/storage/state/undo-rows.ts";
@@ -281,6 +283,32 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     detectors: [STORAGE_TRIAL, testFile("contract/storage")],
     apply() {
       override(snapshotWriter, "redoStream", () => () => new Uint8Array(0));
+    },
+  },
+  {
+    name: "flush-during-the-switch",
+    breaks: "a state is flushed after the last row of its copy, which then replaces it",
+    invariants: [19],
+    detectors: [STORAGE_TRIAL, testFile("contract/storage")],
+    apply() {
+      override(GroupState.prototype, "holdFlushes", () => () => true);
+    },
+  },
+  {
+    name: "checkpoint-behind-the-copy-forgotten",
+    breaks: "the copy of a log lacks what a checkpoint writes to the rows that its walk has passed",
+    invariants: [16],
+    detectors: [STORAGE_TRIAL, testFile("contract/storage")],
+    apply() {
+      override(
+        JournaledLog.prototype,
+        "checkpoint",
+        (checkpoint) =>
+          function (this: JournaledLog, operations) {
+            this.onSaved = undefined;
+            return checkpoint.call(this, operations);
+          },
+      );
     },
   },
   {
