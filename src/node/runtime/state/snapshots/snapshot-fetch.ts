@@ -15,7 +15,10 @@ const POLL_MS = 50;
 /** Bounds of the window: the chunks that are asked for and not yet in the new state. The upper one fits the memory of a link. */
 export const WINDOW_CHUNKS_MIN = 4;
 export const WINDOW_CHUNKS_MAX = 24;
-/** The window grows while a chunk takes less than this, so a slow path or disk gets no long queue. */
+/**
+ * The window grows while a chunk arrives within this time, so a slow path gets no long queue. The disk does not count:
+ * with a smaller window, it would only sync more often.
+ */
 const CHUNK_MS_MAX = 300;
 /** When no chunk has come for this long, the sender is gone, or the path is slower than was thought. */
 const SILENCE_MS_MIN = 3000;
@@ -205,7 +208,7 @@ export class SnapshotFetch {
     if (content === undefined) return state.source === from ? this.#askNext(nowMs) : undefined;
     this.#silenceMs = withinSilence(SILENCE_FACTOR * (nowMs - state.heardMs));
     state.heardMs = nowMs;
-    if (state.receiver.add(index, content, () => this.#onDisk(state, askedMs))) {
+    if (state.receiver.add(index, content, () => this.#onDisk(state, nowMs - askedMs))) {
       state.asked.delete(index);
       state.writing++;
       state.receivedBytes += content.length;
@@ -299,10 +302,10 @@ export class SnapshotFetch {
     this.#askChunks(state, nowMs);
   }
 
-  #onDisk(state: Receiving, askedMs: number): void {
+  #onDisk(state: Receiving, travelMs: number): void {
     if (this.#state !== state) return;
     const nowMs = this.#context.clock.nowMs();
-    const wanted = state.window + (nowMs - askedMs < CHUNK_MS_MAX ? 1 : -1);
+    const wanted = state.window + (travelMs < CHUNK_MS_MAX ? 1 : -1);
     state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
     assert(state.writing > 0, "a chunk reaches the disk once, after it has come");
     state.writing--;

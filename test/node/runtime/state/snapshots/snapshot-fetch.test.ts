@@ -178,6 +178,22 @@ t.test("the window grows on a fast path, and shrinks on a slow one", async (t) =
   t.equal(windows(500).at(-1), WINDOW_CHUNKS_MIN);
 });
 
+t.test("a slow disk does not shrink the window", async (t) => {
+  const bench = new Bench();
+  bench.run(10);
+  const manifest = manifestAt(20, 250);
+  bench.offer(N2, manifest);
+  const windows = Array.from({ length: 4 }, () => {
+    const asked = bench.take().flatMap(({ message }) => (message.kind === "chunk-ask" ? [message] : []));
+    for (const { hash, index } of asked)
+      bench.fetch.onChunk(N2, { kind: "chunk", hash, index, content: chunkOf(manifest, index) }, bench.nowMs);
+    bench.run(500);
+    bench.snapshots.receiver?.finish();
+    return asked.length;
+  });
+  t.same(windows, [WINDOW_CHUNKS_MIN, 8, 16, WINDOW_CHUNKS_MAX]);
+});
+
 t.test("a draft is fetched as it grows, and is ready only with its manifest", async (t) => {
   const bench = new Bench();
   const manifest = manifestAt(20, 3);
