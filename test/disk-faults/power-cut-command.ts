@@ -1,9 +1,18 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import koffi from "koffi";
 import { type Client, openClient } from "../../src/client/open.ts";
+import { present } from "../../src/core/base/assert.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { CannotRunError, type Faults, inScratchDirectory, runCheck, whole } from "../long-check.ts";
@@ -13,8 +22,8 @@ const USAGE = `npm run check -- power-cut [--cuts 20] [--seed S]
 
 A cluster of one node runs on ext4 on a loop device. Under writes, the file system is shut down without
 writing anything more. It is mounted again, the node starts, and every key must hold what was
-acknowledged last, or what was tried after that. Every fourth cut comes while the node starts.
-The check needs root.`;
+acknowledged last, or what was tried after that. Every other cut comes while the node shrinks its
+files, and every fourth while it starts. The check needs root.`;
 
 /** ioctl_xfs_goingdown(2), which ext4 has too. This mode drops all data and metadata that were not synced. */
 const FS_IOC_SHUTDOWN = 0x8004587d;
@@ -25,6 +34,7 @@ const KEYS_EACH = 300;
 const VALUE_BYTES = [...Array(60).fill(200), 30, 4096, 4096, 200_000];
 /** Long enough for flushes and snapshots; the history is so short that it is trimmed meanwhile. */
 const LOAD_MS_MAX = 8000;
+const COPY_MS_MAX = 1500;
 const START_MS_MAX = 800;
 const START_ARGUMENTS = ["--history-age", "5s"];
 
@@ -99,6 +109,19 @@ async function write(
   }
 }
 
+/** Resolves when the node has begun to copy a file besides its snapshot, or has found none that is worth it. */
+function beginShrink(client: Client, cluster: DevCluster): Promise<unknown> {
+  const [address] = cluster.addresses();
+  const directory = join(cluster.dir, "n1");
+  const copying = (): boolean =>
+    existsSync(join(directory, "log/next")) ||
+    readdirSync(directory).filter((name) => name.startsWith("state-")).length > 1;
+  return new Promise((resolve) => {
+    const onStatus = (): unknown => copying() && resolve(undefined);
+    client.operator.shrink(present(address, "there is a node"), { onStatus }).then(resolve, resolve);
+  });
+}
+
 /** From now on, each key must keep what it holds. */
 async function compare(client: Client, allowed: Allowed): Promise<Faults> {
   const found = new Map<string, string>();
@@ -142,6 +165,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise
         write(client, writer, random.fork(), allowed),
       );
       await sleep(random.below(LOAD_MS_MAX));
+      if (round % 2 === 1) await beginShrink(client, cluster).then(() => sleep(random.below(COPY_MS_MAX)));
       // The client stays open until the node is gone, so that it hears every acknowledgement.
       await cut().finally(() => client.close());
       const changes = (await Promise.all(writers)).reduce((sum, count) => sum + count);
