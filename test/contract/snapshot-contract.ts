@@ -385,7 +385,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     while (end < 100) await append();
     await flush(storage.state(HOME_GROUP), flushOf(1, 90, [], 0));
     await write(storage, truncate(90));
-    while (storage.logBytes() > 5_000_000) await append();
+    while (!storage.sweepLog(HOME_GROUP, slot(90))) await append();
     t.ok(storage.logSpareBytes() > 5_000_000);
     for (const [fits, expected] of [
       [false, "no-space"],

@@ -1,5 +1,5 @@
 import { assert, present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import type { Timer } from "../../core/base/seams.ts";
 import type { MachineMeta } from "../../core/kv/state.ts";
@@ -190,6 +190,15 @@ export class LmdbStorage implements Storage {
     }
   }
 
+  sweepLog(group: GroupId, below: Slot): boolean {
+    const log = this.#group(group);
+    if (log.sweptBelow >= below) return true;
+    const hasWork = log.hasGarbage || log.garbageFrom > log.sweptBelow;
+    if (hasWork && !this.#isSweeping && !this.#isClosing)
+      this.#removeRows(log.hasGarbage ? log.planRemoval() : []);
+    return false;
+  }
+
   logSpareBytes(): number {
     const { environment } = this.#log;
     return environment.fileBytes() - environment.bytes();
@@ -250,8 +259,15 @@ export class LmdbStorage implements Storage {
       this.#sweeping = undefined;
       return;
     }
+    this.#removeRows(operations);
+  }
+
+  /** The checkpoint also takes the removals that commits have left to it. */
+  #removeRows(operations: readonly RowOperation[]): void {
+    const planned = [...this.#groups.values()].map((group) => [group, group.garbageFrom] as const);
     this.#isSweeping = true;
     this.#swept = this.#log.checkpoint(operations).then(() => {
+      for (const [group, below] of planned) group.sweptBelow = below;
       this.#isSweeping = false;
       this.#sweep();
     });

@@ -190,6 +190,11 @@ export interface Storage {
   snapshots(group: GroupId): SnapshotStorage;
   /** Bytes in use in the log environment. */
   logBytes(): number;
+  /**
+   * Whether the rows of the slots below `below` have left the log's file. If not, it removes more of those that are
+   * truncated, without waiting for a quiet moment.
+   */
+  sweepLog(group: GroupId, below: Slot): boolean;
   /** Free bytes inside the log's file. */
   logSpareBytes(): number;
   /** One at a time. Commits and reads go on. The new file has another inode, so call `acceptCopy` afterwards. */

@@ -6,13 +6,15 @@ import type { NodeContext } from "../node-context.ts";
 import { WASTE, type WasteBounds } from "../node-deps.ts";
 import { ShrinkTurns } from "./shrink-turns.ts";
 
-const LOOK_MS = 1000;
+/** Waste must be seen at this many looks in a row. Each asks the file of every group. */
+const LOOKS = 6;
+const LOOK_MS_MIN = 1000;
 /** After a round that it began itself, the node pauses this many times as long, and as long as it waited before it. */
 const PAUSE_FACTOR = 10;
 /** A follower has applied what the operator did just before the request after this long. */
 const CATCH_UP_MS = 200;
-/** Longer than a truncation waits for its commit, and its rows for their removal. */
-const SWEEP_MS = 400;
+/** Every group that is awake has had a tick after this long, and has truncated more of its log if it can. */
+const TRUNCATION_MS = 150;
 /** On request a file is copied if that returns this part of its rows, and of the least waste. */
 const REQUESTED_PART = 1 / 16;
 
@@ -96,7 +98,7 @@ export class Shrinker {
   }
 
   #isDue(nowMs: number): boolean {
-    if (nowMs - this.#lookedMs < LOOK_MS) return false;
+    if (nowMs - this.#lookedMs < Math.max(LOOK_MS_MIN, this.#waste.afterMs / LOOKS)) return false;
     this.#lookedMs = nowMs;
     const isWasteful =
       this.#usages().some((usage) => this.#isMostlyUnused(usage)) ||
@@ -167,7 +169,7 @@ export class Shrinker {
 
   *#shrinkSnapshot(round: Round, group: Group, watermark: Slot): Steps {
     const { snapshots } = group;
-    snapshots.dropUnused(0);
+    if (round.isRequested) snapshots.dropUnused(0);
     if (snapshots.isWorthRenewing(round.isRequested ? watermark : undefined)) {
       yield* this.#takeTurn();
       snapshots.renew();
@@ -182,15 +184,31 @@ export class Shrinker {
 
   *#shrinkLog(round: Round): Steps {
     const { storage, marks, vouching } = this.#context;
-    for (let before = Number.POSITIVE_INFINITY; storage.logBytes() < before; ) {
-      before = storage.logBytes();
-      yield* this.#sleep(SWEEP_MS);
-    }
+    yield* this.#truncate();
     // The file's inode is all that tells a start that the directory is a copy.
     if (!vouching.mayVote) return;
     const usage = (): Usage => this.#logUsage();
     const outcome = yield* this.#copyFile(round, usage, (shrink) => storage.shrinkLog(shrink));
     if (outcome === "shrunk") marks?.acceptCopy();
+  }
+
+  /** Waits until the logs are as short as they get, and the rows of their truncated slots are gone. */
+  *#truncate(): Steps {
+    const logs = this.#groups.all.map((group) => ({ group, durable: group.state.durable }));
+    // Under load the logs move on for ever, so only the slots that are in the states now count.
+    const reached = (): number =>
+      logs.reduce((sum, { group, durable }) => sum + Math.min(durable, group.consensus.view.firstKept), 0);
+    for (let before = 0; reached() > before; ) {
+      before = reached();
+      // A slow tick may outlast the pause, and a new snapshot needs two to free the log.
+      yield;
+      yield;
+      yield* this.#sleep(TRUNCATION_MS);
+    }
+    for (const { group } of logs) {
+      const { firstKept } = group.consensus.view;
+      while (this.#isHere(group) && !this.#context.storage.sweepLog(group.id, firstKept)) yield;
+    }
   }
 
   *#shrinkState(round: Round, group: Group): Steps {

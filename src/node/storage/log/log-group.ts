@@ -49,6 +49,8 @@ export class LogGroup implements LogReader {
   #durableFirstKept: Slot;
   #durableLearned: Slot;
   #garbageFrom: Slot;
+  /** The removal of all rows below this slot is known to be durable. */
+  sweptBelow: Slot;
 
   constructor(parts: LogGroupParts, group: GroupId, found: RecoveredGroup) {
     this.#parts = parts;
@@ -62,6 +64,7 @@ export class LogGroup implements LogReader {
     this.#durableFirstKept = found.summary.firstKept;
     this.#durableLearned = found.summary.learned;
     this.#garbageFrom = found.garbageFrom;
+    this.sweptBelow = found.garbageFrom;
 
     this.recovered = recoveredLog(found);
   }
@@ -90,6 +93,11 @@ export class LogGroup implements LogReader {
   /** Whether rows of truncated slots are still on the disk. */
   get hasGarbage(): boolean {
     return this.#garbageFrom < this.#durableFirstKept;
+  }
+
+  /** The removal of all rows below this slot is planned. */
+  get garbageFrom(): Slot {
+    return this.#garbageFrom;
   }
 
   /** Whether enough truncated rows have piled up to remove them even under load. */

@@ -68,6 +68,15 @@ t.test("a full disk says what a shrink needs, and the next one succeeds with it"
   t.ok(bytesOf(member) < WRITTEN_BYTES / 4, `${bytesOf(member)} bytes`);
 });
 
+t.test("a request shrinks the log of a lone node, however slow its disk is", async (t) => {
+  const { client, ended, node, deleteMost } = await filled(1, Number.POSITIVE_INFINITY);
+  await deleteMost();
+  t.ok(bytesOf(node(1), "log") > WRITTEN_BYTES);
+  node(1).storage.pace = [300, 400];
+  await ended(client.operator.shrink(node(1).address));
+  t.ok(bytesOf(node(1), "log") < WRITTEN_BYTES / 10, `${bytesOf(node(1), "log")} bytes`);
+});
+
 t.test("a member deletes a large snapshot after its use, and a lone node keeps it", async (t) => {
   for (const members of [1, 3]) {
     const { cluster, client, ended, node } = await filled(members, Number.POSITIVE_INFINITY);

@@ -1,6 +1,11 @@
 import t from "tap";
 import { Client } from "../../../../../src/client/client.ts";
+import { PeerSender } from "../../../../../src/node/runtime/members/peer-sender.ts";
+import { Snapshots } from "../../../../../src/node/runtime/state/snapshots/snapshots.ts";
+import { IDENTITY } from "../../../../contract/storage-fixture.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { virtualCluster } from "../../virtual-cluster.ts";
+import { FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const PUTS = 20;
 
@@ -32,4 +37,28 @@ t.test("a watch at a member that installs a snapshot gets every change once, in 
   t.equal(trace.counts.get("situation:install-under-watch"), 1);
   t.same(seen, written);
   watch.close();
+});
+
+t.test("a snapshot with forgotten changes is renewed after a day, also on an idle member", async (t) => {
+  const DAY_MS = 24 * 3_600_000;
+  const snapshotStorage = new FakeSnapshots();
+  snapshotStorage.latest = manifestAt(5);
+  const isDue = (compacted: number, timeMs: number): boolean => {
+    const state = { machine: { compacted }, bytes: 3000, snapshotBytesMax: 3000, snapshotGrowthBytes: 0 };
+    const context = fakeContext({
+      snapshotStorage,
+      state,
+      time: { timeMs },
+      storage: { logBytes: () => 0 },
+      consensus: { membership: IDENTITY.genesis, view: {} },
+      options: {},
+    });
+    const snapshots = new Snapshots(
+      context,
+      new PeerSender(context, { toTell: () => undefined, isSetAside: false }),
+      { add: () => undefined },
+    );
+    return snapshots.isStale && snapshots.isWorthRenewing(undefined);
+  };
+  t.same([isDue(1, DAY_MS), isDue(0, 9 * DAY_MS), isDue(1, DAY_MS + 1)], [false, false, true]);
 });
