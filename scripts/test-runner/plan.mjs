@@ -48,7 +48,7 @@ const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 const USUAL_SECONDS = [
   [/^lab\/swarm\./, 300],
   [/^(?:runbook|lab\/explore\/(?:faults|search)|cli\/kvlab\/verbs\/(?:blame|replay|run))/, 70],
-  [/^e2e\/(?:package|shard-verbs|snapshots|torture)/, 70],
+  [/^e2e\/(?:console|counters|package|recovery|shard-verbs|snapshots|torture)/, 70],
   [LONG, 20],
   [/\/verbs\/|^(?:cli\/kvd|contract|hosts)\//, 8],
   [/./, 0.7],
