@@ -65,13 +65,16 @@ export async function checkKubeFields(site: Site): Promise<void> {
     const { kind } = resource;
     if (EXEMPT.includes(kind) || ONLY?.includes(kind) === false) continue;
     const trial = new KindTrial(api, resource);
-    await trial.run(samples[kind] ?? assert.fail(`the kind ${kind} has no sample`));
+    await trial
+      .run(samples[kind] ?? [])
+      .catch((error: Error) => trial.faults.add(`${kind}: ${error.message}`));
     site.say(
       `${kind}: ${trial.updates} updates, ${trial.refusals} refused, ${trial.faults.size} judged wrongly`,
     );
-    faults.push(...trial.faults);
+    for (const fault of trial.faults) site.say(fault);
+    if (trial.faults.size > 0) faults.push(kind);
   }
-  assert.ok(faults.length === 0, `\n${faults.join("\n")}`);
+  assert.ok(faults.length === 0, `kvd and the API server disagree about ${faults.join(", ")}`);
 }
 
 /** Each kind that takes updates, in its preferred version. */
@@ -115,9 +118,7 @@ class KindTrial {
     const states: Fields[] = [];
     for (const sample of samples) {
       const state = await this.#updateFrom(sample, []);
-      states.push(
-        typeof state === "string" ? assert.fail(`a sample of ${kind} is invalid: ${state}`) : state,
-      );
+      states.push(typeof state === "string" ? assert.fail(`a sample is invalid: ${state}`) : state);
     }
     for (const state of states) {
       const variants: Fields[] = [];
@@ -127,7 +128,7 @@ class KindTrial {
       }
       await this.#updateFrom(state, [...states, ...variants]);
     }
-    assert.ok(this.updates > 0, `no update of ${kind} was tried`);
+    assert.ok(this.updates > 0, "no update was tried; it needs a sample");
   }
 
   /** Creates an object, tries an update to each other state, and deletes it. Returns its state, or the server's refusal. */
@@ -152,7 +153,10 @@ class KindTrial {
         });
     const current: Fields = JSON.parse(settled.body);
     for (const other of others) await this.#compare(own, current, other);
-    await this.#api.ask("DELETE", own);
+    // No controller runs that would remove a finalizer.
+    if (at(current, "metadata", "finalizers"))
+      await this.#api.ask("PATCH", own, { metadata: { finalizers: null } });
+    await this.#api.ask("DELETE", `${own}?propagationPolicy=Background`);
     await eventually(`${own} is gone`, async () => (await this.#api.attempt("GET", own)).status === 404);
     return contentOf(current);
   }

@@ -17,7 +17,7 @@ const FIXED: Readonly<Record<string, string>> = {
   deployments: "spec.selector",
   endpointslices: "addressType",
   ingressclasses: "spec.controller",
-  minions: "?spec.podCIDR ?spec.podCIDRs ?spec.providerID",
+  minions: "?spec.podCIDR ?spec.podCIDRs ?spec.providerID spec.externalID",
   priorityclasses: "value preemptionPolicy",
   replicasets: "spec.selector",
   resourceclaims: "spec",
@@ -27,7 +27,6 @@ const FIXED: Readonly<Record<string, string>> = {
   rolebindings: "roleRef",
   runtimeclasses: "handler",
   secrets: "type",
-  servicecidrs: "spec",
   statefulsets: "spec.selector spec.serviceName spec.volumeClaimTemplates spec.podManagementPolicy",
   storageclasses: "provisioner parameters reclaimPolicy volumeBindingMode",
   volumeattachments: "spec",
@@ -54,6 +53,12 @@ export function firstFixed(
 ): Path | undefined {
   if (isPlainData(folder) && at(current, "immutable") === true)
     return paths.find(([top]) => top !== "metadata");
+  if (folder === "csinodes") {
+    // A driver may come and go, but not change.
+    const has = (node: Fields, item?: string): boolean =>
+      listAt(node, "spec", "drivers").some((driver) => `[${textAt(driver, "name")}]` === item);
+    return paths.find(([top, , item]) => top === "spec" && has(current, item) && has(wanted, item));
+  }
   const fields = fixedFieldsOf(folder, current, wanted).split(" ");
   return paths.find((path) => {
     const field = fields.findLast((one) => namesOf(one).every((name, depth) => path[depth] === name));
@@ -66,7 +71,7 @@ function namesOf(field: string): Path {
   return field.replace(/^[!?]/, "").split(".");
 }
 
-/** For two kinds, they depend on the other fields. */
+/** For some kinds, they depend on the other fields. */
 function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string {
   const [is, was] = [at(current, "spec"), at(wanted, "spec")];
   const both = (name: string, value: Tree): boolean => at(is, name) === value && at(was, name) === value;
@@ -82,6 +87,7 @@ function fixedFieldsOf(folder: string, current: Fields, wanted: Fields): string 
       ),
       [PLACEMENT]: at(is, "suspend") === true && at(current, "status", "startTime") === undefined,
     });
+  if (folder === "servicecidrs") return listAt(is, "cidrs").length > 1 ? "spec" : "spec.cidrs.[0]";
   if (folder !== SERVICES) return FIXED[folder] ?? "";
   const hasAddress = at(is, "type") !== "ExternalName" && at(was, "type") !== "ExternalName";
   const isBalancer = both("type", "LoadBalancer");
