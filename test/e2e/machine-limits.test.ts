@@ -7,6 +7,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { isInstalled } from "../../bench/systems/processes.ts";
 import { openClient } from "../../src/client/open.ts";
+import { shrinkOf } from "../../src/core/wire/disk-figures.ts";
 import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { scratch } from "../node/storage/scratch.ts";
@@ -54,7 +55,7 @@ async function newNode(t: Test) {
     return life;
   };
   const alarms = async () => (await client.status(address)).alarms.join("\n");
-  return { dir, doorPort, httpPort, client, etcd, start, alarms };
+  return { address, dir, doorPort, httpPort, client, etcd, start, alarms };
 }
 
 t.test("a start below a limit names it, and leaves the directory as it was", { skip }, async (t) => {
@@ -102,7 +103,7 @@ t.test(
   "a node that runs out of descriptors serves on, and makes its snapshot later",
   { skip: skip || (!isInstalled("prlimit") && "needs prlimit") },
   async (t) => {
-    const { dir, httpPort, client, start, alarms } = await newNode(t);
+    const { address, dir, httpPort, client, start, alarms } = await newNode(t);
     const life = await start("-n 1024", "--snapshot-slots", "100");
     const limitTo = (count: number) =>
       execFileSync("prlimit", [`--pid=${life.child.pid}`, `--nofile=${count}:`]);
@@ -114,6 +115,9 @@ t.test(
       return (await alarms()) || undefined;
     });
     t.match(alarm, /^a snapshot has to wait: the process has no file descriptors left/);
+    for (let count = 0; count < 8; count++) await client.put("large", Buffer.alloc(2 ** 20));
+    await client.compact((await client.delete("large")).revision);
+    t.match(shrinkOf((await client.operator.shrink(address)).status), { isLimited: true, neededBytes: 0 });
     limitTo(1024);
     await until("the alarm ends", async () => (await alarms()) === "");
     await until("there is a snapshot", async () =>

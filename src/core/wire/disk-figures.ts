@@ -16,7 +16,12 @@ export interface ShrinkProgress {
   readonly neededBytes: number;
   /** The last shrink has left a file as it was, because that is damaged. */
   readonly isDamaged: boolean;
+  /** The same, because the process was at a limit of the machine. */
+  readonly isLimited: boolean;
 }
+
+export const SHRINK_LIMITED =
+  "its process lacks file descriptors, memory or address space for the copy of a file; see ulimit -n and -v";
 
 export function shrinkFigures(progress: ShrinkProgress): readonly (readonly [string, number])[] {
   return [
@@ -25,6 +30,7 @@ export function shrinkFigures(progress: ShrinkProgress): readonly (readonly [str
     ["shrink_total_bytes", progress.totalBytes],
     ["shrink_needed_bytes", progress.neededBytes],
     ["shrink_damaged", Number(progress.isDamaged)],
+    ["shrink_limited", Number(progress.isLimited)],
   ];
 }
 
@@ -36,6 +42,7 @@ export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
     totalBytes: figure("total_bytes"),
     neededBytes: figure("needed_bytes"),
     isDamaged: figure("damaged") > 0,
+    isLimited: figure("limited") > 0,
   };
 }
 

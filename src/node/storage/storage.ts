@@ -141,8 +141,11 @@ export interface StateStorage extends AppliedState {
   snapshotBytesMax(): number;
 }
 
-/** `damaged`: the old file has not yielded all of its rows. It stays in use then, as it does without space. */
-export type ShrinkOutcome = "shrunk" | "no-space" | "damaged";
+/**
+ * `damaged`: the old file has not yielded all of its rows. It stays in use then, as it does without space, or when the
+ * process is `limited` in descriptors or memory.
+ */
+export type ShrinkOutcome = "shrunk" | "no-space" | "limited" | "damaged";
 
 /** The caller's side of a shrink, which moves the rows of a file into a new one, and deletes the old one. */
 export interface Shrink {

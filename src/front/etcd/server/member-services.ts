@@ -1,5 +1,5 @@
 import type { Address } from "../../../core/base/seams.ts";
-import { databaseSizes, shrinkOf } from "../../../core/wire/disk-figures.ts";
+import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { EtcdError, etcdError } from "../protocol/errors.ts";
 import type { DoorCall, Service } from "../protocol/service.ts";
@@ -80,9 +80,11 @@ export function maintenanceService(
     Defragment: async (_request, call) => {
       if (hasLeader((await node.look()).status)) await discardHidden(call);
       const { status } = await call.client.operator.shrink(address, { ...call.options, signal: call.signal });
-      const { neededBytes, isDamaged } = shrinkOf(status);
+      const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
       if (isDamaged)
         throw new EtcdError("DataLoss", "kvd: a file of this member is damaged; run kvadm check");
+      if (isLimited)
+        throw new EtcdError("ResourceExhausted", `kvd: this member cannot defragment: ${SHRINK_LIMITED}`);
       if (neededBytes === 0) return { header: call.header(status.revision) };
       const needed = `${Math.ceil(neededBytes / 2 ** 20)} MiB`;
       throw new EtcdError(

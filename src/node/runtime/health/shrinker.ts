@@ -56,7 +56,7 @@ export class Shrinker {
   #isRequested = false;
   #phase: ShrinkPhase = "idle";
   #copy = { copiedBytes: 0, totalBytes: 0 };
-  #trouble = { neededBytes: 0, isDamaged: false };
+  #trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
   #lookedMs = Number.NEGATIVE_INFINITY;
   #wastefulSinceMs: number | undefined;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
@@ -161,7 +161,7 @@ export class Shrinker {
   }
 
   *#shrinkAll(round: Round): Steps {
-    this.#trouble = { neededBytes: 0, isDamaged: false };
+    this.#trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
     for (const group of this.#groups.all) yield* this.#shrinkSnapshot(round, group, group.state.durable);
     yield* this.#shrinkLog(round);
     for (const group of this.#groups.all) yield* this.#shrinkState(round, group);
@@ -177,7 +177,7 @@ export class Shrinker {
         this.#copy = snapshots.written;
         return snapshots.isRenewing;
       });
-      this.#note(round, snapshots.wasRefused ? "no-space" : "shrunk", snapshots.written.totalBytes);
+      this.#note(round, snapshots.renewalOutcome, snapshots.written.totalBytes);
     }
     yield* this.#while(group, () => snapshots.isRemoving);
   }
@@ -259,6 +259,7 @@ export class Shrinker {
     const neededBytes = Math.ceil(bytes + (this.#context.space.seen?.reserveBytes ?? 0));
     if (outcome === "shrunk") round.shrunk++;
     if (outcome === "damaged") this.#trouble.isDamaged = true;
+    if (outcome === "limited") this.#trouble.isLimited = true;
     if (outcome === "no-space") this.#trouble.neededBytes = Math.max(this.#trouble.neededBytes, neededBytes);
     this.#copy = { copiedBytes: 0, totalBytes: 0 };
   }

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { compareBytes, concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import type { GroupDeps } from "../deps.ts";
 import { forgetInode } from "../directory/directory-contents.ts";
 import type { Disk, Environment } from "../disk.ts";
@@ -165,7 +166,7 @@ export class LogCopy {
     }
   }
 
-  /** A full disk ends only the copy. Any other failure ends the process. */
+  /** A full disk or a limit of the machine ends only the copy. Any other failure ends the process. */
   async #attempt<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     const { disk, root, guard, fatal } = this.#parts;
     guard.begin();
@@ -173,7 +174,7 @@ export class LogCopy {
       return await work();
     } catch (error) {
       if (!failedForSpace(disk.isFull(root), error)) failStop("log", fatal, error);
-      this.#failure = "no-space";
+      this.#failure = machineLimitOf(error) === undefined ? "no-space" : "limited";
       return undefined;
     } finally {
       guard.end();

@@ -39,7 +39,10 @@ export class StateCopy {
     assert(state.writer === undefined, "one copy of a state at a time");
     this.#deps = deps;
     this.#parts = parts;
-    to.files.space = { fits: (bytes) => shrink.fits(bytes), onDropped: () => this.#drop("no-space") };
+    to.files.space = {
+      fits: (bytes) => shrink.fits(bytes),
+      onDropped: (limit) => this.#drop(limit === undefined ? "no-space" : "limited"),
+    };
     this.#writer = new SnapshotWriter({
       crypto: deps.crypto,
       timers: deps.timers,

@@ -1,4 +1,4 @@
-import { diskUseOf, shrinkOf } from "../../../../core/wire/disk-figures.ts";
+import { diskUseOf, SHRINK_LIMITED, shrinkOf } from "../../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import type { AskedGroup } from "../../../../tools/monitor/group-poll.ts";
@@ -134,11 +134,14 @@ class Progress {
 
 function troublesOf({ node, logs: [log] }: Compacted): readonly { text: string; code: ExitCode }[] {
   if (log === undefined) return [];
-  const { neededBytes, isDamaged } = shrinkOf(log.after);
+  const { neededBytes, isDamaged, isLimited } = shrinkOf(log.after);
   const full = `${node} cannot return all unused space: the copy of a file needs ${formatBytes(neededBytes)} of free disk space. Free or add some, then run this again`;
   const damaged = `${node} has kept a file as it was, because it is damaged; run kvadm check`;
   return [
     ...(isDamaged ? [{ text: damaged, code: EXIT_CODES.unhealthy }] : []),
+    ...(isLimited
+      ? [{ text: `${node} cannot return all unused space: ${SHRINK_LIMITED}`, code: EXIT_CODES.refused }]
+      : []),
     ...(neededBytes > 0 ? [{ text: full, code: EXIT_CODES.refused }] : []),
   ];
 }

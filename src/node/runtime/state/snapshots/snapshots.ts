@@ -3,7 +3,7 @@ import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import { LOG_TAIL } from "../../../../core/paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../../core/paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
-import type { Shrink } from "../../../storage/storage.ts";
+import type { Shrink, ShrinkOutcome } from "../../../storage/storage.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
 import { WASTE } from "../../node-deps.ts";
@@ -125,9 +125,9 @@ export class Snapshots {
     return renewal === "begun" || (renewal === "wanted" && this.#hasOwnState());
   }
 
-  /** Whether the disk had no space for the last renewal. */
-  get wasRefused(): boolean {
-    return this.#maker.renewal === "refused";
+  get renewalOutcome(): ShrinkOutcome {
+    if (this.#maker.renewal !== "refused") return "shrunk";
+    return this.#maker.limit === undefined ? "no-space" : "limited";
   }
 
   /** Deletes a snapshot that the node does not keep, once nobody has used it for `unusedMs`. */
