@@ -69,7 +69,7 @@ async function configurationIn(path: string, reading: Reading): Promise<Configur
     return reading.ofFlags(reading.flagsOfConfig(text, path), hostPath);
   }
   const variables: Variables = new Map();
-  if (!/etcd/i.test(text)) return reading.ofFlags(variables, hostPath);
+  if (!/ETCD_|DAEMON_ARGS|etcd\s/.test(text)) return reading.ofFlags(variables, hostPath);
   const script = text.replace(/^(?:\s*#.*\n)*\s*/, "");
   if (/^(?:exec\s+)?[^\s=]*etcd\s/.test(script))
     return reading.ofStart({ words: etcdWords(wordsOf(script, variables), reading), variables, hostPath });

@@ -6,6 +6,7 @@ import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
@@ -240,14 +241,15 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
       note.includes(WOULD_ACCEPT) || (isChecking && note === NO_CHECKS)
         ? reasons.push(note)
         : move.job.onNote(note);
-    await saveTo(sink, client, { ...move, job: { ...move.job, onNote } });
+    // All machines may rehearse at once, and a node keeps only its newest snapshot.
+    await saveTo(sink, client, { ...move, job: { ...move.job, onNote } }, endpointOf(member.endpoint));
   });
   return reasons;
 }
 
-function saveTo(sink: Sink, client: Client, { machine, job }: Move): Promise<Saved> {
+function saveTo(sink: Sink, client: Client, { machine, job }: Move, sender?: Address): Promise<Saved> {
   const limits = { timeoutMs: REQUEST_MS, chunkTimeoutMs: undefined, maxAgeMs: 0 };
-  const fetching = { client, sender: undefined, ...limits, needsQuorum: true, job };
+  const fetching = { client, sender, ...limits, needsQuorum: true, job };
   return saveForEtcd(sink, dirname(machine.fileForEtcd()), fetching);
 }
 
