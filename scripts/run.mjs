@@ -45,6 +45,7 @@ const PROGRAMS = {
     ],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
+    "etcd-sites": ["test/etcd-sites/command.ts", "moves real and drawn sites of etcd, and back (as root)"],
     "etcd-move": [
       "test/tools/migration/command.ts",
       "moves random and large stores from etcd to kvd and back",

@@ -49,7 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [systemd, hosts, containers]
+        check: [systemd, hosts, etcd-sites, containers]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5

@@ -1,11 +1,12 @@
-import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { builtCheckout } from "../../bench/systems/checkout.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../bench/systems/host-network.ts";
 import { CannotRunError, type Faults, runCheck, TEXT } from "../long-check.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { NO_CAPTURE } from "./capture.ts";
+import { noBootReason, removeControlGroups } from "./machine.ts";
 import { Story } from "./story.ts";
 
 const USAGE = `npm run check -- hosts [--from RELEASE]
@@ -16,18 +17,6 @@ value or secret. Ten minutes on two busy cores.
 
 With --from, the machines begin with the package of the last release, a commit or a built checkout. They
 follow the manual's steps to this package, back, and up again.`;
-
-/** Control groups remain after their processes have exited. */
-function removeGroups(directory: string): void {
-  for (const entry of readdirSync(directory, { withFileTypes: true }))
-    if (entry.isDirectory()) removeGroups(join(directory, entry.name));
-  rmdirSync(directory);
-}
-
-function noBootReason(): string | false {
-  const isMissing = spawnSync("systemd-nspawn", ["--version"]).error !== undefined;
-  return isMissing && "systemd-nspawn is missing: apt-get install systemd-container";
-}
 
 async function main({ from }: { readonly from: string | undefined }): Promise<Faults> {
   const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE || noBootReason() : "this check needs root";
@@ -55,11 +44,7 @@ async function main({ from }: { readonly from: string | undefined }): Promise<Fa
     return [error instanceof Error ? error.message : String(error)];
   } finally {
     await network.close();
-    for (const tree of ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"]) {
-      const groups = existsSync(tree) ? readdirSync(tree) : [];
-      for (const group of groups.filter((name) => name.startsWith(`kvd-hosts-${process.pid}-`)))
-        removeGroups(join(tree, group));
-    }
+    removeControlGroups();
     rmSync(directory, { recursive: true, force: true });
     console.log(`over after ${Math.round((performance.now() - startedMs) / 1000)} s`);
   }

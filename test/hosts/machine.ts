@@ -1,6 +1,15 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HostNetwork } from "../../bench/systems/host-network.ts";
@@ -111,4 +120,24 @@ export class Machine {
   #systemd(): number | undefined {
     return onlyChildOf(onlyChildOf(this.#nspawn?.pid));
   }
+}
+
+/** Control groups remain after their processes have exited. This removes those of the machines that this process has booted. */
+export function removeControlGroups(): void {
+  for (const tree of ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"]) {
+    const groups = existsSync(tree) ? readdirSync(tree) : [];
+    for (const group of groups.filter((name) => name.startsWith(`kvd-hosts-${process.pid}-`)))
+      removeGroups(join(tree, group));
+  }
+}
+
+function removeGroups(directory: string): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true }))
+    if (entry.isDirectory()) removeGroups(join(directory, entry.name));
+  rmdirSync(directory);
+}
+
+export function noBootReason(): string | false {
+  const isMissing = spawnSync("systemd-nspawn", ["--version"]).error !== undefined;
+  return isMissing && "systemd-nspawn is missing: apt-get install systemd-container";
 }
