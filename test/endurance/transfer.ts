@@ -173,14 +173,12 @@ export async function killAround(
     // A node that does not lead is asked for the snapshot first.
     const sender = random.isLucky(0.7) ? others.find((id) => id !== leader) : leader;
     const victim = random.isLucky(0.5) || sender === undefined ? receiver : sender;
-    const { snapshotFile, stateFile } = filesOf(dir);
+    const { stateFile } = filesOf(dir);
     await cluster.kill(victim);
     cluster.start(victim);
     await cluster.waitForAnswer(victim, 120_000);
     const what = victim === receiver ? "receiver" : victim === leader ? "leader" : "sender";
-    report(
-      `  kill ${count}: the ${what}; the receiver has snapshots of ${mib(snapshotFile)} and states of ${mib(stateFile)} MiB`,
-    );
+    report(`  kill ${count}: the ${what}; the receiver has states of ${mib(stateFile)} MiB`);
   }
 }
 

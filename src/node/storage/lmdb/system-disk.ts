@@ -28,8 +28,8 @@ export const SYSTEM_DISK: Disk = {
  * another process holds it, and LMDB sets it up anew.
  */
 async function moveEnvironment(from: string, to: string): Promise<() => Promise<void>> {
-  // The last one to close a deleted file waits until its space is free. That must not be the main thread.
-  const replaced = await promises.open(join(to, DATA_FILE), "r");
+  // The last one to close a deleted file waits until its space is free. That should not be the main thread.
+  const replaced = await promises.open(join(to, DATA_FILE), "r").catch(() => undefined);
   for (const name of [LOCK_FILE, DATA_FILE]) await promises.rename(join(from, name), join(to, name));
-  return () => replaced.close();
+  return async () => replaced?.close();
 }
