@@ -300,15 +300,10 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     invariants: [16],
     detectors: [STORAGE_TRIAL, testFile("contract/storage")],
     apply() {
-      override(
-        JournaledLog.prototype,
-        "checkpoint",
-        (checkpoint) =>
-          function (this: JournaledLog, operations) {
-            this.onSaved = undefined;
-            return checkpoint.call(this, operations);
-          },
-      );
+      override(JournaledLog.prototype, "checkpoint", (checkpoint, log) => (operations) => {
+        log.onSaved = undefined;
+        return checkpoint(operations);
+      });
     },
   },
   {
