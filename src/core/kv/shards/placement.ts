@@ -36,17 +36,19 @@ export function placementPlan(
     if (next.length === size && hasMajority(members, available))
       return replacementPlan(map, id, { members: next, isPinned });
   }
-  const [lightest] = byLoad;
-  if (lightest === undefined || available.length < all.length) return [];
+  if (available.length < all.length) return [];
   const groupsAt = (node: NodeId): readonly ShardGroup[] =>
     groups.filter(({ members }) => members.includes(node));
-  for (const node of byLoad.toReversed()) {
-    if (groupsAt(node).length - groupsAt(lightest).length < 2) break;
-    const group = groupsAt(node).find(({ members, isPinned }) => !isPinned && !members.includes(lightest));
-    if (group === undefined) continue;
-    const members = group.members.map((member) => (member === node ? lightest : member));
-    return replacementPlan(map, group.id, { members, isPinned: false });
-  }
+  // The lightest node may already be in every group that can move, while an equally light one is not.
+  const least = Math.min(...byLoad.map((node) => groupsAt(node).length));
+  for (const lightest of byLoad.filter((node) => groupsAt(node).length === least))
+    for (const node of byLoad.toReversed()) {
+      if (groupsAt(node).length - least < 2) break;
+      const group = groupsAt(node).find(({ members, isPinned }) => !isPinned && !members.includes(lightest));
+      if (group === undefined) continue;
+      const members = group.members.map((member) => (member === node ? lightest : member));
+      return replacementPlan(map, group.id, { members, isPinned: false });
+    }
   return [];
 }
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { assert } from "../../../../src/core/base/assert.ts";
-import { type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
+import { type GroupId, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
 import { placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
@@ -75,4 +75,23 @@ t.test("leaders are living members, and no hand-overs would spread them better",
     }),
     { numRuns: 300 },
   );
+});
+
+t.test("the load is evened out in whichever order equally light nodes are listed", async (t) => {
+  const groups = [
+    [1, 2, 4],
+    [1, 2, 3, 4, 5],
+    [1, 3, 5],
+    [1, 4, 5],
+  ].map((members, index) => ({
+    id: (index + 1) as GroupId,
+    members: members as NodeId[],
+    isPinned: index % 3 === 0,
+    isRetired: false,
+  }));
+  const map = { ...EMPTY_MAP, nextGroup: 5 as GroupId, groups };
+  const planOf = (...nodes: number[]) =>
+    placementPlan(map, { members: nodes as NodeId[], available: nodes as NodeId[] });
+  t.not(planOf(1, 2, 3, 4, 5).length, 0);
+  t.strictSame(planOf(5, 4, 3, 1, 2), planOf(1, 2, 3, 4, 5));
 });
