@@ -31,7 +31,7 @@ const EXEMPT = [
 ];
 /** The names that must fit the content. */
 const NAMES: Readonly<Record<string, string>> = {
-  APIService: "v1.example.com",
+  APIService: "v1.example.org",
   CustomResourceDefinition: "samples.example.com",
 };
 /** This reaches the fields of a Pod's spec in a template. */
@@ -61,9 +61,12 @@ export async function checkKubeFields(site: Site): Promise<void> {
   );
   const samples = samplesOf(Buffer.from(request).toString("base64"));
   const faults: string[] = [];
-  for await (const resource of resourcesOf(api)) {
+  const resources: Resource[] = [];
+  for await (const resource of resourcesOf(api))
+    if (!EXEMPT.includes(resource.kind) && ONLY?.includes(resource.kind) !== false) resources.push(resource);
+  // Each trial mostly waits for the server, so all run at once.
+  const tryKind = async (resource: Resource): Promise<void> => {
     const { kind } = resource;
-    if (EXEMPT.includes(kind) || ONLY?.includes(kind) === false) continue;
     const trial = new KindTrial(api, resource);
     await trial
       .run(samples[kind] ?? [])
@@ -73,7 +76,8 @@ export async function checkKubeFields(site: Site): Promise<void> {
     );
     for (const fault of trial.faults) site.say(fault);
     if (trial.faults.size > 0) faults.push(kind);
-  }
+  };
+  await Promise.all(resources.map(tryKind));
   assert.ok(faults.length === 0, `kvd and the API server disagree about ${faults.join(", ")}`);
 }
 
@@ -178,6 +182,8 @@ class KindTrial {
     if (status === 409)
       return this.#compare(path, JSON.parse((await this.#api.attempt("GET", path)).body), state);
     assert.ok(status === 200 || status === 422, `${path}: status ${status}: ${body}`);
+    // A restore has a doubt of its own for a version that is dropped; kube-harm.ts checks that.
+    if (status === 422 && body.includes("status.storedVersions")) return;
     // The server keeps some fields without a word.
     const kept = status === 200 ? fieldChanges(contentOf(JSON.parse(body)), state) : [];
     const isRefused = status === 422 || kept.length > 0;

@@ -42,7 +42,7 @@ const bindings = ["view", "edit"].map((name) => ({ roleRef: { kind: "ClusterRole
 
 /** By kind. `request` is a request for a certificate, in base64. */
 export const samplesOf = (request: string): Readonly<Record<string, readonly Fields[]>> => ({
-  APIService: specs({ group: "example.com", version: "v1", groupPriorityMinimum: 100, versionPriority: 1 }),
+  APIService: specs({ group: "example.org", version: "v1", groupPriorityMinimum: 100, versionPriority: 1 }),
   CertificateSigningRequest: specs({ request, signerName: "example.com/signer", usages: ["client auth"] }),
   ClusterRole: [{ rules }],
   ClusterRoleBinding: bindings,
