@@ -145,6 +145,7 @@ class KindTrial {
       apiVersion,
       metadata: { name: this.#name },
     });
+    assert.notEqual(made.status, 0, made.body);
     if (made.status !== 201) return made.body;
     // Some fields of a definition are fixed only once it is established.
     const isSettled = ({ body }: typeof made) =>
