@@ -56,6 +56,8 @@ export async function rehearse(
   const { member } = own;
   const flags = own.running?.flags ?? flagsOf(member);
   const login = loginOf(move.login, own.running?.variables);
+  // An etcd that is stopping has closed its port, and a rehearsal would then only lengthen the outage.
+  if (!isStopped(member)) await portsOf(own, flags, prepared.config);
   const directory = rehearsalDirectory(machine);
   return inTemporary(directory, async (made) => {
     const trial = await trialOf(move, prepared, directory);
@@ -170,7 +172,7 @@ async function liveFile(
   }
 }
 
-/** Where both stores are asked, and at which of etcd's addresses only etcd answers. */
+/** Where both stores are asked, and at which of etcd's addresses only etcd answers. Rejects if it answers at none. */
 async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: Config) {
   const { listen, isPlain } = present(door, "a move opens the door");
   const isPublished = running?.process.hasOwnNetwork === true;
