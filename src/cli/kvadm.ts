@@ -57,9 +57,8 @@ const TASKS = {
     configCommand,
     shardCommand,
     groupCommand,
-    moveCommand,
-    importEtcdCommand,
   ],
+  "Move from etcd": [moveCommand, importEtcdCommand],
   "Control access": [keyCommand, certCommand, contextCommand],
   "Back it up and free space": [backupCommand, snapshotCommand, compactCommand],
   "Find the cause of a problem": [

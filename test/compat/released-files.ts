@@ -71,12 +71,14 @@ class ReleasedFiles {
     return run;
   }
 
+  signal(names: readonly string[], signal: NodeJS.Signals): void {
+    for (const name of names) process.kill(present(this.#pids.get(name), "the node runs"), signal);
+  }
+
   /** Kills the named nodes, or all. */
   stop(names = [...this.#pids.keys()]): void {
-    for (const name of names) {
-      process.kill(present(this.#pids.get(name), "the node runs"), "SIGKILL");
-      this.#pids.delete(name);
-    }
+    this.signal(names, "SIGKILL");
+    for (const name of names) this.#pids.delete(name);
   }
 }
 

@@ -91,3 +91,29 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
     });
   }),
 );
+
+t.test("a finish without a quorum leaves no promise of a way back", { timeout: 300_000 }, (t) =>
+  withReleasedFiles("test/compat/format-21.tar.gz", async (files) => {
+    const endpoints = await files.startMembers(NETWORK + 1);
+    const keyFile = files.path("secrets/admin.key");
+    const admin = at(endpoints, "--key-file", keyFile);
+    const status = async () => JSON.parse((await admin(KVADM, "upgrade status -o json")).stdout);
+    const leader = addressOf(NETWORK + 1, 1);
+    const client = await openClient({ endpoints: [leader], keyFile, timeoutMs: 60_000 });
+    t.teardown(() => client.close());
+    await until("n1 has accepted a finish, and nobody else", async () => {
+      await until("every member answers", async () => (await status()).can_finish);
+      await admin(KVADM, "failover --to n1");
+      await client.put("linked", "");
+      files.signal(["n2", "n3"], "SIGSTOP");
+      await client.operator.finishUpgrade({ timeoutMs: 2000 }).catch(() => undefined);
+      if ((await client.status(leader)).measures?.figures.has("finish_pending")) return true;
+      // On a busy machine, n1 may have stepped down before the request came.
+      files.signal(["n2", "n3"], "SIGCONT");
+      return false;
+    });
+    files.stop(["n2", "n3"]);
+    t.match(await status(), { cluster_version: "0.5.0", can_go_back_to: null });
+    t.match((await admin(KVADM, "upgrade status")).stdout, /let no node go back/);
+  }),
+);

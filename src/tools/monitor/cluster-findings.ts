@@ -27,7 +27,7 @@ export function clusterFindings(answered: readonly Answered[]): readonly Finding
 function unfinishedUpgrade(answered: readonly Answered[]): readonly Finding[] {
   const upgrade = upgradeOf(answered);
   // Members with different releases have a finding of their own.
-  if (upgrade.wayBack === undefined || upgrade.releases.size > 1) return [];
+  if (upgrade.wayBack.kind !== "open" || upgrade.releases.size > 1) return [];
   return [
     {
       severity: "advice",

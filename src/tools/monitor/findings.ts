@@ -3,7 +3,7 @@ import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { copyText } from "./copy-text.ts";
 import { hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
-import { upgradeOf, wayBackText } from "./upgrade.ts";
+import { refusedMembers, upgradeOf, wayBackText } from "./upgrade.ts";
 
 /**
  * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
@@ -268,8 +268,10 @@ function lag({ name, status }: Answered, answered: readonly Answered[]): readonl
 }
 
 function partitions({ name, status }: Answered, answered: readonly Answered[]): readonly Finding[] {
+  const refused = refusedMembers(upgradeOf(answered));
   return status.peers
     .filter((peer) => !peer.up && answered.some((other) => other.name === peer.name))
+    .filter((peer) => !refused.includes(name) && !refused.includes(peer.name))
     .map((peer) => ({
       severity: "warning",
       subject: name,
@@ -282,6 +284,16 @@ function partitions({ name, status }: Answered, answered: readonly Answered[]): 
 function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
   const upgrade = upgradeOf(answered);
   const versions = [...upgrade.releases.keys()];
+  const refused = refusedMembers(upgrade).map(
+    (name): Finding => ({
+      severity: "warning",
+      subject: name,
+      evidence: "it runs an earlier release than the cluster version",
+      consequence: "the other members refuse it, so it takes no part in the cluster",
+      remedy: `install ${upgrade.newest} on its host`,
+    }),
+  );
+  if (refused.length > 0) return refused;
   if (versions.length < 2) return [];
   return [
     {

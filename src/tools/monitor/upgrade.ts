@@ -1,3 +1,4 @@
+import { unreachable } from "../../core/base/assert.ts";
 import {
   CLUSTER_AUTOMATIC_MAX,
   type ClusterVersion,
@@ -7,19 +8,26 @@ import {
 import { VERSION } from "../../core/base/version.ts";
 import { compareNames, type PolledMember } from "./poll.ts";
 
+/** Whether a node can return to the release before. */
+export type WayBack =
+  | { readonly kind: "open"; readonly release: string }
+  /** No member is ahead of the cluster's rules. */
+  | { readonly kind: "none" }
+  /** A finish is in the log of a member, and takes effect if a leader finds it there. */
+  | { readonly kind: "closing" }
+  /** A member runs a later release than this program, which then cannot read the cluster version. */
+  | { readonly kind: "unknown" };
+
 /** The releases that the members run, beside the one whose rules the cluster follows. */
 export interface Upgrade {
   /** The names of the members that answer, by release, the oldest release first. */
   readonly releases: ReadonlyMap<string, readonly string[]>;
   readonly silent: readonly string[];
-  /** Undefined if no member tells it, or if a member runs a later release than this program. */
+  /** Undefined if no member tells it, or if this program cannot read it. */
   readonly clusterVersion: ClusterVersion | undefined;
   /** The latest release that a member runs. */
   readonly newest: string;
-  /** The release to which an upgraded node can return. Undefined if no member is ahead of the cluster's rules. */
-  readonly wayBack: string | undefined;
-  /** A member runs a later release than this program, which then cannot read the cluster version. */
-  readonly isBeyondThisRelease: boolean;
+  readonly wayBack: WayBack;
 }
 
 /** A member that lags may not know of a finish yet, so the latest cluster version counts. */
@@ -29,24 +37,42 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const namesAt = (release: string): readonly string[] =>
     answers.filter(({ version }) => version === release).map(({ name }) => name);
   const told = answers.flatMap(({ clusterVersion }) => clusterVersion ?? []);
-  const newest = versions.at(-1) ?? VERSION;
   // A start converts the directory of an earlier release, whatever rules the cluster follows.
   const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
-  const isBeyondThisRelease = hasLaterRules(newest, VERSION);
+  const newest = versions.at(-1) ?? oldest;
+  const isPending = answers.some(({ measures }) => measures?.figures.has("finish_pending"));
+  const wayBack = wayBackOf(oldest, newest, isPending);
   return {
     releases: new Map(versions.map((version) => [version, namesAt(version)])),
     silent: members.filter(({ status }) => status === undefined).map(({ name }) => name),
-    clusterVersion: isBeyondThisRelease || told.length === 0 ? undefined : told.reduce(laterVersion),
+    clusterVersion: wayBack.kind === "unknown" || told.length === 0 ? undefined : told.reduce(laterVersion),
     newest,
-    wayBack: answers.length > 0 && !isBeyondThisRelease && hasLaterRules(newest, oldest) ? oldest : undefined,
-    isBeyondThisRelease,
+    wayBack,
   };
 }
 
+function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): WayBack {
+  if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
+  if (!hasLaterRules(newest, oldest)) return { kind: "none" };
+  return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
+}
+
 /** Releases that differ only in their last number have the same rules. */
-export function hasLaterRules(release: string, other: string): boolean {
+function hasLaterRules(release: string, other: string): boolean {
   const rulesOf = (text: string): string => text.split(".", 2).join(".");
   return compareNames(rulesOf(release), rulesOf(other)) > 0;
+}
+
+/** The members that answer, and lack the rules of this cluster version. */
+export function membersBefore(version: ClusterVersion, { releases }: Upgrade): readonly string[] {
+  return [...releases].flatMap(([release, names]) =>
+    hasLaterRules(releaseOf(version), release) ? names : [],
+  );
+}
+
+/** The members that the others refuse, because they run an earlier release than the cluster version. */
+export function refusedMembers(upgrade: Upgrade): readonly string[] {
+  return upgrade.clusterVersion === undefined ? [] : membersBefore(upgrade.clusterVersion, upgrade);
 }
 
 /** Such as `0.5.0 runs on n1, n2; 0.6.0 runs on n3`. */
@@ -54,23 +80,27 @@ export function releasesText({ releases }: Upgrade): string {
   return [...releases].map(([release, names]) => `${release} runs on ${names.join(", ")}`).join("; ");
 }
 
-export function wayBackText({ wayBack, newest, isBeyondThisRelease }: Upgrade): string {
-  if (isBeyondThisRelease) return `only the kvadm of ${newest} can tell whether a node can go back`;
-  return wayBack === undefined
-    ? `a node that runs ${newest} cannot go back to an earlier release`
-    : `any node can go back to ${wayBack} until you run kvadm upgrade finish`;
+export function wayBackText({ wayBack, newest }: Upgrade): string {
+  switch (wayBack.kind) {
+    case "open":
+      return `any node can go back to ${wayBack.release} until you run kvadm upgrade finish`;
+    case "none":
+      return `a node that runs ${newest} cannot go back to an earlier release`;
+    case "closing":
+      return `let no node go back: a finish of the upgrade may still take effect, once a majority runs ${newest}`;
+    case "unknown":
+      return `only the kvadm of ${newest} can tell whether a node can go back`;
+    default:
+      return unreachable(wayBack);
+  }
 }
 
-export function jsonUpgrade({
-  releases,
-  silent,
-  clusterVersion,
-  wayBack,
-}: Upgrade): Readonly<Record<string, unknown>> {
+export function jsonUpgrade(upgrade: Upgrade): Readonly<Record<string, unknown>> {
+  const { releases, silent, clusterVersion, wayBack } = upgrade;
   return {
     releases: Object.fromEntries(releases),
     silent,
     cluster_version: clusterVersion === undefined ? null : releaseOf(clusterVersion),
-    can_go_back_to: wayBack ?? null,
+    can_go_back_to: wayBack.kind === "open" ? wayBack.release : null,
   };
 }

@@ -6,7 +6,7 @@ import {
   type ClusterVersion,
 } from "../../../src/core/base/cluster-version.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
-import { releasesText, upgradeOf, wayBackText } from "../../../src/tools/monitor/upgrade.ts";
+import { refusedMembers, releasesText, upgradeOf, wayBackText } from "../../../src/tools/monitor/upgrade.ts";
 
 /** A member without a release does not answer. */
 function upgrade(clusterVersion: ClusterVersion, ...releases: (string | undefined)[]) {
@@ -18,23 +18,28 @@ function upgrade(clusterVersion: ClusterVersion, ...releases: (string | undefine
 }
 
 t.test("a node can go back while a member is ahead of the cluster's rules", async (t) => {
-  t.equal(upgrade(CLUSTER_0_5, "0.5.0", "0.5.0").wayBack, undefined);
-  t.equal(upgrade(CLUSTER_0_5, "0.5.0", "0.6.0").wayBack, "0.5.0");
-  t.equal(upgrade(CLUSTER_0_5, "0.6.0", "0.6.0").wayBack, "0.5.0");
-  t.equal(upgrade(CLUSTER_0_6, "0.6.0", "0.6.12").wayBack, undefined);
+  t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.5.0").wayBack, { kind: "none" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.6.0").wayBack, { kind: "open", release: "0.5.0" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.6.0", "0.6.0").wayBack, { kind: "open", release: "0.5.0" });
+  t.strictSame(upgrade(CLUSTER_0_6, "0.6.0", "0.6.12").wayBack, { kind: "none" });
 });
 
 t.test(
   "an upgraded node of an older cluster can go back only to the release that reads its directory",
   async (t) => {
-    t.equal(upgrade(CLUSTER_0_4, "0.4.0", "0.6.0").wayBack, "0.5.0");
+    t.strictSame(upgrade(CLUSTER_0_4, "0.4.0", "0.6.0").wayBack, { kind: "open", release: "0.5.0" });
   },
 );
 
 t.test("nothing is promised of a release that this one does not know", async (t) => {
   const seen = upgrade(CLUSTER_0_6, "0.10.0", undefined, "0.6.0", "0.10.0");
-  t.equal(seen.wayBack, undefined);
+  t.strictSame(seen.wayBack, { kind: "unknown" });
   t.equal(wayBackText(seen), "only the kvadm of 0.10.0 can tell whether a node can go back");
   t.equal(releasesText(seen), "0.6.0 runs on n3; 0.10.0 runs on n1, n4");
   t.strictSame(seen.silent, ["n2"]);
+});
+
+t.test("a member that went back after the finish is named", async (t) => {
+  t.strictSame(refusedMembers(upgrade(CLUSTER_0_6, "0.6.0", "0.5.0", "0.6.1")), ["n2"]);
+  t.strictSame(refusedMembers(upgrade(CLUSTER_0_5, "0.6.0", "0.5.0")), []);
 });

@@ -5,7 +5,7 @@ import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
-import type { CommandTree } from "./command.ts";
+import type { Command, CommandTree } from "./command.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { hintedMessage } from "./hints.ts";
 import { forErrorScreen } from "./output.ts";
@@ -85,9 +85,15 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
   const doubt = `outcome unknown: ${message}`;
   if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
+  if (!takesRequestIds(program.commands))
+    return { exitCode, message: `${doubt}; see whether it took effect before you repeat it`, json };
   const answer = error instanceof ConfirmedChangeError ? error.words : [];
   const again = [program.name, ...withRequestId(argv, requestId, answer).map(quoteWord)].join(" ");
   return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
+}
+
+function takesRequestIds(commands: readonly Command[] = []): boolean {
+  return commands.some((one) => one.options?.["request-id"] !== undefined || takesRequestIds(one.commands));
 }
 
 /** Sets `--request-id` in a command line. It must come before any `--`, which ends the options. */

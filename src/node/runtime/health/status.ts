@@ -1,5 +1,8 @@
-import { formatBallot } from "../../../core/base/ids.ts";
+import { CLUSTER_AUTOMATIC_MAX, CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
+import { formatBallot, HOME_GROUP, slot } from "../../../core/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
+import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
@@ -76,6 +79,7 @@ export class Status {
     const { backupUntilMs } = groups.home.state.machine.sideLog;
     if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
       figures.set("backup_until_ms", backupUntilMs);
+    if (this.#hasUnappliedFinish()) figures.set("finish_pending", 1);
     figures.set("disk_unused_bytes", groups.shrinker.unusedBytes);
     for (const [name, value] of [...shrinkFigures(groups.shrinker.progress), ...this.#copies()])
       figures.set(name, value);
@@ -93,6 +97,21 @@ export class Status {
       ...(doorUrl !== undefined && { doorUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
+  }
+
+  /** A later leader may still choose a finish that was proposed without a quorum, and a node that went back would stop at it. */
+  #hasUnappliedFinish(): boolean {
+    const { state, consensus } = this.#groups.home;
+    if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
+    const { end } = consensus.view;
+    const log = this.#context.storage.logReader(HOME_GROUP);
+    for (let at = Math.max(state.applied, end - IN_FLIGHT_SLOTS_MAX); at < end; at++) {
+      const entry = log.read(slot(at));
+      const batch =
+        typeof entry === "object" && entry.value.kind === "batch" && decodeBatch(entry.value.bytes);
+      if (typeof batch === "object" && (batch.clusterVersion ?? 0) > CLUSTER_AUTOMATIC_MAX) return true;
+    }
+    return false;
   }
 
   /** A member may fetch the snapshots of several groups at once. */

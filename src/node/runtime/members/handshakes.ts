@@ -143,7 +143,7 @@ export class Handshakes {
       return;
     }
     if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);
-    if (verdict.kind === "refused") this.#raise(hello.node, verdict.message);
+    if (verdict.kind === "refused") this.#onRefusal(hello.node, verdict);
     this.#context.transport.close(link);
   }
 

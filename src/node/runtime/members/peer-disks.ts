@@ -162,7 +162,7 @@ export class PeerDisks {
     if ((hello.version ?? CLUSTER_0_2) < this.clusterVersion)
       return refused(
         "version",
-        `all members run kvd ${releaseOf(this.clusterVersion)} or later, so an earlier version cannot join: upgrade it`,
+        `${this.#context.roster.nameOf(hello.node)} runs an earlier release than the cluster version: install kvd ${releaseOf(this.clusterVersion)} or later there`,
       );
     // A node of this cluster may be a member by an entry that is not applied here yet.
     const disk = this.#diskOf(hello.node);

@@ -171,6 +171,11 @@ t.test("an unknown outcome is status 4 and says how to repeat the command safely
   );
   const dashed = await run(program, "put", "--", "k", "--v");
   t.match(dashed.stderr, `kvcli put --request-id ${id} -- k --v`);
+  const withoutIds = { ...program, commands: program.commands.map((verb) => ({ ...verb, options: {} })) };
+  t.match(
+    (await run(withoutIds, "put", "k", "v")).stderr,
+    /unknown: .*; see whether it took effect before you repeat it\n$/,
+  );
 });
 
 t.test("the retry of a change that the user has confirmed names what was confirmed", async (t) => {

@@ -137,7 +137,10 @@ t.test("the cluster version keeps a node of an earlier release out", async (t) =
   t.match(links.judge(hello()), { kind: "refused", code: "version" });
   t.equal(links.judge(hello({ version: CLUSTER_0_3 })).kind, "welcome");
   home.clusterVersion = CLUSTER_0_4;
-  t.match(links.judge(hello({ version: CLUSTER_0_3 })), { code: "version", message: /run kvd 0\.4\.0/ });
+  t.match(links.judge(hello({ version: CLUSTER_0_3 })), {
+    code: "version",
+    message: /^n1 .* install kvd 0\.4\.0/,
+  });
   t.equal(links.judge(hello({ version: CLUSTER_0_4 })).kind, "welcome");
 });
 

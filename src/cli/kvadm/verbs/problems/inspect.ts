@@ -227,7 +227,6 @@ function directoryResult(
   const slots = log.end > log.first_kept ? `slots ${log.first_kept} to ${log.end - 1}` : "no slots";
   const rows: readonly TitledLine[] = [
     ["node", `${name} (id ${node})`],
-    formatLine(format),
     ["cluster", ids.cluster_id],
     ["incarnation", ids.incarnation],
     ["starts", `${startCount}`],
@@ -237,6 +236,7 @@ function directoryResult(
     ["accepted", `up to ballot ${log.accepted_max}`],
     ["log", `${slots}, chosen below ${log.learned}, digest ${log.digest}`],
     ["damaged", damage],
+    formatLine(format),
     ...stateLines(state),
     ...snapshots.map(snapshotLine),
     ...others.map(groupLine),

@@ -1,26 +1,37 @@
 import type { Client } from "../../../../client/client.ts";
 import { CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { FORMAT_VERSION } from "../../../../node/storage/format/schema.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import { type PolledMember, pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
 import {
-  hasLaterRules,
   jsonUpgrade,
+  membersBefore,
+  refusedMembers,
   releasesText,
   type Upgrade,
   upgradeOf,
   wayBackText,
 } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { demandYes } from "../../../shared/terminal/confirmation.ts";
 
 const RELEASE = releaseOf(CLUSTER_LATEST);
 /** What a cluster gains with the latest cluster version, as a user sees it. */
-const ENABLED = [`the upgrade to the release after ${RELEASE}, with a way back to ${RELEASE}`];
+const ENABLED = [
+  `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
+];
+const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
+const PLAN = `All members run ${RELEASE}. Finishing the upgrade enables:
+${ENABLED_TEXT}It cannot be undone. No node can go back afterwards, and an earlier kvadm can no longer
+save or restore the cluster's snapshots. Save a snapshot first.
+`;
+const CONFIRM_MS = 10_000;
 const POLL_MS = 50;
 
 const upgradeStatus: Command = {
@@ -56,6 +67,7 @@ function statusResult(members: readonly PolledMember[]): Result {
   const { silent, clusterVersion, wayBack } = upgrade;
   const rules = clusterVersion === undefined ? "unknown" : releaseOf(clusterVersion);
   const obstacle = obstacleOf(upgrade);
+  const isUnfinished = wayBack.kind === "open" || wayBack.kind === "closing";
   const rows: [string, string][] = [
     [
       "releases",
@@ -64,27 +76,37 @@ function statusResult(members: readonly PolledMember[]): Result {
     ["cluster", `version ${rules}`],
     ["way back", wayBackText(upgrade)],
   ];
-  if (wayBack !== undefined) rows.push(["next step", obstacle ?? "kvadm upgrade finish"]);
+  if (isUnfinished || refusedMembers(upgrade).length > 0)
+    rows.push(["next step", obstacle ?? "kvadm upgrade finish"]);
   return {
     kind: "upgrade_status",
-    json: { ...jsonUpgrade(upgrade), can_finish: wayBack !== undefined && obstacle === undefined },
+    json: { ...jsonUpgrade(upgrade), can_finish: isUnfinished && obstacle === undefined },
     text: titledText(rows),
     value: `${rules}\n`,
   };
 }
 
 /** What the operator has to do before this program can finish the upgrade. The leader checks the members again. */
-function obstacleOf({ releases, silent, newest, isBeyondThisRelease }: Upgrade): string | undefined {
-  if (isBeyondThisRelease) return `use the kvadm of ${newest}, which a member runs`;
-  const older = [...releases].flatMap(([release, names]) => (hasLaterRules(RELEASE, release) ? names : []));
+function obstacleOf(upgrade: Upgrade): string | undefined {
+  const { silent, newest, wayBack } = upgrade;
+  if (wayBack.kind === "unknown") return `use the kvadm of ${newest}, which a member runs`;
+  const older = membersBefore(CLUSTER_LATEST, upgrade);
   if (older.length > 0) return `install ${RELEASE} on ${older.join(", ")}`;
   if (silent.length > 0)
     return `start or remove ${silent.join(", ")}: the release of every member must be known`;
   return undefined;
 }
 
+function demandFinishable(upgrade: Upgrade): void {
+  const obstacle = obstacleOf(upgrade);
+  if (obstacle === undefined) return;
+  const message = `the upgrade cannot be finished yet, and nothing was changed: ${obstacle}`;
+  throw new ProgramError(message, { reason: "unsafe", code: "not_upgraded" });
+}
+
 async function finish(run: Run, client: Client): Promise<Result> {
-  const members = await pollMembers(client, timeoutOf(run));
+  const poll = (): Promise<readonly PolledMember[]> => pollMembers(client, timeoutOf(run));
+  const members = await poll();
   const upgrade = upgradeOf(members);
   const isDry = run.args.flag("dry-run");
   const result = (isChanged: boolean, text: string): Result => ({
@@ -94,44 +116,39 @@ async function finish(run: Run, client: Client): Promise<Result> {
   });
   if (upgrade.clusterVersion === CLUSTER_LATEST)
     return result(false, `the upgrade to ${RELEASE} is finished already\n`);
-  const obstacle = obstacleOf(upgrade);
-  if (obstacle !== undefined) {
-    const message = `the upgrade cannot be finished yet, and nothing was changed: ${obstacle}`;
-    throw new ProgramError(message, { reason: "unsafe", code: "not_upgraded" });
-  }
-  if (isDry) return result(false, planText(upgrade));
+  demandFinishable(upgrade);
+  if (isDry) return result(false, PLAN);
   if (!run.args.flag("yes")) {
-    run.terminal.err(planText(upgrade));
+    run.terminal.err(PLAN);
     if (!run.terminal.isInteractive)
       throw usageError("nothing was changed: without a terminal, finishing an upgrade needs --yes");
     await demandYes(run.terminal, "finish the upgrade?");
+    // The answer may have taken long.
+    demandFinishable(upgradeOf(await poll()));
   }
-  await client.operator.finishUpgrade();
-  await untilStored(client, members, timeoutOf(run));
-  return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${enabledText()}`);
+  await client.operator.finishUpgrade().catch(explainDoubt);
+  for (const { name } of await unconfirmed(client, members))
+    print(run, {
+      note: `kvadm: ${name} has not confirmed the finish yet; it must go on running ${RELEASE}\n`,
+    });
+  return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${ENABLED_TEXT}`);
 }
 
-function planText({ wayBack }: Upgrade): string {
-  return (
-    `All members run ${RELEASE}. Finishing the upgrade enables:\n${enabledText()}` +
-    `It cannot be undone: no node can go back to ${wayBack}, and the kvadm of ${wayBack} can neither save nor restore\n` +
-    "the cluster's snapshots and backups any more. Save a snapshot first.\n"
-  );
+function explainDoubt(error: unknown): never {
+  if (!(error instanceof KvdError) || error.failure.outcome === "not_applied") throw error;
+  const message = `outcome unknown: ${error.message}; let no node go back, and repeat this command when all members run`;
+  throw new ProgramError(message, { reason: "unknown", code: error.failure.code, cause: error });
 }
 
-function enabledText(): string {
-  return ENABLED.map((gain) => `  - ${gain}\n`).join("");
-}
-
-/** The upgrade is finished in any case. This waits so that every directory refuses the old release when the command ends. */
-async function untilStored(
+/** Waits for the members' directories to refuse the old release, and returns those that still do not. */
+async function unconfirmed(
   client: Client,
   members: readonly PolledMember[],
-  timeoutMs: number,
-): Promise<void> {
-  const isStored = ({ status }: PolledMember): boolean =>
-    status?.measures?.figures.get("data_format") === FORMAT_VERSION;
-  const endMs = performance.now() + timeoutMs;
-  while (performance.now() < endMs && !(await pollAgain(client, members)).every(isStored))
-    await pause(POLL_MS);
+): Promise<readonly PolledMember[]> {
+  for (const endMs = performance.now() + CONFIRM_MS; ; await pause(POLL_MS)) {
+    const waiting = (await pollAgain(client, members)).filter(
+      ({ status }) => status?.measures?.figures.get("data_format") !== FORMAT_VERSION,
+    );
+    if (waiting.length === 0 || performance.now() >= endMs) return waiting;
+  }
 }

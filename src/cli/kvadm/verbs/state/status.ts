@@ -91,7 +91,7 @@ function textOf(seen: Seen, columns: number): string {
   const { verdict, reason } = verdictOn(seen);
   const upgrade = upgradeOf(members);
   const note =
-    upgrade.wayBack === undefined ? "" : `upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}\n`;
+    upgrade.wayBack.kind === "none" ? "" : `upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}\n`;
   return [...tables, wrapped(`${note}${verdict}: ${reason}\n`, columns)].join("\n");
 }
 
