@@ -86,7 +86,7 @@ export async function checkFailedMoves(site: Site): Promise<void> {
   });
   const dying = async (): Promise<string> => {
     n3.host.write("etc/power-cut", "");
-    return refusal((await runAll())[0], 3, /no answer from n3/);
+    return refusal((await runAll())[0], 3, /n3 did not answer/);
   };
   await fault("a machine that dies", () => stopAll().then(dying));
 

@@ -10,8 +10,8 @@ runs() { [ -s "$state/$1.pid" ] && grep -qs '^State:.[^Z]' "/proc/$(cat "$state/
 
 start() {
   if runs "$1"; then return; fi
-  # The check cuts the power of a machine at this moment.
-  if [ "$1" = kvd.service ] && rm /etc/power-cut 2> /dev/null; then kill -KILL $PPID; exit 1; fi
+  # The check cuts the power of a machine at this moment. By then the others have heard that it has restored the file.
+  if [ "$1" = kvd.service ] && rm /etc/power-cut 2> /dev/null; then sleep 3; kill -KILL $PPID; exit 1; fi
   if [ "$1" = kvd.service ]; then sh /etc/kvd/first-start.sh; fi
   user=$(lines "$1" User)
   for directory in $(lines "$1" StateDirectory); do install -d -o "$user" -g "$user" -m 0700 "/var/lib/$directory"; done
