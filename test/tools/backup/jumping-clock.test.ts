@@ -30,7 +30,7 @@ const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? 6);
 t.setTimeout(SEEDS * 120_000);
 const PATH = "/backup";
 const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000];
-const ERRORS_MS = [-30 * DAY_MS, 30 * DAY_MS, -HOUR_MS, HOUR_MS, -3000 * DAY_MS, 600_000];
+const ERRORS_MS = [-30 * DAY_MS, 30 * DAY_MS, -HOUR_MS, HOUR_MS, -3000 * DAY_MS, 600_000, 40_000, -40_000];
 /** A trial is far shorter, so nothing may be thinned. */
 const KEEP = { ms: HOUR_MS / 2, days: 0, weeks: 0 };
 

@@ -4,7 +4,7 @@ import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
 import type { BackupRecord } from "./backup-record.ts";
 
 /** Clocks that are further apart than this cannot both be right. */
-export const CLOCK_ERROR_MS = 60_000;
+export const CLOCK_ERROR_MS = 5_000;
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 

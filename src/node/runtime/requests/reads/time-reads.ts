@@ -64,11 +64,8 @@ export function doubtReason(
   for (const doubt of auditNotes.doubts) {
     if (doubt.group !== group) continue;
     if (doubt.kind === "stands") {
-      // A clock that was ahead has left a gap as long as the step back. If this node's clock is past it, the leader's is behind.
-      const { before, after } = around(atMs);
-      const [fromMs = machine.sinceMs, nextMs = 0] = [before?.wallMs, after?.wallMs];
-      const hasGap = nextMs > doubt.clockMs && nextMs - fromMs >= doubt.standsMs - doubt.clockMs;
-      const mayBeAhead = hasGap && clock.wallMs() < doubt.standsMs;
+      // If this node's clock is past the standstill, the leader's is behind.
+      const mayBeAhead = hasGapAt(atMs, doubt, state) && clock.wallMs() < doubt.standsMs;
       if (atMs >= doubt.standsMs || mayBeAhead) return unknownReason(atMs, clockText(group, doubt));
     } else if (atMs > doubt.fromMs && atMs < doubt.untilMs) {
       // A standstill without a change has hidden nothing.
@@ -81,6 +78,17 @@ export function doubtReason(
     }
   }
   return undefined;
+}
+
+/** Whether the history has a gap at this time, as a clock that was ahead leaves it: as long as the step back. */
+export function hasGapAt(
+  atMs: number,
+  { standsMs, clockMs }: { readonly standsMs: number; readonly clockMs: number },
+  { machine, reader }: Pick<State, "machine" | "reader">,
+): boolean {
+  const { before, after } = changesAround(reader, machine, atMs);
+  const [fromMs = machine.sinceMs, nextMs = 0] = [before?.wallMs, after?.wallMs];
+  return nextMs > clockMs && nextMs - fromMs >= standsMs - clockMs;
 }
 
 function unknownReason(atMs: number, evidence: string): Failure {

@@ -11,6 +11,7 @@ import {
 import type { Operation } from "../../../../core/kv/command.ts";
 import { changesAround, SKEW_MS_MAX } from "../../../../core/kv/history/revision-at.ts";
 import type { GroupContext } from "../../group-context.ts";
+import { hasGapAt } from "../reads/time-reads.ts";
 
 /** Clocks that are kept right differ by less. */
 const BEHIND_MS_MAX = 2_000;
@@ -66,8 +67,9 @@ export class ClockWatch {
     this.#noted = { kind, nowMs };
     if (standstill === undefined) return { kind: "stands", standsMs: changesMs, clockMs: wallMs };
     const { standsMs, clockMs } = standstill;
-    // A clock that jumps forward again was behind. If it goes on evenly instead, the one before it was ahead.
-    const wasAhead = wallMs < standsMs || (seen.wallMs < changesMs && wallMs - seen.wallMs <= LOOK_MS_MAX);
+    // If the clock has come here evenly, the one before it was ahead. After a jump, only the history can suggest that.
+    const isEven = seen.wallMs < changesMs && wallMs - seen.wallMs <= LOOK_MS_MAX;
+    const wasAhead = wallMs < standsMs || isEven || hasGapAt(clockMs, standstill, state);
     return {
       kind: "resumes",
       fromMs: wasAhead ? this.#lastTimeUpTo(clockMs) : standsMs - 1,

@@ -212,6 +212,20 @@ t.test(
   },
 );
 
+t.test("the times of a clock that was ahead stay unknown when it jumps ahead again", async (t) => {
+  const { cluster, leader, put, valueAt } = await timedCluster();
+  const first = await put("a", "1");
+  for (const aheadMs of [40_000, HOUR_MS]) {
+    for (const byMs of [aheadMs, -aheadMs]) {
+      leader().host.jumpWallClock(byMs);
+      await put("a", `${byMs}`);
+      await cluster.runFor(2000);
+    }
+  }
+  t.equal(await valueAt("a", first), "1");
+  await t.rejects(valueAt("a", later(first, 3000)), UNKNOWN);
+});
+
 t.test("the times that a clock skips are unknown, unless it returns before any write", async (t) => {
   const { cluster, leader, put, valueAt } = await timedCluster();
   const first = await put("a", "1");
