@@ -119,7 +119,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await copy.close();
     const again = await target.open();
     const log = again.recoverLog(HOME_GROUP);
-    t.match(log, { promised: bal(7), firstKept: 50, learned: 51, digest: 51 * 31, end: 61, damaged: [] });
+    t.match(log, {
+      promised: bal(7),
+      firstKept: 50,
+      learned: 51,
+      digest: 51 * 31,
+      end: 61,
+      damaged: { length: 0 },
+    });
     t.same(slotsOf(acceptedOf(again)), [51, 60]);
     t.equal(again.state(HOME_GROUP).recovered.watermark, 51);
     t.equal(again.snapshots(HOME_GROUP).latest, undefined, "the chunks were never stored");
@@ -340,7 +347,12 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       await last.close();
       const after = await target.open();
       t.equal(after.state(HOME_GROUP).recovered.watermark, 65);
-      t.match(after.recoverLog(HOME_GROUP), { promised: bal(4), firstKept: 60, learned: 70, damaged: [] });
+      t.match(after.recoverLog(HOME_GROUP), {
+        promised: bal(4),
+        firstKept: 60,
+        learned: 70,
+        damaged: { length: 0 },
+      });
       await after.close();
       await target.dispose();
       await storage.close();

@@ -42,7 +42,8 @@ function identityContract(t: Test, make: MakeStorage): void {
     const storage = await subject.open();
     t.same(comparable(storage.identity), comparable({ ...IDENTITY, startCount: 1 }));
     t.same(storage.peers, []);
-    t.same(comparable(storage.recoverLog(HOME_GROUP)), {
+    const log = storage.recoverLog(HOME_GROUP);
+    t.same(comparable({ ...log, damaged: [...log.damaged] }), {
       promised: 0,
       acceptedMax: 0,
       firstKept: 1,
@@ -174,7 +175,7 @@ function logContract(t: Test, make: MakeStorage): void {
     const second = await subject.open();
     const { damaged } = second.recoverLog(HOME_GROUP);
     const accepted = acceptedOf(second);
-    t.same(damaged, []);
+    t.same([...damaged], []);
     for (const [index, length] of lengths.entries()) {
       const same = Buffer.from(accepted[index]?.value.bytes ?? []).equals(pattern(length, index));
       t.ok(same, `${length} bytes`);
@@ -291,7 +292,7 @@ function commitContract(t: Test, make: MakeStorage): void {
     });
     await first.close();
     const second = await subject.open();
-    t.match(second.recoverLog(HOME_GROUP), { learned: 51, end: 51, digest: 51 * 31, damaged: [] });
+    t.match(second.recoverLog(HOME_GROUP), { learned: 51, end: 51, digest: 51 * 31, damaged: { length: 0 } });
     t.same(
       comparable(second.logReader(HOME_GROUP).read(slot(50))),
       comparable(entryAt(50, pattern(600, 50))),
@@ -331,7 +332,7 @@ function truncateContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     const log = second.recoverLog(HOME_GROUP);
-    t.match(log, { firstKept: 1601, learned: 2001, end: 2001, damaged: [] });
+    t.match(log, { firstKept: 1601, learned: 2001, end: 2001, damaged: { length: 0 } });
     const reader = second.logReader(HOME_GROUP);
     t.equal(reader.read(slot(1600)), undefined);
     for (const at of [1601, 1777, 2000]) {

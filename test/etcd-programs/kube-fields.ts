@@ -33,6 +33,8 @@ const EXEMPT = [
 const NAMES: Readonly<Record<string, string>> = {
   APIService: "v1.example.org",
   CustomResourceDefinition: "samples.example.com",
+  // The API server deletes the Endpoints of a Service's name together with that Service.
+  Endpoints: "without-service",
 };
 /** This reaches the fields of a Pod's spec in a template. */
 const DEPTH_MAX = 4;

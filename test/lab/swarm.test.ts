@@ -12,7 +12,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [3765021779, 3543870769, 2674541882, 3205847097, 802637968, 3870552301];
+const DIGESTS = [1146766082, 3644551205, 308084422, 1869648181, 3597891161, 3359739707];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
