@@ -126,3 +126,8 @@ t.test(
     t.equal(life.hasEnded, false);
   },
 );
+
+t.test("a limit of memory that can end the node is named at its start", { skip }, async (t) => {
+  const { start } = await newNode(t);
+  t.match((await start("-d 500000")).log, /warning memory_limited limit_bytes=512000000 .*ulimit -d/);
+});

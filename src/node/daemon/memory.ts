@@ -1,6 +1,8 @@
+import { existsSync, readFileSync } from "node:fs";
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { libc } from "../../system/io/kernel/libc.ts";
+import type { Log } from "../runtime/log.ts";
 
 /**
  * Each of the young generation's two halves. Under load Node 20 would let them grow to 16 MiB, and Node 24 to 32 or more.
@@ -12,6 +14,19 @@ const CHECK_MS = 10_000;
 const GROWTH_MAX = 1.2;
 /** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
 const PRESSURE_BYTES = 80 * 1024 * 1024;
+
+/** The stacks of the threads count against this limit too. A lone node with large values ends below about half of it. */
+const DATA_LIMIT_BYTES_MIN = 512 * 1024 * 1024;
+const LIMITS_FILE = "/proc/self/limits";
+
+/** V8 aborts the process when the system refuses it memory, and no handler runs. So the limit can be named only beforehand. */
+export function warnOfMemoryLimit(log: Log): void {
+  const limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, "utf8") : "";
+  const bytes = Number(/^Max data size\s+(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
+  const advice =
+    "under load the node may run out of memory and end; raise ulimit -d, or LimitDATA= in its unit";
+  if (bytes < DATA_LIMIT_BYTES_MIN) log("warning", "memory_limited", { limit_bytes: bytes, advice });
+}
 
 /**
  * Bounds the garbage of this process and its threads, however it was started.

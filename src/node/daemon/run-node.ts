@@ -55,7 +55,7 @@ import { keyLogger } from "./key-log.ts";
 import { openLog } from "./log-lines.ts";
 import { LogOutput } from "./log-output.ts";
 import { machineFigures } from "./machine-figures.ts";
-import { paceCollections } from "./memory.ts";
+import { paceCollections, warnOfMemoryLimit } from "./memory.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import { NodeRecords } from "./node-records.ts";
 import { ignoreRotation, stopSignal } from "./node-signals.ts";
@@ -107,6 +107,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const certificates = new NodeCertificates(config, log);
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, ...storageNotices(log) });
   warnOfDamage(log, storage);
+  warnOfMemoryLimit(log);
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const member = memberNow(storage, moved);
   const network = await bind(config, { storage, member, keys, log });

@@ -94,7 +94,7 @@ export function hasGapAt(
 function unknownReason(atMs: number, evidence: string): Failure {
   return badRequest(
     `the store at ${shown(atMs)} is not known, because a clock is or was wrong: ${evidence}; ` +
-      "name a revision in place of the time, and run kvadm doctor",
+      "name a revision in place of the time; kvadm audit and kvadm doctor tell more of the clocks",
   );
 }
 
