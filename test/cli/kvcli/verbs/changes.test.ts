@@ -105,7 +105,7 @@ t.test("an interactive user is asked, and only the confirmed keys are deleted", 
 
 t.test("a repeated range delete gets its first answer, and spares newer keys", async (t) => {
   await fill("twice/", 3);
-  const argv = ["del", "--prefix", "twice/", "--request-id", `${"cd".repeat(16)}:1:${Date.now() + 60_000}`];
+  const argv = ["del", "--prefix", "twice/", "--request-id", `${"ce".repeat(16)}:1:${Date.now() + 60_000}`];
   const { stdout } = await kvcli(...argv, "--yes");
   t.match(stdout, /^3 keys/);
   await kvcli("put", "twice/new", "v");
