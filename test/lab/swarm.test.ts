@@ -6,8 +6,11 @@ import { RUNS, runSeed } from "./swarm-run.ts";
 /** SEEDS=a..b runs those instead. */
 const ASKED = process.env["SEEDS"];
 const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
-/** These need a damaged state, a snapshot on a full disk, or a large old value, so a few clusters may miss them. */
-const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$/;
+/**
+ * These need a damaged state, a snapshot on a full disk, a large old value, or a flush in the last moment of a shrink, so a few
+ * clusters may miss them. The storage trial demands all but the full disk.
+ */
+const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^flush-held$/;
 /** Enough for a machine that has other things to do. */
 const MS_PER_SEED_MAX = 60_000;
 

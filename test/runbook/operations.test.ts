@@ -124,6 +124,7 @@ t.test("an alarm of the table is one that a node can raise", async (t) => {
     ...sourceFiles("src/node/runtime", [".ts"]),
     ...sourceFiles("src/node/recorder", [".ts"]),
     ...sourceFiles("src/core/paxos", [".ts"]),
+    ...sourceFiles("src/front/process", [".ts"]),
   ];
   const raised = sources.map(({ text }) => text).join("\n");
   for (const part of alarms.flatMap((alarm) => alarm.split("…")).map((piece) => piece.trim()))

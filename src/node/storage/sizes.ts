@@ -47,6 +47,6 @@ export const STORAGE_PATHS = [
   "snapshot-without-room",
   "log-shrunk",
   "state-shrunk",
-  "slice-held",
+  "flush-held",
 ] as const;
 export type StoragePath = (typeof STORAGE_PATHS)[number];

@@ -161,7 +161,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     assert(!this.#isFlushing, "one flush at a time");
     this.#isFlushing = true;
     if (this.#hold === undefined) return this.#begin(batch, done, isBehind);
-    this.#parts.onPath?.("slice-held");
+    this.#parts.onPath?.("flush-held");
     this.#hold.waiting = () => this.#begin(batch, done, isBehind);
   }
 
