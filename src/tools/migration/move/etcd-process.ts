@@ -5,7 +5,7 @@ import { localError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { identify, type ProcessIdentity } from "../../dev/process-identity.ts";
 import { type Configuration, Reading, type Remark } from "./etcd-flags.ts";
-import { type LogOwner, ownerOfSegment } from "./member-file.ts";
+import { type LogOwner, lastStartOf, ownerOfSegment } from "./member-file.ts";
 import { unitOf } from "./systemd.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
 
@@ -20,6 +20,8 @@ export interface EtcdProcess extends LogOwner {
 
 export interface Observed extends Configuration {
   readonly process: EtcdProcess;
+  /** From `lastStartOf`. */
+  readonly startMs: number | undefined;
   /** Where it listens, for clients and for all else. */
   readonly sockets: readonly Address[];
   readonly variables: ReadonlyMap<string, string>;
@@ -103,6 +105,7 @@ async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
     timeMs: Date.now(),
     unit: await unitOf(Number(pid)),
     process,
+    startMs: lastStartOf({ data_dir: flags.get("data-dir") ?? "" }),
     sockets,
     variables,
   };

@@ -264,18 +264,31 @@ export function unsafe(code: string, message: string): ProgramError {
   return new ProgramError(message, { reason: "unsafe", code });
 }
 
-/** Throws a ProgramError that lists the differences from etcd. The operator may accept each one that has a name. */
-export function demandNone(
-  differences: readonly { readonly name: string | undefined; readonly text: string }[],
-  { directory }: Plan,
-): void {
-  if (differences.length === 0) return;
-  const names = [...new Set(differences.flatMap(({ name }) => name ?? []))];
+/** Something in which kvd would differ from etcd. The operator may accept it if it has a name. */
+export interface Obstacle {
+  readonly name?: string | undefined;
+  readonly text: string;
+}
+
+/** A refusal that keeps its obstacles, so that they can be recorded. */
+export class BlockedError extends ProgramError {
+  readonly obstacles: readonly Obstacle[];
+
+  constructor(message: string, obstacles: readonly Obstacle[]) {
+    super(message, { reason: "refused", code: "blocked" });
+    this.obstacles = obstacles;
+  }
+}
+
+/** Throws a BlockedError that lists them. */
+export function demandNone(obstacles: readonly Obstacle[], { directory }: Plan, remedy = "mend that"): void {
+  if (obstacles.length === 0) return;
+  const names = [...new Set(obstacles.flatMap(({ name }) => name ?? []))];
   const accepting =
     names.length === 0 ? "" : `, or accept the difference with kvadm move run ${directory} --ignore ${names}`;
   const lines = [
-    ...differences.map(({ text }) => `blocking: ${text}`),
-    `nothing was changed; mend that${accepting}`,
+    ...obstacles.map(({ text }) => `blocking: ${text}`),
+    `nothing was changed; ${remedy}${accepting}`,
   ];
-  throw new ProgramError(lines.join("\n"), { reason: "refused", code: "blocked" });
+  throw new BlockedError(lines.join("\n"), obstacles);
 }

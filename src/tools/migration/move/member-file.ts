@@ -1,4 +1,4 @@
-import { closeSync, existsSync, openSync, readSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
@@ -64,6 +64,13 @@ export function isStopped(member: Directories): boolean {
   unlock?.();
   return unlock !== undefined;
 }
+
+/**
+ * Changes with each start of etcd, which tries whether it can write to this folder, and later leaves it alone. The log would
+ * not show the restart of a follower. In ms since 1970; undefined without such a folder.
+ */
+export const lastStartOf = ({ data_dir }: Directories): number | undefined =>
+  statSync(join(data_dir, "member"), { throwIfNoEntry: false })?.mtimeMs;
 
 export type LogOwner = ReturnType<typeof ownerOfLog>;
 

@@ -1,21 +1,18 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { z } from "zod";
-import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
-import { readText } from "../../../system/files/text-file.ts";
-import { WholeFile } from "../../../system/files/whole-file.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { stateOf } from "../../dev/process-identity.ts";
 import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, type Observed, observe, processOfMember } from "./etcd-process.ts";
+import { type EtcdRecord, readRecord } from "./etcd-record.ts";
 import { type Move, unsafe } from "./machine.ts";
 import { etcdIdOf, isStopped } from "./member-file.ts";
 import { setupOf } from "./member-setup.ts";
-import { PLAN, type Plan, type PlannedMember } from "./plan-file.ts";
+import type { Plan, PlannedMember } from "./plan-file.ts";
 import { readSaved } from "./saved-start.ts";
 import { USUAL_UNIT } from "./systemd.ts";
 import { isSecret, type Verdict, verdictsOf } from "./verdicts.ts";
 
-// A machine learns its member's flags from the running process, and keeps a record of them in the plan's directory. After
+// A machine learns its member's flags from the running process, and keeps a record of them (etcd-record.ts). After
 // the stop it goes by that record. A file counts only if there is no record, or if it has changed since: etcd may then
 // have started again with it.
 
@@ -24,6 +21,8 @@ export interface OwnEtcd {
   /** Undefined unless etcd runs. */
   readonly running: Observed | undefined;
   readonly unit: string | undefined;
+  /** The file or unit that says how etcd starts here, if there is one. */
+  readonly saved: string | undefined;
   /** As in `Configuration`. */
   readonly unclear: readonly string[];
   /** The flags that kvd cannot carry over. */
@@ -38,18 +37,6 @@ type Search = Pick<Move, "etcdConfig"> & {
 };
 /** With `running`, the process is looked for even if the member's data are not in use. */
 type Purpose = "running" | "to kvd" | "back to etcd";
-
-const pairs = z.array(z.tuple([z.string(), z.string()])).transform((entries) => new Map(entries));
-const RECORD = z.object({
-  process: z.object({ pid: z.number(), startTicks: z.number() }),
-  timeMs: z.number(),
-  unit: z.string().optional(),
-  /** What the operator gave up then. */
-  ignored: z.array(z.string()).default([]),
-  given: pairs,
-  flags: pairs,
-});
-type EtcdRecord = Configuration & z.infer<typeof RECORD>;
 
 /** `source` is a process id, a file or a unit. Rejects with a ProgramError that names it. */
 export function readSource(source: string): Promise<Configuration> {
@@ -75,29 +62,10 @@ export function unclearError({ unclear }: OwnEtcd): Error {
   return hinted("etcdConfig", new ProgramError(message, { reason: "refused", code: "blocked" }));
 }
 
-export const recordName = ({ name }: PlannedMember): string => `${name}.etcd.json`;
-
-export function formatRecord(
-  { process, timeMs, unit, given, flags }: Observed,
-  ignored: readonly string[],
-): string {
-  const [one, other] = [given, flags].map((all) => [...all].filter(([flag]) => !isSecret(flag)));
-  return `${JSON.stringify({ process: process.identity, timeMs, unit, ignored, given: one, flags: other })}\n`;
-}
-
-export async function keepRecord({ plan, job }: Move, { member, running }: OwnEtcd): Promise<void> {
-  if (running === undefined) return;
-  const text = formatRecord(running, plan.ignored_flags);
-  await WholeFile.save(join(plan.directory, recordName(member)), Buffer.from(text), true).catch(
-    (error: Error) =>
-      job.onNote(`once etcd has stopped, its flags must come from its files: ${error.message}`),
-  );
-}
-
 /** Replaces what the plan says of a member by what this machine shows. Rejects with a ProgramError. */
 export async function ownEtcd(search: Search, planned: PlannedMember, purpose: Purpose): Promise<OwnEtcd> {
   const { etcdConfig } = search;
-  const record = await readRecord(join(search.plan.directory, recordName(planned)));
+  const record = await readRecord(search.plan, planned);
   const plan = { ...search.plan, ignored_flags: [...search.plan.ignored_flags, ...(record?.ignored ?? [])] };
   const named = etcdConfig === undefined ? undefined : await readSource(etcdConfig);
   const owner = (named && ownerOf(named, search, planned)) ?? planned;
@@ -129,6 +97,7 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
     member: memberWith(own),
     running,
     unit: own?.unit ?? record?.unit ?? plan.unit,
+    saved: saved?.source,
     unclear: own?.unclear ?? [],
     blocking: own === undefined ? [] : verdictsOf(own, plan).filter(({ verdict }) => verdict === "blocking"),
   };
@@ -187,16 +156,6 @@ function ownerOf(own: Configuration, { plan }: Search, member: PlannedMember): P
 
 const hasPeerUrl = ({ flags }: Configuration, { peer_url }: PlannedMember): boolean =>
   flags.get("initial-advertise-peer-urls")?.split(",").includes(peer_url) === true;
-
-async function readRecord(path: string): Promise<EtcdRecord | undefined> {
-  if (!existsSync(path)) return undefined;
-  const text = await readText(path, PLAN);
-  try {
-    return { ...RECORD.parse(JSON.parse(text)), source: path, remarks: [], unclear: [] };
-  } catch (cause) {
-    throw localError("file", `'${path}' is damaged: remove it, and rehearse while etcd runs`, cause);
-  }
-}
 
 const unlessProgramError = (error: unknown) =>
   error instanceof ProgramError ? undefined : Promise.reject(error);

@@ -14,10 +14,11 @@ import { readEtcdStore } from "../snapshot/etcd-store.ts";
 import { ScratchFile } from "../snapshot/scratch-file.ts";
 import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-process.ts";
+import { formatRecord, recordName } from "./etcd-record.ts";
 import { type Login, loginOf, sourceOf } from "./live-etcd.ts";
 import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
-import { confirmed, formatRecord, readSource, recordName } from "./own-etcd.ts";
+import { confirmed, readSource } from "./own-etcd.ts";
 import {
   clusterFiles,
   endpointOf,

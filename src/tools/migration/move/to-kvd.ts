@@ -4,7 +4,9 @@ import { buffer } from "node:stream/consumers";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
+import { demandLastProcess, keepRecord } from "./etcd-record.ts";
 import {
+  BlockedError,
   demandNone,
   type Journal,
   type Move,
@@ -24,7 +26,7 @@ import {
   offerOf,
 } from "./member-file.ts";
 import { createNode, demandPorts, naming, type Prepared, prepare, scratchDirectoryOf } from "./node-setup.ts";
-import { keepRecord, type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
+import { type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import type { PlannedMember } from "./plan-file.ts";
 import { endRehearsal, type Rehearsed, rehearse, rehearsedText } from "./rehearsal.ts";
 import { RollCall } from "./roll-call.ts";
@@ -77,12 +79,33 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   const rehearsed = await RollCall.during(plan, member, async (call) => {
     await endRehearsal(machine);
     if (isRehearsing) await rehearseUntilStop(move, own, prepared, call);
-    return mode === "dry-run" ? rehearse(move, own, prepared, call) : undefined;
+    if (mode !== "dry-run") return undefined;
+    if (isStopped(member)) await demandLastProcess(move, own, false);
+    return recordedRehearsal(move, own, prepared, call);
   });
   if (rehearsed !== undefined) return { member, rehearsed };
   // The wait may have been long.
   if (isRehearsing) [own, prepared] = await check();
-  return meet(move, prepared, await lockStopped(move, own, mode === "wait"));
+  const unlock = await lockStopped(move, own, mode === "wait");
+  await demandLastProcess(move, own, isRehearsing).catch((error: unknown) => {
+    unlock();
+    throw error;
+  });
+  return meet(move, prepared, unlock);
+}
+
+async function recordedRehearsal(
+  move: Move,
+  own: OwnEtcd,
+  prepared: Prepared,
+  call: RollCall,
+): Promise<Rehearsed> {
+  const rehearsed = await rehearse(move, own, prepared, call).catch(async (error: unknown) => {
+    if (error instanceof BlockedError) await keepRecord(move, own, error.obstacles);
+    throw error;
+  });
+  if (rehearsed.callers > 0) await keepRecord(move, own, "passed");
+  return rehearsed;
 }
 
 /** Says when all machines are ready. If etcd is stopped before that, the outage has begun, and the move must not wait. */
@@ -97,7 +120,7 @@ async function rehearseUntilStop(
   const signal = AbortSignal.any([job.signal, stop.signal]);
   const looking = setInterval(() => isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
   try {
-    const rehearsed = await rehearse({ ...move, job: { ...job, signal } }, own, prepared, call);
+    const rehearsed = await recordedRehearsal({ ...move, job: { ...job, signal } }, own, prepared, call);
     call.isReady = true;
     say(rehearsedText(own.member, rehearsed));
     for (let told = ""; ; await pause(CALL_EVERY_MS, signal)) {
@@ -166,20 +189,19 @@ async function ownOf(move: Move, isLooking: boolean): Promise<OwnEtcd> {
     await ownMember(move.plan.members, move.node),
     isLooking ? "running" : "to kvd",
   );
+  const obstacles = own.blocking.map(({ flag, note, isFinal }) => ({
+    name: isFinal ? undefined : flag,
+    text: `--${flag}: ${note}`,
+  }));
+  const all = [...own.unclear.map((text) => ({ text })), ...obstacles];
+  await keepRecord(move, own, all.length > 0 ? all : undefined);
   if (own.unclear.length > 0) throw unclearError(own);
-  demandNone(
-    own.blocking.map(({ flag, note, isFinal }) => ({
-      name: isFinal ? undefined : flag,
-      text: `--${flag}: ${note}`,
-    })),
-    move.plan,
-  );
+  demandNone(obstacles, move.plan);
   if (own.member.is_assumed)
     move.job.onNote(
       `no configuration of ${own.member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them`,
       "etcdConfig",
     );
-  await keepRecord(move, own);
   return own;
 }
 

@@ -7,7 +7,8 @@ import t from "tap";
 import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { freePorts } from "../../../../src/tools/dev/ports.ts";
 import { observe } from "../../../../src/tools/migration/move/etcd-process.ts";
-import { formatRecord, ownEtcd, recordName } from "../../../../src/tools/migration/move/own-etcd.ts";
+import { formatRecord, recordName } from "../../../../src/tools/migration/move/etcd-record.ts";
+import { ownEtcd } from "../../../../src/tools/migration/move/own-etcd.ts";
 import { until } from "../../../until.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kvd-own-"));

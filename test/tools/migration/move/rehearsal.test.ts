@@ -64,6 +64,9 @@ t.test(
       stderr: /own.pem', etcd lets a client read .*kvd does not .*allowed_hosts.*\n.*--ignore own.pem/,
     });
     t.strictSame(readdirSync(at("kvd")), ["kvd.yaml"]);
+    await etcd.kill(0, "SIGTERM");
+    t.match(await kvadm("run", ...machine), { status: 5, stderr: /in the last rehearsal: .*own.pem/ });
+    await etcd.startAll();
 
     setUp("http.listen: off");
     const moving = spawn(join(REPOSITORY, "bin/kvadm"), ["move", "run", ...machine, "--wait"], {
@@ -83,6 +86,7 @@ t.test(
     t.match(said, /answered 2 kinds of client as etcd does.*\nall machines are ready/);
     await etcd.kill(0, "SIGTERM");
     t.match(await ended, { status: 0, stdout: /are verified/ });
+    t.notMatch(said, "warning");
     t.notMatch(
       readFileSync(at("kvd/kvd.yaml"), "utf8"),
       "advertise",

@@ -81,11 +81,10 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   const before = files();
   t.match(await on(0, "run", "--timeout=1s"), {
     status: 3,
-    stderr: /no answer from n1 .*\n.*nothing was changed here/,
+    stderr: /warning: .* never rehearsed.*\n.*--wait\n[^$]*no answer from n1 .*\n.*nothing was changed here/,
   });
-  const old = await Promise.all(
-    MEMBERS.map((member) => on(member, "run", describe(member, `--data-dir=${dir}/old-${member}`))),
-  );
+  const oldOf = (member: number) => describe(member, `--data-dir=${dir}/old-${member}`);
+  const old = await Promise.all(MEMBERS.map((member) => on(member, "run", "--ignore=copy", oldOf(member))));
   for (const { stderr } of old) t.match(stderr, /old copies|stopped sending/);
   t.match(old.map(({ stderr }) => stderr).join(), /these are old copies/);
   for (const member of MEMBERS) describe(member);

@@ -1,0 +1,73 @@
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { type CommandLine, endChild, isInstalled, startChild } from "../../../../bench/systems/processes.ts";
+import { freePorts } from "../../../../src/tools/dev/ports.ts";
+import { directoryServices } from "../../../../src/tools/migration/move/services.ts";
+import { runProgram } from "../../../e2e/programs.ts";
+import { until } from "../../../until.ts";
+
+const options = { skip: !isInstalled("etcd") && "needs etcd", timeout: 600_000 };
+const WAIT_MS = 120_000;
+
+/** Every etcd of this site has the same ids, because none names its peer URL. */
+async function siteOf(t: Test) {
+  const dir = mkdtempSync(join(tmpdir(), "kvd-record-"));
+  const at = (name: string) => join(dir, name);
+  const [[udp], ports] = [await freePorts(1), await freePorts(4, "tcp")];
+  const stops: (() => Promise<unknown>)[] = [];
+  t.teardown(async () => {
+    const services = directoryServices(at("kvd"));
+    await services.stopBackup().then(services.stopNode);
+    await Promise.all(stops.map((stop) => stop()));
+    rmSync(dir, { recursive: true });
+  });
+  const start = async (data: string, place = 0, ...flags: string[]) => {
+    const [client, peer] = ports.slice(2 * place).map((port) => `http://127.0.0.1:${port}`);
+    const urls = [`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`];
+    const command: CommandLine = [
+      "etcd",
+      `--data-dir=${at(data)}`,
+      `--listen-peer-urls=${peer}`,
+      ...urls,
+      ...flags,
+    ];
+    const child = startChild(command, { stdio: "ignore" });
+    const stop = () => endChild(child, "SIGTERM");
+    stops.push(stop);
+    await until(
+      "etcd serves",
+      async () => (await fetch(`${client}/health`).catch(() => undefined))?.ok,
+      WAIT_MS,
+    );
+    return { pid: `${child.pid}`, command, stop };
+  };
+  const kvadm = (...words: string[]) => runProgram("kvadm", ["move", ...words], { timeoutMs: WAIT_MS });
+  return {
+    at,
+    start,
+    plan: (...sources: string[]) => kvadm("plan", ...sources, `--port=${udp}`, `--out=${at("plan")}`),
+    run: (...more: string[]) => kvadm("run", at("plan"), `--dir=${at("kvd")}`, ...more),
+  };
+}
+
+t.test("after the stop, a trace of a later process blocks", options, async (t) => {
+  const { at, start, plan, run } = await siteOf(t);
+  const first = await start("m");
+  t.match(await plan(first.pid), { status: 0 });
+  await first.stop();
+  cpSync(at("m"), at("m2"), { recursive: true });
+  await (await start("m2")).stop();
+  const copied = await run();
+  t.match(copied, { status: 5, stderr: /has later run in '.*m2'.*\n.*start etcd, and use .* --wait/ });
+  t.notMatch(copied.stderr, "started again");
+
+  await (await start("m", 0, "--max-txn-ops=7")).stop();
+  t.match(await run(), { status: 5, stderr: /etcd has started again since .*\n.*--ignore restart$/m });
+
+  const blocked = await start("m", 0, "--listen-metrics-urls=http://127.0.0.1:0,http://127.0.0.2:0");
+  t.match(await run("--dry-run"), { status: 5 });
+  await blocked.stop();
+  t.match(await run(), { status: 5, stderr: /blocking: --listen-metrics-urls/ });
+});
