@@ -1,13 +1,15 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { endianness, uptime } from "node:os";
 import { basename, join, relative, resolve } from "node:path";
-import { localError, usageError } from "../../../core/base/program-error.ts";
+import { parseEndpoint } from "../../../client/endpoint-text.ts";
+import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { identify, type ProcessIdentity } from "../../dev/process-identity.ts";
 import { type Configuration, Reading, type Remark } from "./etcd-flags.ts";
-import { type LogOwner, lastStartOf, ownerOfSegment } from "./member-file.ts";
+import { databasePath, isStopped, type LogOwner, lastStartOf, ownerOfSegment } from "./member-file.ts";
+import type { Setup } from "./member-setup.ts";
 import { unitOf } from "./systemd.ts";
-import { addressOfUrl, DEFAULT_CLIENT_URL } from "./verdicts.ts";
+import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 
 // A running etcd shows in /proc what it really has, whichever unit, shell or container has started it: its arguments and
 // variables, its mounts, its open files and its listening sockets.
@@ -43,11 +45,32 @@ export function runningEtcds(): readonly EtcdProcess[] {
   return pids.flatMap((pid) => orNothing(() => etcdAt(pid)) ?? []);
 }
 
-/** The process of the member with this id. A container may have a network of its own. */
-export function processOfMember(id: string | undefined): EtcdProcess | undefined {
-  const all = runningEtcds().filter(({ member }) => member === id);
-  return all.find(({ hasOwnNetwork }) => !hasOwnNetwork) ?? all[0];
+/**
+ * The process of the member with this id. etcd derives its ids from the peer URLs, so two clusters that both leave those at
+ * their default have the same. The member is then the one with its data, or else with its door. Throws if that does not tell.
+ */
+export function processOfMember(id: string | undefined, member: Setup): EtcdProcess | undefined {
+  const all = runningEtcds().filter((one) => one.member === id);
+  const here = all.filter(({ hasOwnNetwork }) => !hasOwnNetwork);
+  const door = parseEndpoint(member.settings["etcd.listen"] ?? "");
+  const hasData = ({ identity }: EtcdProcess) =>
+    openFiles(`${identity.pid}`).some(([descriptor]) => isSameFile(descriptor, databasePath(member)));
+  const hasDoor = ({ identity }: EtcdProcess) =>
+    door !== undefined && listeningSockets(`${identity.pid}`).some((one) => overlap(one, door));
+  const own =
+    all.find((one) => orNothing(() => hasData(one))) ?? here.find((one) => orNothing(() => hasDoor(one)));
+  if (own !== undefined || all.length === 0 || isStopped(member)) return own;
+  // A container may have a network of its own.
+  const candidates = here.length > 0 ? here : all;
+  if (candidates.length === 1) return candidates[0];
+  const pids = candidates.map(({ identity }) => identity.pid).join(", ");
+  const message = `the processes ${pids} all have the id of etcd's member, and none has '${member.data_dir}': name its configuration`;
+  throw new ProgramError(message, { reason: "refused", code: "blocked" });
 }
+
+/** Whether a client could reach both at one address. */
+export const overlap = (one: Address, other: Address): boolean =>
+  one.port === other.port && (one.host === other.host || isEverywhere(one) || isEverywhere(other));
 
 /** Rejects with a ProgramError unless it is a member of etcd. */
 export async function observe(pid: string): Promise<Observed> {

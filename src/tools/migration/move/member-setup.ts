@@ -12,7 +12,7 @@ import { addressOfUrl, DEFAULT_CLIENT_URL, type Verdict } from "./verdicts.ts";
 const DEBIAN_DATA = "/var/lib/etcd/default";
 
 export type EtcdMember = Pick<Member, "name" | "peerURLs" | "clientURLs">;
-type Setup = Pick<PlannedMember, "data_dir" | "wal_dir" | "settings">;
+export type Setup = Pick<PlannedMember, "data_dir" | "wal_dir" | "settings">;
 
 /** What a member's flags mean for its machine. */
 export function setupOf(flags: EtcdFlags, verdicts: readonly Verdict[]): Setup {

@@ -25,7 +25,7 @@ import type { LogEntry } from "../snapshot/etcd-log.ts";
 import { type EtcdStore, readEtcdStore } from "../snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../snapshot/etcd-to-kvd.ts";
 import { ScratchFile } from "../snapshot/scratch-file.ts";
-import { listeningSockets, type Observed } from "./etcd-process.ts";
+import { listeningSockets, type Observed, overlap } from "./etcd-process.ts";
 import { type Journal, type Move, namesIn, type Origin, timeStamp, unsafe } from "./machine.ts";
 import { databasePath, isStopped, lockDatabase } from "./member-file.ts";
 import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
@@ -147,8 +147,7 @@ export async function demandPorts(
   );
   for (const [setting, address] of listenersOf(config)) {
     if (address === undefined) continue;
-    const meets = (one: Address) =>
-      one.port === address.port && (one.host === address.host || isEverywhere(one) || isEverywhere(address));
+    const meets = (one: Address) => overlap(one, address);
     const isEtcds = !isStopped(member) && (known?.some(meets) ?? setting !== "http.listen");
     const code =
       isEtcds && others.some(meets)

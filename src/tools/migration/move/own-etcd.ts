@@ -5,7 +5,7 @@ import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, type Observed, observe, processOfMember } from "./etcd-process.ts";
 import { type EtcdRecord, readRecord } from "./etcd-record.ts";
 import { type Move, unsafe } from "./machine.ts";
-import { etcdIdOf, isStopped } from "./member-file.ts";
+import { etcdIdOf } from "./member-file.ts";
 import { setupOf } from "./member-setup.ts";
 import type { Plan, PlannedMember } from "./plan-file.ts";
 import { readSaved } from "./saved-start.ts";
@@ -35,8 +35,7 @@ type Search = Pick<Move, "etcdConfig"> & {
     "directory" | "source" | "unit" | "members" | "ignored_flags" | "settings" | "etcd_member_ids"
   >;
 };
-/** With `running`, the process is looked for even if the member's data are not in use. */
-type Purpose = "running" | "to kvd" | "back to etcd";
+type Purpose = "to kvd" | "back to etcd";
 
 /** `source` is a process id, a file or a unit. Rejects with a ProgramError that names it. */
 export function readSource(source: string): Promise<Configuration> {
@@ -84,10 +83,11 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
     return { ...rest, ...setupOf(flags, verdictsOf(own, plan)), is_assumed: false };
   };
   let running = named !== undefined && isObserved(named) ? named : undefined;
-  const mayRun = purpose === "running" || (purpose === "to kvd" && !isStopped(memberWith(stopped)));
-  if (running === undefined && mayRun) {
+  if (running === undefined && purpose === "to kvd") {
     const isSame = record !== undefined && stateOf(record.process) !== "stopped";
-    const pid = isSame ? record.process.pid : processOfMember(etcdIdOf(plan, planned))?.identity.pid;
+    const pid = isSame
+      ? record.process.pid
+      : processOfMember(etcdIdOf(plan, planned), memberWith(stopped))?.identity.pid;
     // It may be stopping.
     const found = pid === undefined ? undefined : await observe(`${pid}`).catch(unlessUsage);
     running = found && named ? confirmed(found, named) : found;

@@ -121,12 +121,14 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
     etcd,
   );
   configurations = await Promise.all(
-    configurations.map(async ({ named }, index) => {
-      const running = isObserved(named) ? undefined : processOfMember(idText(owners[index]?.ID ?? 0n));
+    configurations.map(async ({ named, verdicts }, index) => {
+      const id = idText(owners[index]?.ID ?? 0n);
+      const running = isObserved(named) ? undefined : processOfMember(id, setupOf(named.flags, verdicts));
       return judge(named, running && confirmed(await observe(`${running.identity.pid}`), named));
     }),
   );
-  const problems = [...unclear(), ...etcd.problems, ...memberProblems(etcd.members)];
+  const doubles = doubleProblems(sources, owners);
+  const problems = [...unclear(), ...doubles, ...etcd.problems, ...memberProblems(etcd.members)];
   if (problems.length > 0) return blocked(problems, etcd);
   const members = plannedMembers(configurations, owners, etcd, request);
   const isOpen = !etcd.isAuthOn && members.some(({ settings }) => settings["tls.ca"] === undefined);
@@ -167,7 +169,9 @@ async function usualSources(): Promise<readonly string[]> {
     ? all.filter(({ hasOwnNetwork }) => !hasOwnNetwork)
     : all;
   const pids = here.map(({ identity }) => `${identity.pid}`);
-  if (new Set(here.map(({ cluster }) => cluster)).size === 1) return pids;
+  const countOf = (id: "cluster" | "member") => new Set(here.map((one) => one[id])).size;
+  // Two clusters may have the same ids.
+  if (countOf("cluster") === 1 && countOf("member") === here.length) return pids;
   if (existsSync(KUBEADM_MANIFEST)) return [KUBEADM_MANIFEST];
   if (pids.length === 0)
     throw usageError("no etcd runs here: run this as root on a member's machine, while etcd runs");
@@ -231,6 +235,15 @@ async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, jo
   } finally {
     source.close();
   }
+}
+
+function doubleProblems(sources: readonly string[], owners: readonly Member[]): readonly string[] {
+  return owners.flatMap((owner, index) => {
+    const first = owners.indexOf(owner);
+    return first === index
+      ? []
+      : `blocking: ${sources[first]} and ${sources[index]} have the same member's id: name only one`;
+  });
 }
 
 function memberProblems(members: readonly Member[]): readonly string[] {

@@ -68,7 +68,7 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
     return meet(move, journal, await lockStopped(move, { member, unit: plan.unit }, mode === "wait"));
   }
   const check = async () => {
-    const own = await ownOf(move, mode === "dry-run");
+    const own = await ownOf(move);
     const prepared = await prepare(move, own.member, journal);
     await demandPorts(prepared, own.running);
     return [own, prepared] as const;
@@ -183,12 +183,8 @@ async function meet(move: Move, next: Prepared | Started, unlock: () => void): P
   }
 }
 
-async function ownOf(move: Move, isLooking: boolean): Promise<OwnEtcd> {
-  const own = await ownEtcd(
-    move,
-    await ownMember(move.plan.members, move.node),
-    isLooking ? "running" : "to kvd",
-  );
+async function ownOf(move: Move): Promise<OwnEtcd> {
+  const own = await ownEtcd(move, await ownMember(move.plan.members, move.node), "to kvd");
   const obstacles = own.blocking.map(({ flag, note, isFinal }) => ({
     name: isFinal ? undefined : flag,
     text: `--${flag}: ${note}`,

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
@@ -70,4 +70,27 @@ t.test("after the stop, a trace of a later process blocks", options, async (t) =
   t.match(await run("--dry-run"), { status: 5 });
   await blocked.stop();
   t.match(await run(), { status: 5, stderr: /blocking: --listen-metrics-urls/ });
+});
+
+t.test("of two etcds with the same ids, only the chosen one moves", options, async (t) => {
+  const { at, start, plan, run } = await siteOf(t);
+  const [events, main] = [await start("events", 1), await start("m")];
+  const recorded = () => readFileSync(at("plan/default.etcd.json"), "utf8");
+  t.match(await plan(), { status: 2, stderr: /several clusters/ });
+  t.match(await plan(main.pid, events.pid), { status: 5, stderr: /the same member's id/ });
+  writeFileSync(at("flags"), main.command.join(" "));
+  t.match(await plan(at("flags")), { status: 0 });
+  t.match(recorded(), `"pid":${main.pid},`);
+
+  await main.stop();
+  cpSync(at("m"), at("m2"), { recursive: true });
+  const later = await start("m2");
+  t.match(
+    await run(),
+    { status: 8, stderr: /etcd runs on this machine/ },
+    "its door shows it, with other data",
+  );
+  t.match(recorded(), `"pid":${later.pid},`);
+  await later.stop();
+  t.match(await run(), { status: 0, stderr: /never rehearsed.*\nkvd takes the data in '.*m2'/ });
 });

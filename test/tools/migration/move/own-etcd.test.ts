@@ -44,7 +44,7 @@ t.test("without a record, a machine goes by its file, and never by another membe
     blocking: [{ flag: "warp" }],
   });
   t.match(await ownEtcd(search, b, "back to etcd"), { member: b, blocking: { length: 0 } });
-  await t.rejects(ownEtcd({ plan, etcdConfig: source }, b, "running"), /configuration of a: name that of b/);
+  await t.rejects(ownEtcd({ plan, etcdConfig: source }, b, "to kvd"), /configuration of a: name that of b/);
   await t.rejects(observe(`${process.pid}`), /no etcd runs as process/);
 });
 
