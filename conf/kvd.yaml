@@ -158,6 +158,10 @@ security: auto
   # IP:PORT, or off; by default off.
   # listen: off
 
+  # If it listens at 0.0.0.0 or [::], serve only at these addresses. `member` is this member's host at the node's start.
+  # IP addresses or member, with commas between them; by default all.
+  # listen_hosts: member,127.0.0.1
+
   # Where clients reach it, for those that ask for the members. Set it behind NAT.
   # HOST:PORT; by default the address above, with this member's host in place of 0.0.0.0.
   # advertise: n1.example.com:2379
@@ -173,6 +177,10 @@ security: auto
   # A second port without TLS that serves only metrics and health, like etcd's --listen-metrics-urls.
   # IP:PORT, or off; by default off.
   # metrics_listen: off
+
+  # Like listen_hosts, for that port.
+  # IP addresses or member, with commas between them; by default all.
+  # metrics_hosts: member,127.0.0.1
 
   # Serve without TLS, also beyond loopback. Passwords and data then cross the network in clear text; the members' links stay encrypted.
   # on or off; by default off.

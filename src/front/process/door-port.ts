@@ -24,10 +24,10 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
     processMetrics: doorProcessMetrics,
   });
   const { listen, metricsListen } = config;
-  await server.listen(listen).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
+  await server.listen(listen, config.hosts).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
   if (metricsListen !== undefined)
     await server
-      .listenForMetrics(metricsListen, front.shares.metrics)
+      .listenForMetrics(metricsListen, config.metricsHosts, front.shares.metrics)
       .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
   front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
   return {

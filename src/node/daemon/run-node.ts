@@ -35,7 +35,7 @@ import { KvdNode } from "../runtime/node.ts";
 import type { NodeDeps, Retire } from "../runtime/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
-import { doorUrlOf, etcdOf } from "../settings/etcd-config.ts";
+import { doorUrlOf, etcdOf, withOwnHost } from "../settings/etcd-config.ts";
 import { httpOf } from "../settings/http-config.ts";
 import { parseMoved } from "../settings/moved-text.ts";
 import { formatNodeKeys } from "../settings/node-keys-text.ts";
@@ -114,7 +114,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const localPrincipal = newLocalPrincipal(random);
   const ofNode = { node: member.name, address: reachable(network.local), dataDirectory: config.data_dir };
   const front = await openFront(
-    { ...ofNode, http, etcd, key: keys && localPrincipal.key },
+    { ...ofNode, http, etcd: etcd && withOwnHost(etcd, member.address), key: keys && localPrincipal.key },
     { storage, network, log },
   );
   const machine = machineFigures(network, loop);

@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { isMap, isScalar, type Scalar, type YAMLMap } from "yaml";
 import { z } from "zod";
@@ -27,7 +28,14 @@ import { LOG_FORMATS, LOG_LEVELS } from "../runtime/log.ts";
 import type { SnapshotPeriod } from "../runtime/node-deps.ts";
 import { HISTORY_WINDOW, type HistoryWindow } from "../runtime/requests/writes/compaction.ts";
 import { SNAPSHOT_PERIOD } from "../runtime/state/snapshots/snapshot-maker.ts";
-import { CLIENT_CERT_RULES, type EtcdSetting, etcdConflict, etcdSetting } from "./etcd-config.ts";
+import {
+  CLIENT_CERT_RULES,
+  type EtcdSetting,
+  etcdConflict,
+  etcdSetting,
+  hostsIn,
+  OWN_HOST,
+} from "./etcd-config.ts";
 import { type HttpSetting, httpConfig, httpConflict } from "./http-config.ts";
 import type { TlsSetting } from "./tls-config.ts";
 
@@ -127,6 +135,11 @@ const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
 
 const SECURITY = ["encrypted", "plain", "auto"] as const;
 
+const localHosts = () =>
+  setting(`IP addresses or ${OWN_HOST}, with commas between them, are needed`, (text) =>
+    hostsIn(text)?.every((host) => host === OWN_HOST || isIP(host) !== 0) ? text : undefined,
+  ).optional();
+
 const SETTINGS = {
   name: z.string({ error: "a name is needed" }).min(1, "a name is needed").optional(),
   data_dir: path("a directory is needed: the one that kvd init made"),
@@ -172,6 +185,7 @@ const SETTINGS = {
   "http.tls.cert": pathOrOff("a file is needed"),
   "http.tls.key": pathOrOff("a file is needed"),
   "etcd.listen": endpointOrOff().default("off"),
+  "etcd.listen_hosts": localHosts(),
   // The members tell each other this address in a hello, which has to fit one datagram.
   "etcd.advertise": setting("HOST:PORT is needed", (text) => {
     const address = /^[^/]{1,255}:\d+$/.test(text) ? parseEndpoint(text) : undefined;
@@ -184,6 +198,7 @@ const SETTINGS = {
   ).default("3.5.30"),
   "etcd.max_txn_ops": count(TXN_OPERATIONS_MAX).default(128),
   "etcd.metrics_listen": endpointOrOff().default("off"),
+  "etcd.metrics_hosts": localHosts(),
   "etcd.plain_http": onOrOff().default("off"),
   "etcd.client_cert": choice(CLIENT_CERT_RULES).default("optional"),
   "etcd.trust_authority": onOrOff().default("off"),

@@ -6,9 +6,17 @@ import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 /** Whether a connection needs a client certificate. With `unnamed` it does, but the common name is not its user. */
 export const CLIENT_CERT_RULES = ["optional", "required", "unnamed"] as const;
 
+/** In a list of hosts it stands for the member's own, so that the list follows a change of address. */
+export const OWN_HOST = "member";
+
+export const hostsIn = (text: string | undefined): readonly string[] | undefined =>
+  text?.split(",").map((host) => host.trim());
+
 /** The `etcd.*` settings of a door that is on. */
 export interface EtcdSetting {
   readonly listen: Address;
+  /** The only addresses of the machine at which it serves. Undefined: wherever it listens. */
+  readonly hosts: readonly string[] | undefined;
   /** Where clients reach the door, if that is not where it listens. */
   readonly advertise: Address | undefined;
   /** The version of etcd that the door reports. */
@@ -17,6 +25,7 @@ export interface EtcdSetting {
   readonly txnOperationsMax: number;
   /** A second port without TLS, for metrics and checks of health. */
   readonly metricsListen: Address | undefined;
+  readonly metricsHosts: readonly string[] | undefined;
   /** Whether the door has no TLS, wherever it listens. */
   readonly isPlain: boolean;
   readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
@@ -33,6 +42,8 @@ export interface EtcdConfig extends EtcdSetting {
 
 interface EtcdSettings {
   readonly "etcd.listen": string;
+  readonly "etcd.listen_hosts"?: string | undefined;
+  readonly "etcd.metrics_hosts"?: string | undefined;
   readonly "etcd.version": string;
   readonly "etcd.max_txn_ops": number;
   readonly "etcd.metrics_listen": string;
@@ -54,6 +65,8 @@ export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
   return (
     listen && {
       listen,
+      hosts: hostsIn(settings["etcd.listen_hosts"]),
+      metricsHosts: hostsIn(settings["etcd.metrics_hosts"]),
       advertise: addressOf(settings["etcd.advertise"]),
       version: settings["etcd.version"],
       txnOperationsMax: settings["etcd.max_txn_ops"],
@@ -97,6 +110,14 @@ export function etcdOf(
 
 function problem(message: string): ProgramError {
   return new ProgramError(message, { reason: "usage", code: "config" });
+}
+
+/** Puts the host of the `member` in place of `OWN_HOST`. */
+export function withOwnHost(config: EtcdConfig, member: Address): EtcdConfig {
+  const [hosts, metricsHosts] = [config.hosts, config.metricsHosts].map((list) =>
+    list?.map((host) => (host === OWN_HOST ? member.host : host)),
+  );
+  return { ...config, hosts, metricsHosts };
 }
 
 /** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */

@@ -107,15 +107,19 @@ export class DoorServer {
   }
 
   /** Rejects with the system's error. */
-  async listen(address: Address): Promise<void> {
-    await this.#listener.listen(address);
+  async listen(address: Address, hosts?: readonly string[]): Promise<void> {
+    await this.#listener.listen(address, hosts);
     this.#ticking = this.#door.timers.every(TICK_MS, () => this.#tick());
     this.#tick();
   }
 
   /** Rejects with the system's error. */
-  async listenForMetrics(address: Address, connectionsMax: number): Promise<void> {
-    this.#metricsPort = await openMetricsPort(address, connectionsMax, this.#reports);
+  async listenForMetrics(
+    address: Address,
+    hosts: readonly string[] | undefined,
+    connectionsMax: number,
+  ): Promise<void> {
+    this.#metricsPort = await openMetricsPort(address, hosts, connectionsMax, this.#reports);
   }
 
   renewTls(pair: TlsPair): void {

@@ -23,6 +23,7 @@ import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
 import { CALLS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
+import { servingAt } from "./served-hosts.ts";
 
 const TLS_HANDSHAKE = 0x16;
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the door serves begins with these two bytes. */
@@ -73,12 +74,10 @@ export class Listener {
     this.#timers = timers;
     this.#intake = options.intake;
     this.#port.maxConnections = options.connectionsMax;
-    this.#port
-      .on("connection", (socket) => this.#accept(socket))
-      .on("drop", () => {
-        this.#dropped++;
-        options.onSurplus();
-      });
+    this.#port.on("drop", () => {
+      this.#dropped++;
+      options.onSurplus();
+    });
     this.#http = this.#openHttp();
     this.#tls = tls && this.#openTls(tls);
     this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock);
@@ -93,7 +92,9 @@ export class Listener {
   }
 
   /** Rejects with the system's error. */
-  async listen({ host, port }: Address): Promise<void> {
+  async listen({ host, port }: Address, hosts?: readonly string[]): Promise<void> {
+    const serves = await servingAt(hosts);
+    this.#port.on("connection", (socket) => (serves(socket) ? this.#accept(socket) : socket.destroy()));
     await once(this.#port.listen({ host, port, backlog: LISTEN_BACKLOG }), "listening");
     // Such as running out of file descriptors, which costs only the connection that was being accepted.
     this.#port.on("error", () => this.#dropped++);

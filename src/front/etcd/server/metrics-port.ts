@@ -3,10 +3,12 @@ import { createServer, type Server } from "node:http";
 import type { Address } from "../../../core/base/seams.ts";
 import { type ReportOptions, serveReport } from "./json-gateway.ts";
 import { OPENING_MS } from "./limits.ts";
+import { servingAt } from "./served-hosts.ts";
 
 /** Opens a second port without TLS, which serves no keys. Rejects with the system's error. */
 export async function openMetricsPort(
   { host, port }: Address,
+  hosts: readonly string[] | undefined,
   connectionsMax: number,
   options: ReportOptions,
 ): Promise<Server> {
@@ -14,6 +16,8 @@ export async function openMetricsPort(
     { headersTimeout: OPENING_MS, requestTimeout: OPENING_MS },
     (request, response) => serveReport(request, response, options),
   );
+  const serves = await servingAt(hosts);
+  server.on("connection", (socket) => serves(socket) || socket.destroy());
   server.timeout = OPENING_MS;
   server.maxConnections = connectionsMax;
   await once(server.listen({ host, port }), "listening");

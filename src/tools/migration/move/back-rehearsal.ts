@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { isIP } from "node:net";
 import { dirname, join } from "node:path";
 import { hinted, localError } from "../../../core/base/program-error.ts";
 import { tlsOf } from "../../../node/settings/tls-config.ts";
@@ -73,7 +74,7 @@ export async function differencesFromEtcd(
     etcd: { host: url.hostname, port: Number(url.port), isTls: url.protocol === "https:" },
     kvd: {
       ...door.listen,
-      ...(isEverywhere(door.listen) && { host: "127.0.0.1" }),
+      ...(isEverywhere(door.listen) && { host: door.hosts?.find((host) => isIP(host) !== 0) ?? "127.0.0.1" }),
       isTls: !door.isPlain && tlsOf(config) !== undefined,
     },
   };

@@ -4,12 +4,13 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { AuthStore } from "../../../front/etcd/services/auth-store.ts";
 import type { Config } from "../../../node/settings/config.ts";
+import { hostsIn, OWN_HOST } from "../../../node/settings/etcd-config.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
@@ -32,7 +33,7 @@ import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf } from "./serving.ts";
 import { propertiesOf } from "./systemd.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
-import { isEverywhere } from "./verdicts.ts";
+import { HOSTS_SETTINGS, isEverywhere } from "./verdicts.ts";
 
 // The steps that make a node of a member. The move and its rehearsal both take them.
 
@@ -105,7 +106,7 @@ async function demandWritable(directory: string): Promise<void> {
   throw localError("file", `kvd.service may not write to '${directory}': add a drop-in with ReadWritePaths=`);
 }
 
-/** Leaves out an advertised address that the node finds by itself, so that it follows a change of the node's address. */
+/** Does not spell out the node's own address, so that the door follows a change of it. */
 function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["settings"] {
   const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
     list?.some(({ family }) => family === "IPv6"),
@@ -114,9 +115,13 @@ function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["set
   const door = endpointOf(settings["etcd.listen"] ?? endpoint);
   const host = isEverywhere(door) ? endpointOf(endpoint).host : door.host;
   const needed = Object.entries(advertised === formatEndpoint({ ...door, host }) ? rest : settings);
-  return Object.fromEntries(
-    needed.map(([name, value]) => [name, hasIpv6 ? value : value.replace(/^\[::\]:/, "0.0.0.0:")]),
-  );
+  const own = endpointOf(endpoint);
+  const here = (name: string, value: string): string => {
+    if (Object.values(HOSTS_SETTINGS).includes(name) && !isLoopback(own))
+      return `${hostsIn(value)?.map((one) => (one === own.host ? OWN_HOST : one))}`;
+    return hasIpv6 ? value : value.replace(/^\[::\]:/, "0.0.0.0:");
+  };
+  return Object.fromEntries(needed.map(([name, value]) => [name, here(name, value)]));
 }
 
 /** Members on one machine cannot all have the usual port for HTTP. */

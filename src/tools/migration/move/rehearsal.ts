@@ -1,5 +1,6 @@
 import { createReadStream } from "node:fs";
 import { rm } from "node:fs/promises";
+import { isIP } from "node:net";
 import { join } from "node:path";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
@@ -174,7 +175,7 @@ async function liveFile(
 
 /** Where both stores are asked, and at which of etcd's addresses only etcd answers. Rejects if it answers at none. */
 async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: Config) {
-  const { listen, isPlain } = present(door, "a move opens the door");
+  const { listen, hosts, isPlain } = present(door, "a move opens the door");
   const isPublished = running?.process.hasOwnNetwork === true;
   const urls = (
     flags.get(isPublished ? "advertise-client-urls" : "listen-client-urls") ?? DEFAULT_CLIENT_URL
@@ -196,7 +197,11 @@ async function portsOf({ running }: OwnEtcd, flags: EtcdFlags, { etcd: door }: C
   return {
     ports: {
       etcd: { ...first, isTls },
-      kvd: { host: isEverywhere(listen) ? "127.0.0.1" : listen.host, port: listen.port, isTls },
+      kvd: {
+        host: isEverywhere(listen) ? (hosts?.find((host) => isIP(host) !== 0) ?? "127.0.0.1") : listen.host,
+        port: listen.port,
+        isTls,
+      },
     },
     closed,
   };

@@ -287,8 +287,14 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
   );
 }
 
-/** kvd listens at one address, or at all. To Go, 0.0.0.0 means IPv6 too. */
-function listening(setting: string, urls: readonly string[]): Outcome {
+/** For each port, the setting that narrows it to some addresses. */
+export const HOSTS_SETTINGS = {
+  "etcd.listen": "etcd.listen_hosts",
+  "etcd.metrics_listen": "etcd.metrics_hosts",
+};
+
+/** For several addresses, kvd listens at all, and serves only at those. To Go, 0.0.0.0 means IPv6 too. */
+function listening(setting: keyof typeof HOSTS_SETTINGS, urls: readonly string[]): Outcome {
   const addresses = urls
     .flatMap((url) => addressOfUrl(url) ?? [])
     .filter(({ host }) => isIP(host) !== 0)
@@ -298,7 +304,10 @@ function listening(setting: string, urls: readonly string[]): Outcome {
   const hosts = new Set(addresses.map(({ host }) => host));
   const all = [...hosts].some((host) => isIP(host) === 6) ? "::" : "0.0.0.0";
   const isOne = hosts.size === 1 || addresses.every(isLoopback);
-  const settings = { [setting]: formatEndpoint(isOne ? first : { host: all, port: first.port }) };
+  const settings = {
+    [setting]: formatEndpoint(isOne ? first : { host: all, port: first.port }),
+    ...(!isOne && !hosts.has("::") && { [HOSTS_SETTINGS[setting]]: [...hosts].join() }),
+  };
   if (
     addresses.length < urls.length ||
     addresses.some(({ port }) => port !== first.port) ||
@@ -308,7 +317,7 @@ function listening(setting: string, urls: readonly string[]): Outcome {
       `kvd listens only at ${settings[setting]}: move the clients of the other URLs there`,
       settings,
     );
-  return carried(settings, isOne ? "" : "; that is every address of the machine");
+  return carried(settings);
 }
 
 function numbered(rule: (count: number) => Outcome): Rule {

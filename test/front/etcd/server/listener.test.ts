@@ -47,7 +47,12 @@ const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? [])
 
 async function openDoor(
   t: Test,
-  { hasKeys = false, hasLeader = true, tls = undefined as TlsPair | undefined } = {},
+  {
+    hasKeys = false,
+    hasLeader = true,
+    tls = undefined as TlsPair | undefined,
+    hosts = undefined as string[] | undefined,
+  } = {},
 ) {
   const world = {
     nowMs: 0,
@@ -131,7 +136,7 @@ async function openDoor(
       metrics: () => Promise.reject(new Error("frozen")),
     },
   );
-  await listener.listen(address);
+  await listener.listen(hosts ? { ...address, host: "0.0.0.0" } : address, hosts);
   const url = `http://${address.host}:${address.port}`;
   const etcd = new GrpcClient(url);
   const session = connect(url).on("error", () => {});
@@ -636,6 +641,16 @@ t.test(
     await isIdle();
   },
 );
+
+t.test("a port with hosts serves at no other address of the machine", async (t) => {
+  const { address } = await openDoor(t, { hosts: ["localhost", "127.0.0.2"] });
+  const statusAt = (last: number) =>
+    fetch(`http://127.0.0.${last}:${address.port}/version`).then(
+      ({ status }) => status,
+      () => "closed",
+    );
+  t.strictSame(await Promise.all([1, 2, 3].map(statusAt)), [200, 200, "closed"]);
+});
 
 t.test("the streams of a silent node end with an error after which clients resume them", async (t) => {
   const { etcd, world, node, calls } = await openDoor(t);

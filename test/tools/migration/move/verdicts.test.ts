@@ -28,6 +28,7 @@ t.test("whatever decides who gets in is carried over", async (t) => {
   };
   t.strictSame(settingsOf({ ...TLS, ...checks }), {
     "etcd.listen": "0.0.0.0:2379",
+    "etcd.listen_hosts": "127.0.0.1,10.0.0.1",
     "tls.cert": "/pki/n1.crt",
     "tls.key": "/pki/n1.key",
     "tls.ca": "/pki/ca.crt",
