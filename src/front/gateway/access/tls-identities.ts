@@ -89,7 +89,8 @@ export class TlsIdentities {
     // Without a certificate the object is empty, and after the connection's end it is null.
     const shown = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate | null;
     if (shown?.subject === undefined) return;
-    const { subject } = shown;
+    // Of several common names, etcd takes the last.
+    const subject = { OU: shown.subject.OU, CN: [shown.subject.CN].flat().at(-1) };
     if (!socket.authorized)
       return void this.#refusals.set(socket, refusalText(subject, String(socket.authorizationError)));
     const links = new Set<DetailedPeerCertificate>();

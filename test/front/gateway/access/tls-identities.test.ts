@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { Agent, get } from "node:https";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
+import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { Intake } from "../../../../src/core/admission/intake.ts";
 import type { Principal } from "../../../../src/front/gateway/access/access.ts";
 import { Authenticator } from "../../../../src/front/gateway/access/authenticator.ts";
@@ -11,6 +12,7 @@ import { Revocations } from "../../../../src/system/certificates/revocations.ts"
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { threeNodes } from "../../../client/world.ts";
 import { DAY_MS, type Issued, issue, revocationList } from "../../../system/certificates/site.ts";
+import { Issuer } from "../../../tools/migration/issuer.ts";
 
 const root = issue("authority", "root");
 const ours = issue("authority", "for kvd", root);
@@ -70,7 +72,7 @@ async function serve(t: Test, ca: string, more = {}) {
     await gateway.close();
   });
   /** Without `keepAlive`, each request opens a connection and tries to resume the last session. */
-  function caller(own: Issued, keepAlive = true): () => Promise<string> {
+  function caller(own: Pick<Issued, "pem">, keepAlive = true): () => Promise<string> {
     const agent = new Agent({ ca: root.chain, cert: own.pem, key: own.pem, keepAlive });
     return async () => {
       const response = await new Promise<IncomingMessage>((resolve, reject) =>
@@ -91,6 +93,19 @@ t.test("an intermediate authority accepts only its own clients, with or without 
     t.match(await caller(issue("client", "db1.example.org", ours))(), /^401 .*db1\.example\.org.*unknown/);
   }
 });
+
+t.test(
+  "of two common names, the last counts",
+  { skip: !isInstalled("openssl") && "needs openssl" },
+  async (t) => {
+    const issuer = new Issuer(t.testdir());
+    await issuer.begin();
+    const [last, first] = [await issuer.issue("a", "zoe/CN=app"), await issuer.issue("b", "app/CN=zoe")];
+    const { caller } = await serve(t, `${last.ca}`);
+    t.match(await caller({ pem: `${last.cert}` })(), ACCEPTED);
+    t.match(await caller({ pem: `${first.cert}` })(), /^401 .*CN=\\"zoe\\"/);
+  },
+);
 
 t.test("with trustsRoots, the root above an intermediate accepts its clients too", async (t) => {
   const { caller } = await serve(t, ours.chain, { trustsRoots: true });
