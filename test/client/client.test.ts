@@ -120,6 +120,20 @@ t.test("an attempt that ended in unknown is repeated, and its final refusal stay
   client.close();
 });
 
+// After a long outage, a second node's welcome spoiled the time that the leader had just corrected.
+t.test("a change succeeds although two nodes in turn gave it a deadline too far ahead", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  let count = 0;
+  nodes[0].intercept = (request) =>
+    request.kind === "mutate" && count++ < 2
+      ? refusal("deadline_too_far", "not_applied", "too far")
+      : undefined;
+  t.match(await world.resolve(client.put("a", "1")), { revision: 1 });
+  t.equal(count, 3);
+  client.close();
+});
+
 t.test("the log's own answer settles what a lost attempt left open", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();

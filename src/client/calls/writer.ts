@@ -10,6 +10,12 @@ import type { ChangeOptions, ChosenIdentity } from "../options.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 
+/**
+ * A node that has not yet heard from a leader offers its wall clock as cluster time, which is far ahead after a long
+ * outage. Every node that a client meets may do so once, also after the client has asked the leader.
+ */
+export const DEADLINE_RESETS_MAX = 8;
+
 /** The options by which a caller supplies the id of a change. */
 export type IdOptions = Pick<ChangeOptions, "requestId" | "identity">;
 
@@ -22,7 +28,7 @@ export interface Mutation {
   readonly chosen: ChosenIdentity | undefined;
   id: RequestId | undefined;
   command: Uint8Array | undefined;
-  wasDeadlineReset: boolean;
+  deadlineResets: number;
 }
 
 /** Gives each change of one client its request id, and tracks which results the cluster may forget. */
@@ -49,7 +55,7 @@ export class Writer {
       chosen: identity,
       id: requestId,
       command: undefined,
-      wasDeadlineReset: false,
+      deadlineResets: 0,
     };
   }
 
@@ -62,13 +68,12 @@ export class Writer {
 
   /**
    * Gives the next attempt a new deadline if `refusal` says that this one is too far ahead, and returns whether it did.
-   * This happens at most once for each change. The first node contacted may have reported a wrong cluster time.
    */
   resetDeadline(mutation: Mutation, refusal: Failure): boolean {
     if (refusal.code !== "deadline_too_far" || refusal.outcome !== "not_applied") return false;
     const isFixed = mutation.sequence === undefined && mutation.chosen === undefined;
-    if (isFixed || mutation.wasDeadlineReset) return false;
-    mutation.wasDeadlineReset = true;
+    if (isFixed || mutation.deadlineResets === DEADLINE_RESETS_MAX) return false;
+    mutation.deadlineResets++;
     mutation.id = undefined;
     mutation.command = undefined;
     return true;

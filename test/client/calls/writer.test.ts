@@ -1,6 +1,6 @@
 import t from "tap";
 import { ClusterTime } from "../../../src/client/calls/cluster-time.ts";
-import { Writer } from "../../../src/client/calls/writer.ts";
+import { DEADLINE_RESETS_MAX, Writer } from "../../../src/client/calls/writer.ts";
 import { failure } from "../../../src/core/base/errors.ts";
 import { decodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 
@@ -38,7 +38,7 @@ t.test("a change that never left has no request id, one that did has", async (t)
 });
 
 // In a new cluster, a client that first met a node with a wrong clock had all its changes refused.
-t.test("a deadline based on a wrong cluster time is recomputed, once", async (t) => {
+t.test("a deadline based on a wrong cluster time is recomputed, a limited number of times", async (t) => {
   const { writer } = writerAt(1_000);
   const tooFar = failure("deadline_too_far", "not_applied", "");
   const mutation = writer.begin(PUT, 500, {});
@@ -47,8 +47,11 @@ t.test("a deadline based on a wrong cluster time is recomputed, once", async (t)
     writer.resetDeadline(mutation, { ...tooFar, outcome: "unknown" }),
     "an earlier attempt may be executed",
   );
-  t.ok(writer.resetDeadline(mutation, tooFar));
-  t.equal(mutation.command, undefined);
+  for (let wrongNodes = 0; wrongNodes < DEADLINE_RESETS_MAX; wrongNodes++) {
+    writer.request(mutation, 1, 100);
+    t.ok(writer.resetDeadline(mutation, tooFar));
+    t.equal(mutation.command, undefined);
+  }
   t.notOk(writer.resetDeadline(mutation, tooFar));
   const given = { client: CLIENT, sequence: 9, deadlineMs: 7 };
   t.notOk(
