@@ -26,11 +26,12 @@ import { memorySink, TrialDisk } from "./trial-disk.ts";
 import { changeKey, changePrincipal, contentOf, emptyModel, type Model } from "./trial-model.ts";
 
 /** For a longer run: `BACKUP_SEEDS=100 node build/test/tools/backup/jumping-clock.test.js`. */
-const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? 6);
+const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? 8);
 t.setTimeout(SEEDS * 120_000);
 const PATH = "/backup";
 const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000];
 const ERRORS_MS = [-30 * DAY_MS, 30 * DAY_MS, -HOUR_MS, HOUR_MS, -3000 * DAY_MS, 600_000, 40_000, -40_000];
+const OUTAGES_MS = [100, 5_000, 90_000];
 /** A trial is far shorter, so nothing may be thinned. */
 const KEEP = { ms: HOUR_MS / 2, days: 0, weeks: 0 };
 
@@ -80,9 +81,11 @@ class ClockTrial {
       await this.#work(true);
       await this.#work(false);
       this.#soundFrom = Number.POSITIVE_INFINITY;
-      await this.#jump(errorMs);
+      // Nothing tells a wrong clock from a longer or shorter outage if the outage exceeds the error.
+      const outagesMs = OUTAGES_MS.filter((ms) => ms < Math.abs(errorMs));
+      await this.#jump(errorMs, outagesMs);
       for (let left = random.between(1, 2); left > 0; left--) await this.#work(random.isLucky(0.6));
-      await this.#jump(0);
+      await this.#jump(0, outagesMs);
       await this.#write();
       if (errorMs > 0 && random.isLucky(0.5)) {
         await this.#backUp();
@@ -143,7 +146,7 @@ class ClockTrial {
   }
 
   /** Moves the leader's clock or all clocks, while the nodes run or while they are down. */
-  async #jump(errorMs: number): Promise<void> {
+  async #jump(errorMs: number, outagesMs: readonly number[]): Promise<void> {
     const { cluster, client, ended, leader } = this.#world;
     const random = this.#random;
     this.#tool.jumpWallClock(random.pick(ERRORS_MS));
@@ -151,7 +154,7 @@ class ClockTrial {
       return leader().host.jumpWallClock(errorMs);
     if (random.isLucky(0.4)) return this.#setClocks(errorMs);
     for (const member of cluster.members) member.cutPower();
-    await cluster.runFor(random.pick([100, 5_000, 90_000]));
+    await cluster.runFor(random.pick(outagesMs));
     this.#setClocks(errorMs);
     for (const member of cluster.members) member.start();
     await ended(client.delete("nothing", { timeoutMs: 30_000 }));

@@ -6,10 +6,13 @@ import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, isMistimed, leapMs, markOf, type RoundDoubt } from "../format/round-times.ts";
 
+/** Clocks that nobody keeps right drift apart. A leader's steady offset spoils no moment, so the backup goes along with it. */
+const DRIFT_MS_MAX = 60_000;
+
 /** The leader's time, because its clock stamps the changes; but the members' median if that says it is wrong. */
 export function believedMs(leaderMs: number, membersMs: readonly number[]): number {
   const medianMs = membersMs.toSorted((left, right) => left - right)[(membersMs.length - 1) >> 1] ?? leaderMs;
-  return Math.floor(Math.abs(leaderMs - medianMs) > CLOCK_ERROR_MS ? medianMs : leaderMs);
+  return Math.floor(Math.abs(leaderMs - medianMs) > DRIFT_MS_MAX ? medianMs : leaderMs);
 }
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
