@@ -98,9 +98,17 @@ async function narrowPath(t: { teardown(action: () => void): unknown }, there: n
   return `127.0.0.1:${front.local.port}`;
 }
 
+/** During an election the node has no large answer to send, so this asks again. */
+async function errorOfLargeGet(path: string) {
+  for (let left = 10; ; left--) {
+    const { stderr } = await runAt(at(path), KVCLI, ["get", "large"], "4s");
+    if (!/no quorum|no leader/.test(stderr) || left === 0) return stderr;
+  }
+}
+
 t.test("an error names a path that drops large packets, in either direction", async (t) => {
   await runAt(cluster, KVCLI, ["put", "large", "x".repeat(1500)], "60s");
   const paths = [await narrowPath(t, 1100, 65_000), await narrowPath(t, 65_000, 1100)];
-  const gets = paths.map((path) => runAt(at(path), KVCLI, ["get", "large"], "4s"));
-  for (const { stderr } of await Promise.all(gets)) t.match(stderr, /the path drops those of 1,200 bytes/);
+  for (const error of await Promise.all(paths.map(errorOfLargeGet)))
+    t.match(error, /the path drops those of 1,200 bytes/);
 });
