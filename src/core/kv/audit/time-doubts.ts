@@ -1,6 +1,6 @@
-// Changes get the leader's wall clock as their time, but that time never falls. So a clock that jumps leaves times of which
-// nobody knows what the store held then. The leader notes them in the audit trail, where operators see them, and from where
-// they reach every node and every backup. They are entries of the kind `setting`, which earlier releases store and show
+// Changes get the leader's wall clock as their time, but that time never falls. After a clock has jumped, the state of the
+// store is therefore unknown for some times. The leader notes these times in the audit trail. Operators see them there, and
+// the trail reaches every node and backup. They are entries of the kind `setting`, which earlier releases store and show
 // too. This file writes and reads their text, so the wording is part of the format.
 import { type GroupId, HOME_GROUP } from "../../base/ids.ts";
 import type { AuditNote } from "./entry.ts";

@@ -160,7 +160,7 @@ async function takeRootFromAll(store: Store, call: DoorCall, isEncrypted: boolea
   const table = await store.read();
   if (table.role(ROOT) === undefined) return;
   for (const [id, user] of table.entries()) {
-    // No role has made the first admin of an encrypted cluster, and nobody could manage the cluster without it.
+    // The first admin of an encrypted cluster keeps its rights: they come from no role, and the cluster needs an admin.
     const isFounder = isEncrypted && !user.serial && !isKeyless(user.verifier);
     if (isUnrestricted(user) && !isFounder)
       await store.change(call, { kind: "take-role", id, name: ROOT }, OF_USER);

@@ -250,7 +250,7 @@ export class Model {
     return this.#executions.get(key);
   }
 
-  /** The highest sequence that was executed under a client's id alone, without a principal; 0 if none was. */
+  /** The highest sequence that was executed under a client's id without a principal; 0 if none was. */
   lastUnboundSequence(client: Uint8Array): number {
     const executions = this.#ofClients.get(keyText(client)) ?? [];
     return executions.reduce((last, { command }) => Math.max(last, command.identity.sequence), 0);
@@ -303,7 +303,7 @@ export class Model {
     const client = keyText(bound);
     const known = this.#latestOf(bound);
     if (timeMs > deadlineMs || this.#isUsed(bound, sequence)) return;
-    // Before the upgrade, a request was executed under its client's id alone. It is the same request now.
+    // Before the upgrade, a request's id had no principal. A repeat after the upgrade is still the same request.
     if (this.#isUsed(command.identity.client, sequence)) {
       this.#repeatsAcrossUpgrade++;
       return;

@@ -6,7 +6,7 @@ import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, isMistimed, leapMs, markOf, type RoundDoubt } from "../format/round-times.ts";
 
-/** Clocks that nobody keeps right drift apart. A leader's steady offset spoils no moment, so the backup goes along with it. */
+/** Unsynchronised clocks drift apart. The backup accepts a leader's clock this far off, since a steady offset does no harm. */
 const DRIFT_MS_MAX = 60_000;
 
 /** The leader's time, because its clock stamps the changes; but the members' median if that says it is wrong. */

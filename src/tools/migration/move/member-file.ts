@@ -66,7 +66,7 @@ export function isStopped(member: Directories): boolean {
 }
 
 /**
- * Changes with each start of etcd, which tries whether it can write to this folder, and later leaves it alone. The log would
+ * This time changes at each start of etcd, because etcd then tests whether it can write to the folder. etcd's log would
  * not show the restart of a follower. In ms since 1970; undefined without such a folder.
  */
 export const lastStartOf = ({ data_dir }: Directories): number | undefined =>

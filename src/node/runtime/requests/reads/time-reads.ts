@@ -54,7 +54,7 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
   );
 }
 
-/** Why nobody knows what the store held at this time: a clock has jumped, as the audit trail says. */
+/** Returns the refusal for a read at a time that the audit trail marks as uncertain, because a clock has jumped. */
 export function doubtReason(
   atMs: number,
   { state, auditNotes, group, clock }: Pick<GroupContext, "state" | "auditNotes" | "group" | "clock">,

@@ -73,7 +73,7 @@ export class SnapshotMaker {
     return (this.#context.snapshotStorage.latest?.bytes ?? 0) > 2 * this.bytesMax;
   }
 
-  /** Begins a snapshot if one is due. `isPeriodic`: age alone is a reason. */
+  /** Begins a snapshot if one is due. If `isPeriodic`, it is also due when the last one is old. */
   tick(nowMs: number, isPeriodic: boolean): void {
     const { snapshotStorage, space, clock, random } = this.#context;
     if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_SPACE_MS) this.#droppedMs = undefined;
