@@ -34,11 +34,11 @@ export class TestProcess {
     const lines = [];
     const skips = [];
     const timer = setTimeout(
-      () => this.#fail(`no output for ${SILENT_SECONDS_MAX} s`),
+      () => this.#fail(`no output for ${SILENT_SECONDS_MAX} s after: ${this.#current.lastLine.trim()}`),
       SILENT_SECONDS_MAX * 1000,
     );
     const isPassed = await new Promise((finish) => {
-      this.#current = { lines, skips, timer, finish };
+      this.#current = { lines, lastLine: "its start", skips, timer, finish };
       this.#child.send({ file, url: new URL(file, TESTS).href });
     });
     clearTimeout(timer);
@@ -89,6 +89,7 @@ export class TestProcess {
 
   #onTap(line) {
     this.#current.timer.refresh();
+    this.#current.lastLine = line;
     const skip = /^ *ok \d+ - (.* # SKIP.*)/.exec(line);
     if (skip !== null) this.#current.skips.push(skip[1]);
     if (!NOISE.test(line)) this.#note(line);

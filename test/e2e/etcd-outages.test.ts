@@ -1,5 +1,7 @@
 // What etcd's clients see when the history ages, a process freezes, or the majority is lost.
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { get } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { childrenOf } from "../../bench/cluster/process-usage.ts";
@@ -90,7 +92,8 @@ t.test("the door of one node", async (t) => {
     await watcher.create({ key });
     cluster.pause("n1");
     await t.rejects(watcher.next(), { code: "Unavailable", message: "etcdserver: server stopped" });
-    await t.rejects(fetch(`${url}/version`));
+    // The first `fetch` of a process on Node 20 never settles if a reset arrives while it compiles its parser.
+    await t.rejects(once(get(`${url}/version`), "response"), { code: /^(ECONNRESET|EPIPE)$/ });
     cluster.resume("n1");
     await t.resolves(soon(currentRevision));
   });

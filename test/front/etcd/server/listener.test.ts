@@ -645,8 +645,8 @@ t.test(
 t.test("a port with hosts serves at no other address of the machine", async (t) => {
   const { address } = await openDoor(t, { hosts: ["localhost", "127.0.0.2"] });
   const statusAt = (last: number) =>
-    fetch(`http://127.0.0.${last}:${address.port}/version`).then(
-      ({ status }) => status,
+    once(httpRequest(`http://127.0.0.${last}:${address.port}/version`).end(), "response").then(
+      ([response]) => response.resume().statusCode,
       () => "closed",
     );
   t.strictSame(await Promise.all([1, 2, 3].map(statusAt)), [200, 200, "closed"]);
