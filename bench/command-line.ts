@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import yargs from "yargs";
-import { sizeBytes } from "../src/core/base/size.ts";
+import { sizeBytes } from "../src/core/base/text/size.ts";
 
 /** A command line that cannot be run. The message says why. */
 export class PlanError extends Error {

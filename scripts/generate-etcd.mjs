@@ -1,11 +1,11 @@
-// Makes src/front/etcd/protocol/messages.generated.ts from etcd.proto: a type for each message and method, and the tables
+// Makes src/system/etcd-protocol/messages.generated.ts from etcd.proto: a type for each message and method, and the tables
 // that the codecs read. pbjs cannot do this: its types make every field optional, and its 64-bit integers are either
 // all inexact or all objects.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
 
-const folder = fileURLToPath(new URL("../src/front/etcd/protocol/", import.meta.url));
+const folder = fileURLToPath(new URL("../src/system/etcd-protocol/", import.meta.url));
 const { root } = protobuf.parse(readFileSync(`${folder}etcd.proto`, "utf8"), { keepCase: true });
 root.resolveAll();
 const messages = root.nestedArray.filter((part) => part instanceof protobuf.Type);

@@ -1,5 +1,5 @@
-import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { commandLine, PlanError, wholes } from "../command-line.ts";
 import type { Load } from "../load/load.ts";
 import type { Output } from "../report/report.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import type { Client } from "../../src/client/open.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { CERTIFICATE_FILE } from "../../src/node/storage/format/schema.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { CLIENT_LIBRARY, moduleOf, REPOSITORY } from "./checkout.ts";

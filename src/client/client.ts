@@ -1,4 +1,5 @@
 import { assert } from "../core/base/assert.ts";
+import { keyAfter } from "../core/base/bytes.ts";
 import type { Slot } from "../core/base/ids.ts";
 import type { Address, Clock } from "../core/base/seams.ts";
 import type { AccessChange } from "../core/kv/access/access-change.ts";
@@ -10,7 +11,7 @@ import { LINEARIZABLE } from "../core/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
-import { bytesOf, intervalOf, keyAfter } from "./arguments/key-bytes.ts";
+import { bytesOf, intervalOf } from "./arguments/key-bytes.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {

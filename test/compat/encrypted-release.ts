@@ -4,9 +4,9 @@ import type { Test } from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import type { Client } from "../../src/client/client.ts";
-import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
 import { CLUSTER_0_5 } from "../../src/core/base/cluster-version.ts";
+import { formatEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { until } from "../until.ts";
 import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.ts";
 

@@ -1,10 +1,10 @@
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { slot } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";

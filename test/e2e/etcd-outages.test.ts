@@ -7,7 +7,7 @@ import t from "tap";
 import { childrenOf } from "../../bench/cluster/process-usage.ts";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../src/core/base/limits.ts";
-import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { eventTexts, textOf, under, Watcher } from "../front/etcd/services/watcher.ts";
 import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";

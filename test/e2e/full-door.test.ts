@@ -1,5 +1,5 @@
 import t from "tap";
-import type { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import type { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { identify, stateOf } from "../../src/tools/dev/process-identity.ts";
+import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
 import { ChildLines } from "./child-lines.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
 import type { SharedCluster } from "./shared-cluster.ts";

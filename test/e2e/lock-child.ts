@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
+import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 
 // Holds the lock "job", and writes under its fence until that is refused. A line for each thing that happens:
 // held TOKEN, wrote N, refused CODE ISHELD.

@@ -8,7 +8,7 @@ import t, { type Test } from "tap";
 import { isInstalled } from "../../bench/systems/processes.ts";
 import { openClient } from "../../src/client/open.ts";
 import { shrinkOf } from "../../src/core/wire/disk-figures.ts";
-import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { scratch } from "../node/storage/scratch.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
-import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { ownDoors } from "../front/etcd/shared-door.ts";
 import { runProgram } from "./programs.ts";
 

@@ -6,7 +6,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Client } from "../../src/client/client.ts";
-import { encode } from "../../src/front/etcd/protocol/codec.ts";
+import { encode } from "../../src/system/etcd-protocol/codec.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { boltSnapshot, type NewRow, newRow } from "../../src/tools/migration/bolt/bolt-writer.ts";
 import { revisionKey } from "../../src/tools/migration/snapshot/buckets.ts";

@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { EtcdError, isEtcdError } from "../../src/front/etcd/protocol/errors.ts";
-import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
+import { EtcdError, isEtcdError } from "../../src/system/etcd-protocol/errors.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { until } from "../until.ts";
 import { CLIENTS } from "./pki.ts";
 

@@ -1,5 +1,5 @@
-import { encode } from "../../src/front/etcd/protocol/codec.ts";
 import { SnapshotFileError } from "../../src/node/storage/snapshots/snapshot-file.ts";
+import { encode } from "../../src/system/etcd-protocol/codec.ts";
 import { newRow } from "../../src/tools/migration/bolt/bolt-writer.ts";
 import { decodeRow, readRevisionKey, revisionKey } from "../../src/tools/migration/snapshot/buckets.ts";
 import { readerOf, snapshotOf } from "../tools/migration/bolt/bolt-files.ts";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { IMPORT_TABLE, importBreaches, importCycle, NODE_BORROWS, resolveImport } from "./import-table.ts";
+import { IMPORT_TABLE, importBreaches, importCycle, resolveImport } from "./import-table.ts";
 import { importsOf } from "./imports.ts";
 import { type SourceFile, sourceFiles } from "./source-files.ts";
 
@@ -9,6 +9,20 @@ const file = (path: string, text: string): SourceFile => ({ path, text });
 t.test("every import in src/ is one that the table allows", async (t) => {
   t.ok(SOURCES.length > 10, "the sources were found");
   t.strictSame(SOURCES.flatMap(importBreaches), []);
+});
+
+/** The folders of src/, lowest first. */
+const FOLDERS = ["core", "system", "node", "client", "tools", "front", "lab", "cli"];
+
+t.test("no import runs back up, whatever the table allows", async (t) => {
+  const rank = (path: string): number => FOLDERS.indexOf(path.split("/")[1] ?? "");
+  const upward = SOURCES.flatMap(({ path, text }) =>
+    importsOf(text)
+      .filter(({ specifier }) => specifier.startsWith("."))
+      .filter(({ specifier }) => rank(resolveImport(path, specifier)) > rank(path))
+      .map(({ specifier }) => `${path} imports ${specifier}`),
+  );
+  t.strictSame(upward, []);
 });
 
 t.test("no file imports itself in a circle", async (t) => {
@@ -30,7 +44,7 @@ t.test("the node's process loads no web framework, client library or tool", asyn
   const foreign =
     /^(?:src\/(?:client|front|lab|tools(?!\/dev\/make-directories))\/|fastify|prom-client|node:https?2?$)/;
   t.same(
-    [...loaded].filter((path) => foreign.test(path) && !NODE_BORROWS.includes(path)),
+    [...loaded].filter((path) => foreign.test(path)),
     [],
   );
 });

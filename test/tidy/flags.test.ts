@@ -6,7 +6,7 @@ const ENGINES = [...sourceFiles("src/tools", [".ts"]), ...sourceFiles("src/syste
 
 /** A word of another program's command line, or a flag in a command that a text offers whole. Both are data. */
 const DATA = /["`]--[a-z-]+["=]|\b(?:kvadm|kvcli|etcdctl|redis-cli|systemctl) [^;:,`"\n]*|\bkvd --[a-z-]+/g;
-const FLAG = /(?<![\w-])--[a-z][a-z-]+/g;
+const FLAG = /(?<![\w-])--(?!this\.)[a-z][a-z-]+/g;
 
 /** The flags that a file of src/tools names all the same, and why. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {

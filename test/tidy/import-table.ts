@@ -16,14 +16,6 @@ interface Row {
   readonly exceptions?: Readonly<Record<string, Pick<Row, "folders" | "outside">>>;
 }
 
-/** The few files of other processes' parts that the node's process loads too. */
-export const NODE_BORROWS = [
-  "src/client/endpoint-text.ts",
-  "src/front/etcd/server/login-token.ts",
-  "src/front/process/messages.ts",
-  "src/system/certificates/files.ts",
-];
-
 /** Every part needs a row, so a new part of kvd must declare its dependencies here. */
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   base: { folders: [] },
@@ -102,6 +94,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   recorder: {
     folders: ["base", "paxos", "kv", "transport", "wire", "runtime"],
     files: ["src/node/storage/storage.ts"],
+    exceptions: { "src/node/recorder/capture-file.ts": { folders: ["files"], outside: ["node:*"] } },
   },
   client: {
     layers: ["arguments", "calls", "ranges", "watches", "locks", "past"],
@@ -129,11 +122,13 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:tls",
     ],
   },
+  "etcd-protocol": { folders: ["base", "kv", "wire", "io"], outside: ["protobufjs/*", "node:*"] },
   etcd: {
-    layers: ["protocol", "services", "metrics", "server"],
-    folders: ["base", "kv", "client"],
-    // The types of the client's replies, and the writer of protobuf.
+    layers: ["services", "metrics", "server"],
+    folders: ["base", "kv", "etcd-protocol", "client"],
+    // The types of what the node sends, and the writer of protobuf.
     files: [
+      "src/node/daemon/front-messages.ts",
       "src/core/wire/reply-messages.ts",
       "src/core/wire/status-messages.ts",
       "src/core/wire/disk-figures.ts",
@@ -141,7 +136,6 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/core/wire/clients/etcd-page.ts",
     ],
     exceptions: {
-      "src/front/etcd/protocol/": { folders: ["io"], outside: ["protobufjs/*", "node:*"] },
       "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
       // The door authenticates callers as the gateway does.
@@ -168,7 +162,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: {
       "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] },
       // It runs the real readers of the door and of backups.
-      "src/lab/workload/large-delete.ts": { folders: ["etcd", "backup"] },
+      "src/lab/workload/large-delete.ts": { folders: ["etcd-protocol", "etcd", "backup"] },
     },
   },
   // Runs in a browser.
@@ -179,7 +173,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: { "src/front/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
   },
   dev: {
-    folders: ["base", "client", "io"],
+    folders: ["base", "client", "io", "processes"],
     outside: [
       "node:child_process",
       "node:fs",
@@ -192,10 +186,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   text: {
     folders: ["base"],
-    files: ["src/client/endpoint-text.ts", "src/core/kv/shards/"],
+    files: ["src/core/kv/shards/"],
     outside: ["node:*"],
   },
-  files: { folders: ["base"], files: ["src/node/recorder/capture.ts"], outside: ["yaml", "zod", "node:*"] },
+  files: { folders: ["base"], outside: ["yaml", "zod", "node:*"] },
   settings: {
     folders: [
       "base",
@@ -217,7 +211,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "kv", "client", "text", "files"],
     outside: ["papaparse", "zod", "node:crypto"],
   },
-  processes: { folders: ["base", "io"], files: ["src/tools/dev/process-identity.ts"], outside: ["node:*"] },
+  processes: { folders: ["base", "io"], outside: ["node:*"] },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
   shards: { folders: ["base", "kv", "wire", "text", "monitor"] },
   backup: {
@@ -248,7 +242,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "storage",
       "io",
       "client",
-      "etcd",
+      "etcd-protocol",
+      "processes",
       "text",
       "files",
       "settings",
@@ -291,7 +286,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "settings",
       "processes",
     ],
-    files: NODE_BORROWS,
+    files: ["src/system/certificates/files.ts"],
     outside: ["pino", "zod", "node:*"],
   },
   process: {
@@ -304,13 +299,20 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "client",
       "certificates",
       "gateway",
+      "etcd-protocol",
       "etcd",
       "text",
       "settings",
       "monitor",
       "migration",
     ],
-    files: ["src/front/console/reports.ts", "src/node/daemon/memory.ts", "src/node/runtime/log.ts"],
+    files: [
+      "src/front/console/reports.ts",
+      "src/node/daemon/front-messages.ts",
+      "src/node/daemon/memory.ts",
+      "src/node/storage/format/snapshot-manifest.ts",
+      "src/node/runtime/log.ts",
+    ],
     outside: ["node:*"],
     // These run in a process of their own, so the front knows nothing of Kubernetes.
     exceptions: { "src/front/process/console/kube-": { folders: ["kube", "backup"] } },
@@ -329,7 +331,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "files",
       "monitor",
     ],
-    files: ["src/node/daemon/fault-file.ts", "src/front/gateway/monitoring/node-metrics.ts"],
+    files: ["src/node/daemon/fault-file.ts"],
     outside: ["node:*"],
   },
   cli: {
@@ -348,6 +350,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "dev",
       "certificates",
       "gateway",
+      "etcd-protocol",
       "etcd",
       "text",
       "files",

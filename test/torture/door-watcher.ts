@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { keyText } from "../../src/core/kv/key-text.ts";
-import { EtcdError } from "../../src/front/etcd/protocol/errors.ts";
-import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
-import type { Event, WatchResponse } from "../../src/front/etcd/protocol/messages.generated.ts";
 import type { History, Operation, Violation } from "../../src/lab/oracles/history/history.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
+import { EtcdError } from "../../src/system/etcd-protocol/errors.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
+import type { Event, WatchResponse } from "../../src/system/etcd-protocol/messages.generated.ts";
 
 const EVERY_KEY = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const PAUSE_MS = 100;

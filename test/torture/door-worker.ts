@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
-import { EtcdError, isEtcdError } from "../../src/front/etcd/protocol/errors.ts";
-import type { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
-import type { KeyValue } from "../../src/front/etcd/protocol/messages.generated.ts";
 import type { Action, Outcome } from "../../src/lab/oracles/history/history.ts";
 import { decodeTagged, encodeTagged } from "../../src/lab/workload/stored-value.ts";
+import { EtcdError, isEtcdError } from "../../src/system/etcd-protocol/errors.ts";
+import type { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
+import type { KeyValue } from "../../src/system/etcd-protocol/messages.generated.ts";
 import type { WorkerDeps } from "./worker.ts";
 
 const CHANCE = { get: 0.4, delete: 0.2, txn: 0.5, short: 0.15, ownKey: 0.4 } as const;

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLoopback } from "../../src/client/endpoint-text.ts";
 import { slot } from "../../src/core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../src/core/base/limits.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { isLoopback } from "../../src/core/base/text/endpoint-text.ts";
 import { Endpoint } from "../../src/core/transport/endpoint.ts";
 import type { LinkId } from "../../src/core/transport/service.ts";
 import { encodeRequest } from "../../src/core/wire/client-codec.ts";

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { IDLE_TIMEOUT_MS } from "../../src/client/calls/links.ts";
-import { isLoopback } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/core/base/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { isLoopback } from "../../src/core/base/text/endpoint-text.ts";
 import { Endpoint } from "../../src/core/transport/endpoint.ts";
 import type { Credentials } from "../../src/core/transport/handshake/keyring.ts";
 import { encodeRequest } from "../../src/core/wire/client-codec.ts";

@@ -1,10 +1,10 @@
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { Address } from "../../src/core/base/seams.ts";
-import { GrpcClient } from "../../src/front/etcd/protocol/grpc-client.ts";
 import type { History } from "../../src/lab/oracles/history/history.ts";
 import { KeyRing } from "../../src/lab/workload/key-ring.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { DoorWorker } from "./door-worker.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { Worker } from "./worker.ts";

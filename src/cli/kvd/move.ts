@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { usageError } from "../../core/base/program-error.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { isSameAddress, type MovedMember } from "../../node/runtime/members/roster.ts";
 import { formatMoved, parseMoved } from "../../node/settings/moved-text.ts";

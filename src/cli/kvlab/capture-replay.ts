@@ -4,7 +4,7 @@ import { localError, usageError } from "../../core/base/program-error.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { type Replay, replay, replayableRecords } from "../../lab/capture/replay.ts";
 import { type Capture, captureTime, type Part } from "../../node/recorder/capture.ts";
-import { readCapture } from "../../system/files/capture-file.ts";
+import { readCapture } from "../../node/recorder/capture-file.ts";
 import { beginMs } from "../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";

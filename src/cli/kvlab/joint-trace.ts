@@ -1,8 +1,8 @@
 import { usageError } from "../../core/base/program-error.ts";
 import { protocolLines, requestLines } from "../../lab/capture/part-lines.ts";
 import type { Capture } from "../../node/recorder/capture.ts";
+import { isCaptureOrBundle, readCapture } from "../../node/recorder/capture-file.ts";
 import { type HeaderLine, TRACE_VERSION } from "../../node/recorder/trace-line.ts";
-import { isCaptureOrBundle, readCapture } from "../../system/files/capture-file.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { printable } from "../../system/text/key-text.ts";
 import { beginMs } from "../shared/capture/coverage.ts";

@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
-import { nearestName } from "../../core/base/nearest.ts";
 import { usageError } from "../../core/base/program-error.ts";
+import { nearestName } from "../../core/base/text/nearest.ts";
 import type { Lesson } from "../../lab/lessons/lesson.ts";
 import { type LessonRun, runLesson } from "../../lab/lessons/lesson-run.ts";
 import { LESSONS } from "../../lab/lessons/lessons.ts";

@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import type { Options } from "yargs";
-import { nearestName } from "../../core/base/nearest.ts";
 import { usageError } from "../../core/base/program-error.ts";
+import { nearestName } from "../../core/base/text/nearest.ts";
 import { FAULTS, type Fault } from "../../lab/world/swarm-plan.ts";
 import type { Run } from "../shared/program/command.ts";
 

@@ -1,5 +1,5 @@
 import type { Address } from "../../core/base/seams.ts";
-import { invalidAddressReason, parseEndpoint } from "../endpoint-text.ts";
+import { invalidAddressReason, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { ClientOptions, OpenOptions } from "../options.ts";
 import { listOf, misuse, shown } from "./misuse.ts";
 

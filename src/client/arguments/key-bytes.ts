@@ -1,4 +1,4 @@
-import { concatBytes, copyBytes, EMPTY_BYTES, prefixEnd } from "../../core/base/bytes.ts";
+import { copyBytes, EMPTY_BYTES, prefixEnd } from "../../core/base/bytes.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { Bytes, IntervalOptions } from "../options.ts";
@@ -25,11 +25,6 @@ function kindOf(value: unknown): string {
 
 function refused(message: string): KvdError {
   return new KvdError(failure("bad_request", "not_applied", message));
-}
-
-/** The smallest key above `key`: where the page after it starts. */
-export function keyAfter(key: Uint8Array): Uint8Array {
-  return concatBytes([key, new Uint8Array(1)]);
 }
 
 /** The range given by a prefix or by bounds, never both. Defaults to all keys. */

@@ -1,6 +1,6 @@
 import { unreachable } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
-import { nearestName } from "../../core/base/nearest.ts";
+import { nearestName } from "../../core/base/text/nearest.ts";
 
 /**
  * The values that an option accepts. `flag`: a boolean; `timeout`: ms above 0; `wait`: ms from 0; `count`: a

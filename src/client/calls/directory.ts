@@ -3,13 +3,13 @@ import type { GroupId, Slot } from "../../core/base/ids.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { decodeShape } from "../../core/base/shape.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { EMPTY_MAP, groupOf } from "../../core/kv/shards/map.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
 import { SHARD_VIEW } from "../../core/wire/clients/shard-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { LeaderHint } from "../../core/wire/status-messages.ts";
-import { formatEndpoint } from "../endpoint-text.ts";
 import { NodeTimeouts } from "./node-timeouts.ts";
 import type { Target } from "./target.ts";
 

@@ -1,6 +1,7 @@
 import type { GroupId } from "../../core/base/ids.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { invalidAddressReason } from "../../core/base/text/endpoint-text.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import { keysOfOperation } from "../../core/kv/command.ts";
 import { locateTogether } from "../../core/kv/shards/location.ts";
@@ -9,7 +10,6 @@ import { ownerOf } from "../../core/kv/shards/map.ts";
 import type { Scope } from "../../core/kv/shards/shard.ts";
 import { entryFor } from "../../core/kv/shards/shard.ts";
 import { misuse } from "../arguments/misuse.ts";
-import { invalidAddressReason } from "../endpoint-text.ts";
 
 /** Where a request goes: to the leader (possibly forwarded), to any replica, or to one specific node. */
 export type Target = (

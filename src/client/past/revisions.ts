@@ -1,6 +1,6 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
-import { momentOf } from "../../core/base/moment.ts";
+import { momentOf } from "../../core/base/text/moment.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";

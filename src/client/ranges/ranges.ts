@@ -1,4 +1,4 @@
-import { compareBytes } from "../../core/base/bytes.ts";
+import { compareBytes, keyAfter } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
@@ -10,7 +10,7 @@ import type { RangeItem, Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
-import { intervalOf, keyAfter } from "../arguments/key-bytes.ts";
+import { intervalOf } from "../arguments/key-bytes.ts";
 import { revisionOf } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";

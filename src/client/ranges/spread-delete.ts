@@ -1,3 +1,4 @@
+import { keyAfter } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
@@ -8,7 +9,6 @@ import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { wrongCount } from "../../core/kv/operations/delete-range.ts";
 import { SCOPE } from "../../core/kv/shards/shard.ts";
 import { Deadline } from "../arguments/deadline.ts";
-import { keyAfter } from "../arguments/key-bytes.ts";
 import type { Caller } from "../calls/caller.ts";
 import { pause } from "../calls/pause.ts";
 import type { Section, Share } from "../calls/sections.ts";

@@ -1,9 +1,10 @@
+import { keyAfter } from "../../core/base/bytes.ts";
 import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
 import { invalidKeyReason, invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { consistencyOf } from "../arguments/freshness.ts";
-import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";
+import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, positiveRevision } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";

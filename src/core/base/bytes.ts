@@ -65,6 +65,11 @@ export function fromHex(text: string): Uint8Array | undefined {
   return bytes;
 }
 
+/** The smallest key above `key`: where the page after it starts. */
+export function keyAfter(key: Uint8Array): Uint8Array {
+  return concatBytes([key, new Uint8Array(1)]);
+}
+
 /**
  * The smallest key above every key that starts with `prefix`, which is the exclusive end of the prefix's
  * range. Undefined when no key is above them (an empty prefix, or only bytes 0xff).

@@ -8,10 +8,10 @@ import {
   fastify,
 } from "fastify";
 import type { Client } from "../../client/client.ts";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { type Intake, LISTEN_BACKLOG } from "../../core/admission/intake.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
 import { answerPlainHttp, refuseConnection } from "./access/connection-refusal.ts";

@@ -1,11 +1,11 @@
-import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
-import { snapshotMethod } from "../../tools/migration/snapshot/snapshot-service.ts";
 import { DoorServer } from "../etcd/server/door-server.ts";
 import { bindFailure, type Front, type Port } from "./port.ts";
 import { doorProcessMetrics } from "./process-metrics.ts";
+import { snapshotMethod } from "./snapshot-service.ts";
 
 /** Opens the etcd door. Throws a ProgramError if a port is unavailable. */
 export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {

@@ -7,6 +7,15 @@ import { Intake } from "../../core/admission/intake.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer } from "../../core/base/seams.ts";
+import {
+  type Answers,
+  type FromFront,
+  type FrontSetup,
+  lookMsOf,
+  STREAM_DESCRIPTOR,
+  type ToFront,
+  type Topic,
+} from "../../node/daemon/front-messages.ts";
 import { paceCollections } from "../../node/daemon/memory.ts";
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPaths } from "../../node/settings/tls-config.ts";
@@ -18,15 +27,6 @@ import { SystemRandom } from "../../system/io/system-random.ts";
 import { SystemTimers } from "../../system/io/system-timers.ts";
 import { LocalNode } from "../etcd/server/local-node.ts";
 import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
-import {
-  type Answers,
-  type FromFront,
-  type FrontSetup,
-  lookMsOf,
-  STREAM_DESCRIPTOR,
-  type ToFront,
-  type Topic,
-} from "./messages.ts";
 import type { Front, Port } from "./port.ts";
 import { kernelFigures } from "./process-metrics.ts";
 import { readTls, watchTls } from "./tls-files.ts";

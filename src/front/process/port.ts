@@ -1,13 +1,13 @@
 import type { Client } from "../../client/client.ts";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import type { Answers, FrontSetup, Topic } from "../../node/daemon/front-messages.ts";
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";
 import type { ConnectionShares } from "./connection-shares.ts";
-import type { Answers, FrontSetup, Topic } from "./messages.ts";
 
 /** What the ports of a front share. */
 export interface Front {

@@ -1,7 +1,7 @@
 import { readdir, readFile } from "node:fs/promises";
+import type { ProcessReport } from "../../node/daemon/front-messages.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
 import { histogram, type Metric, scalar } from "../gateway/monitoring/exposition.ts";
-import type { ProcessReport } from "./messages.ts";
 
 /** What Linux tells about a process. Other systems tell nothing. */
 export async function kernelFigures(pid: number | "self") {

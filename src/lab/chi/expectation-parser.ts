@@ -1,5 +1,5 @@
 import { ERROR_CODES, type ErrorCode } from "../../core/base/errors.ts";
-import { nearestName } from "../../core/base/nearest.ts";
+import { nearestName } from "../../core/base/text/nearest.ts";
 import type { Content, Expectation } from "./script.ts";
 import { problem } from "./script-error.ts";
 import type { Word } from "./words.ts";

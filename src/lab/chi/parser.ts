@@ -1,4 +1,4 @@
-import { nearestName } from "../../core/base/nearest.ts";
+import { nearestName } from "../../core/base/text/nearest.ts";
 import { parseExpectation } from "./expectation-parser.ts";
 import { orderProblems } from "./order.ts";
 import type { Command, Line, NodeAction, Script, ScriptProblem } from "./script.ts";

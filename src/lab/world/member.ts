@@ -1,8 +1,8 @@
-import { isLoopback } from "../../client/endpoint-text.ts";
 import { AssertionError } from "../../core/base/assert.ts";
 import { copyBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type NodeId, nodeId } from "../../core/base/ids.ts";
 import type { Address, Crypto, Network } from "../../core/base/seams.ts";
+import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { LOG_TAIL } from "../../core/paxos/log/log-tail.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
 import type {

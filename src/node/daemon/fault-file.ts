@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
-import { encodeCapture } from "../../system/files/capture-file.ts";
 import type { Capture } from "../recorder/capture.ts";
+import { encodeCapture } from "../recorder/capture-file.ts";
 
 /** The data directory has two such files, so that failed starts do not overwrite the capture of the first fault. */
 export const FAULT_FILES = { running: "fault.capture", starting: "fault-at-start.capture" } as const;

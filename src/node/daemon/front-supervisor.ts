@@ -1,12 +1,15 @@
 import { type ChildProcess, fork } from "node:child_process";
+import { createHmac } from "node:crypto";
 import { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
-import { loginKeysOf } from "../../front/etcd/server/login-token.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { SocketStream } from "../../system/io/socket-stream.ts";
+import type { Log } from "../runtime/log.ts";
+import type { KvdNode } from "../runtime/node.ts";
 import {
   type Answers,
   type FromFront,
@@ -15,10 +18,7 @@ import {
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
-} from "../../front/process/messages.ts";
-import { SocketStream } from "../../system/io/socket-stream.ts";
-import type { Log } from "../runtime/log.ts";
-import type { KvdNode } from "../runtime/node.ts";
+} from "./front-messages.ts";
 
 const PROGRAM = fileURLToPath(new URL("./front-process.js", import.meta.url));
 /** Runs a program through the code cache. The path starts at the daemon's bundle, build/programs/cli. */
@@ -261,4 +261,9 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
 /** A message to a process that has ended is lost, and its `close` event follows. */
 function send({ child }: Life, message: ToFront): void {
   if (child.connected) child.send(message, () => {});
+}
+
+/** The keys for the door's login tokens, the one in force first. In a plain cluster, tokens rest on the stored secrets alone. */
+function loginKeysOf(clusterKeys: readonly Uint8Array[] = [new Uint8Array(0)]): readonly Uint8Array[] {
+  return clusterKeys.map((key) => createHmac("sha256", key).update("kvd login token 1").digest());
 }

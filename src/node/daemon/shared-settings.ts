@@ -1,5 +1,5 @@
-import { isLoopback } from "../../client/endpoint-text.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { NodeKeys } from "../runtime/access/node-keys.ts";
 import type { Config } from "../settings/config.ts";

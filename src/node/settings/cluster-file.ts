@@ -1,9 +1,9 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
 import { nodeId } from "../../core/base/ids.ts";
 import type { Crypto } from "../../core/base/seams.ts";
+import { formatEndpoint, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
 import { invalidNameReason } from "../../core/paxos/membership/membership.ts";
 import { encodeMembership } from "../../core/wire/members/membership-codec.ts";

@@ -2,21 +2,21 @@ import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { isMap, isScalar, type Scalar, type YAMLMap } from "yaml";
 import { z } from "zod";
-import { formatEndpoint, isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
-import { choiceOf } from "../../core/base/choice.ts";
-import { durationMs } from "../../core/base/duration.ts";
 import {
   ELECTION_TIMEOUT_MS,
   ELECTION_TIMEOUT_MS_MIN,
   TTL_MS_MAX,
   TXN_OPERATIONS_MAX,
 } from "../../core/base/limits.ts";
-import { nearestName } from "../../core/base/nearest.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
-import { withoutInvisibleEnds } from "../../core/base/saved-text.ts";
 import type { Address } from "../../core/base/seams.ts";
-import { SIZE_FORMS, sizeBytes } from "../../core/base/size.ts";
-import { yesOrNo } from "../../core/base/yes-no.ts";
+import { choiceOf } from "../../core/base/text/choice.ts";
+import { durationMs } from "../../core/base/text/duration.ts";
+import { formatEndpoint, isLoopback, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { nearestName } from "../../core/base/text/nearest.ts";
+import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
+import { SIZE_FORMS, sizeBytes } from "../../core/base/text/size.ts";
+import { yesOrNo } from "../../core/base/text/yes-no.ts";
 import { LOG_TAIL, type LogTailBounds } from "../../core/paxos/log/log-tail.ts";
 import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "../../core/transport/packets/packet.ts";
 import { PROBLEMS_MAX, readYaml } from "../../system/files/yaml-file.ts";

@@ -1,6 +1,6 @@
-import { formatEndpoint, isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { formatEndpoint, isLoopback, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 
 /** Whether a connection needs a client certificate. With `unnamed` it does, but the common name is not its user. */

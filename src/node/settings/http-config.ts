@@ -1,6 +1,6 @@
-import { isLoopback, parseEndpoint } from "../../client/endpoint-text.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { isLoopback, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { NO_CERTIFICATE_ADVICE, type TlsPaths } from "./tls-config.ts";
 
 /** Settings of the HTTP interface. */

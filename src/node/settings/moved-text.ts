@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { formatEndpoint, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { parseYaml } from "../../system/files/yaml-file.ts";
 import type { MovedMember } from "../runtime/members/roster.ts";
 

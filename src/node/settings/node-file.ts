@@ -1,9 +1,9 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
 import { type NodeId, nodeId } from "../../core/base/ids.ts";
 import type { Crypto } from "../../core/base/seams.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { decodeMembership, encodeMembership } from "../../core/wire/members/membership-codec.ts";

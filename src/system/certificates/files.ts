@@ -2,7 +2,7 @@ import { createPrivateKey } from "node:crypto";
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { localError, type ProgramError } from "../../core/base/program-error.ts";
-import { TextError, Utf8Converter } from "../../core/base/saved-text.ts";
+import { TextError, Utf8Converter } from "../../core/base/text/saved-text.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 import { elementAt, TAGS } from "./der.ts";
 import type { TlsPair } from "./trust.ts";

@@ -1,5 +1,5 @@
 import { usageError } from "../../core/base/program-error.ts";
-import { savedLine, TextError, Utf8Converter } from "../../core/base/saved-text.ts";
+import { savedLine, TextError, Utf8Converter } from "../../core/base/text/saved-text.ts";
 
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;

@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { localError, ProgramError, type Reason, usageError } from "../../core/base/program-error.ts";
-import { savedText, TextError } from "../../core/base/saved-text.ts";
+import { savedText, TextError } from "../../core/base/text/saved-text.ts";
 
 /** How much of one kind of input may be held in memory. */
 export interface InputKind {

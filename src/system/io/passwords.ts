@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
-import { unescapedBytes } from "../../core/base/escaped-text.ts";
+import { unescapedBytes } from "../../core/base/text/escaped-text.ts";
 import { UNMATCHED_HASH } from "../../core/base/verifier.ts";
 
 // bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
-import { savedText, TextError, withoutInvisibleEnds } from "../../core/base/saved-text.ts";
+import { savedText, TextError, withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 
 const BYTES_MAX = 1024 * 1024;
 const READ_BY_OTHERS = 0o007;

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { type ProcessStat, readStat } from "../../tools/dev/process-identity.ts";
+import { type ProcessStat, readStat } from "./process-identity.ts";
 
 /** Holds the space-separated marks of all held commands that a process descends from. */
 export const MARKS_VARIABLE = "KVD_HELD_BY";

@@ -1,5 +1,5 @@
-import { DURATION_FORMS, durationMs } from "../../core/base/duration.ts";
 import { usageError } from "../../core/base/program-error.ts";
+import { DURATION_FORMS, durationMs } from "../../core/base/text/duration.ts";
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
-import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { formatEndpoint, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 
 /** Parses `IP:PORT` or `localhost:PORT`; undefined for anything else. */
 export function listenAddress(text: string): Address | undefined {

@@ -1,6 +1,6 @@
 import { sep } from "node:path";
 import { usageError } from "../../core/base/program-error.ts";
-import { withoutInvisibleEnds } from "../../core/base/saved-text.ts";
+import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 
 /** Explains why a path is probably a mistake, before a file or directory with an odd name is created. */
 export function pathFlaw(path: string): string | undefined {

@@ -2,8 +2,8 @@ import { execFile, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
-import type { ProcessIdentity } from "./process-identity.ts";
-import { identify } from "./process-identity.ts";
+import type { ProcessIdentity } from "../../system/processes/process-identity.ts";
+import { identify } from "../../system/processes/process-identity.ts";
 
 /** The programs of the same build as this file. */
 const BIN = join(PACKAGE_ROOT, "bin");

@@ -2,9 +2,10 @@ import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync } fro
 import { join, resolve } from "node:path";
 import type { Client } from "../../client/client.ts";
 import { formatBallot, slot } from "../../core/base/ids.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { FAULT_FILES } from "../../node/daemon/fault-file.ts";
 import type { Capture } from "../../node/recorder/capture.ts";
-import { encodeCapture, readCapture } from "../../system/files/capture-file.ts";
+import { encodeCapture, readCapture } from "../../node/recorder/capture-file.ts";
 import { formatTable } from "../../system/text/table.ts";
 import { type ClusterProbe, probeCluster } from "../monitor/cluster-probe.ts";
 import { type Answered, answeredOf, doctorText } from "../monitor/findings.ts";
@@ -39,6 +40,8 @@ export interface BundleOptions {
   /** A directory on the disk to describe, which may hold recordings of faults. */
   readonly directory: string;
   readonly timeoutMs: number;
+  /** The text that a node with this status serves at `/metrics`. */
+  readonly metricsOf: (status: NodeStatus) => Promise<string>;
   /** Runs `use` with a client. Rejects if no member answers. */
   readonly withClient: <T>(use: (client: Client) => Promise<T>) => Promise<T>;
 }
@@ -70,7 +73,7 @@ export async function gatherBundle(options: BundleOptions): Promise<Bundle> {
 
 type Add = (name: string, make: () => Content | Promise<Content>) => Promise<void>;
 
-async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): Promise<void> {
+async function addCluster({ withClient, timeoutMs, metricsOf }: BundleOptions, add: Add): Promise<void> {
   const looking = withClient(async (client) => {
     const examination = await probeCluster(client, timeoutMs);
     const answered = answeredOf(examination.members);
@@ -104,12 +107,10 @@ async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): P
     (examination) => examination.members,
     () => [],
   );
-  // Loaded late, because no other kvadm command needs the gateway.
-  const { nodeMetrics } = await import("../../front/gateway/monitoring/node-metrics.ts");
   for (const { name, status } of members) {
     await add(`metrics/${name}.txt`, () => {
       if (status === undefined) throw new Error("no answer");
-      return nodeMetrics(status);
+      return metricsOf(status);
     });
   }
 }

@@ -1,4 +1,4 @@
-import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { shownPrincipals } from "../../core/kv/state.ts";
 import { formatStateHash } from "../../core/kv/state-hash.ts";
 import { oldestReaderOf } from "../../node/storage/format/schema.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { TTL_MS_MAX, TTL_MS_MIN } from "../../core/base/limits.ts";
 import { usageError } from "../../core/base/program-error.ts";
-import { withoutInvisibleEnds } from "../../core/base/saved-text.ts";
+import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { ByteLine } from "../../system/files/byte-lines.ts";
 import { lineText } from "../../system/files/byte-lines.ts";

@@ -2,7 +2,7 @@ import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../core/base/limits.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { showEtcdLeaseId } from "../../core/kv/lease-id.ts";
-import type { KeyValue } from "../../front/etcd/protocol/messages.generated.ts";
+import type { KeyValue } from "../../system/etcd-protocol/messages.generated.ts";
 import { showKey } from "../../system/text/key-text.ts";
 import { shortened } from "../../system/text/shortened.ts";
 

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { KvdError } from "../../core/base/errors.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";

@@ -1,9 +1,9 @@
 import type { Client } from "../../client/client.ts";
-import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { copyTo, type SentCopy } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";

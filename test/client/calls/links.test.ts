@@ -1,6 +1,6 @@
 import t from "tap";
 import { Links } from "../../../src/client/calls/links.ts";
-import { isLoopback } from "../../../src/client/endpoint-text.ts";
+import { isLoopback } from "../../../src/core/base/text/endpoint-text.ts";
 import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/core/transport/packets/packet.ts";
 import { FakeNode, threeNodes, World } from "../world.ts";
 

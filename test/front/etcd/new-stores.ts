@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EtcdCluster } from "../../../bench/systems/etcd-cluster.ts";
-import { GrpcClient } from "../../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { DevCluster } from "../../../src/tools/dev/cluster.ts";
 
 const START_MS_MAX = 120_000;

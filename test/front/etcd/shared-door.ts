@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import { openClient } from "../../../src/client/open.ts";
-import { GrpcClient } from "../../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { DevCluster, type DevOptions } from "../../../src/tools/dev/cluster.ts";
 
 export interface TestDoor {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { escapedText } from "../../../src/core/base/escaped-text.ts";
+import { escapedText } from "../../../src/core/base/text/escaped-text.ts";
 import { hashPassword, matchesPassword } from "../../../src/system/io/passwords.ts";
 
 t.test("a password is its bytes, whether they are UTF-8 or not", async (t) => {

@@ -1,6 +1,6 @@
 import t from "tap";
-import { parseEndpoint } from "../../../src/client/endpoint-text.ts";
 import type { Address } from "../../../src/core/base/seams.ts";
+import { parseEndpoint } from "../../../src/core/base/text/endpoint-text.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { openUdpNetwork, type UdpNetwork } from "../../../src/system/io/udp-network.ts";
 import { UdpRelay } from "../../../src/tools/dev/udp-relay.ts";

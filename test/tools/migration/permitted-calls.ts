@@ -1,8 +1,12 @@
 import { once } from "node:events";
 import { request } from "node:https";
 import { text } from "node:stream/consumers";
-import { EtcdError, isEtcdError } from "../../../src/front/etcd/protocol/errors.ts";
-import { GrpcClient, type MethodName, type RequestOf } from "../../../src/front/etcd/protocol/grpc-client.ts";
+import { EtcdError, isEtcdError } from "../../../src/system/etcd-protocol/errors.ts";
+import {
+  GrpcClient,
+  type MethodName,
+  type RequestOf,
+} from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { RANGES } from "../../front/etcd/compare/rights.ts";
 import { type Identity, ROLES } from "./random-site.ts";
 import { ALL_KEYS } from "./random-trip.ts";

@@ -1,6 +1,6 @@
-import { isEtcdError } from "../../../src/front/etcd/protocol/errors.ts";
-import type { GrpcClient } from "../../../src/front/etcd/protocol/grpc-client.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import { isEtcdError } from "../../../src/system/etcd-protocol/errors.ts";
+import type { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { settingsOfVersion } from "../../../src/tools/migration/move/verdicts.ts";
 import { RANGES } from "../../front/etcd/compare/rights.ts";
 import { HOST, Issuer } from "./issuer.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { KEY_BYTES_MAX } from "../../../src/core/base/limits.ts";
-import { EtcdError } from "../../../src/front/etcd/protocol/errors.ts";
-import type { GrpcClient } from "../../../src/front/etcd/protocol/grpc-client.ts";
-import type { Event } from "../../../src/front/etcd/protocol/messages.generated.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import { EtcdError } from "../../../src/system/etcd-protocol/errors.ts";
+import type { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
+import type { Event } from "../../../src/system/etcd-protocol/messages.generated.ts";
 import { Requests } from "../../front/etcd/compare/requests.ts";
 import type { MovingStore } from "./moving-store.ts";
 

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { outputOf } from "../../../bench/systems/processes.ts";
 import { openClient } from "../../../src/client/open.ts";
-import { GrpcClient } from "../../../src/front/etcd/protocol/grpc-client.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import { GrpcClient } from "../../../src/system/etcd-protocol/grpc-client.ts";
 import { WatchLog } from "../../front/etcd/compare/watch-log.ts";
 import type { Faults } from "../../long-check.ts";
 import { KVADM, MovingStore } from "./moving-store.ts";

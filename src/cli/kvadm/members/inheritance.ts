@@ -1,10 +1,10 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
-import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { ELECTION_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import { HISTORY_WINDOW } from "../../../node/runtime/requests/writes/compaction.ts";
 import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";

@@ -1,4 +1,4 @@
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { MemberRole } from "../../../core/paxos/membership/membership.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { formatTable } from "../../../system/text/table.ts";

@@ -1,5 +1,5 @@
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { toHex } from "../../../core/base/bytes.ts";
+import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Scope } from "../../../core/kv/shards/shard.ts";
 import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";

@@ -1,5 +1,4 @@
 import type { Options } from "yargs";
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { parseRequestId } from "../../../client/arguments/request-id.ts";
 import type {
   ChangeOptions,
@@ -11,11 +10,11 @@ import type {
   WriteOptions,
 } from "../../../client/options.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
-import { EMPTY_BYTES, prefixEnd } from "../../../core/base/bytes.ts";
-import { choiceOf } from "../../../core/base/choice.ts";
+import { EMPTY_BYTES, keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
 import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { type InputKind, readBytes, readInput } from "../../../system/files/text-file.ts";

@@ -1,8 +1,8 @@
 import type { TxnCompare, TxnDo, TxnRequest, TxnTest } from "../../../client/arguments/txn.ts";
 import type { IntervalOptions, LifetimeOptions } from "../../../client/options.ts";
-import { durationMs } from "../../../core/base/duration.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, TXN_DEPTH_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { durationMs } from "../../../core/base/text/duration.ts";
 import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";

@@ -1,8 +1,8 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, PastPoint, Revisions } from "../../../client/options.ts";
 import { formatRevisions, parsePoint } from "../../../client/past/revisions.ts";
-import { MOMENT_FORMS } from "../../../core/base/moment.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import { momentOption, timeText } from "../../shared/syntax/moment-option.ts";

@@ -1,5 +1,5 @@
-import { durationMs } from "../../../core/base/duration.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { durationMs } from "../../../core/base/text/duration.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { showKey } from "../../../system/text/key-text.ts";

@@ -1,7 +1,7 @@
 import { createInterface, type Interface, type Key } from "node:readline";
-import { choiceOf } from "../../../core/base/choice.ts";
 import { usageError } from "../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
+import { yesOrNo } from "../../../core/base/text/yes-no.ts";
 import { Arguments } from "../../shared/program/command.ts";
 import { reportError } from "../../shared/program/error-report.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";

@@ -1,8 +1,8 @@
 import type { Diff } from "../../../client/past/diff.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
-import { MOMENT_FORMS } from "../../../core/base/moment.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";

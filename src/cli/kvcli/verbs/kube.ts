@@ -1,5 +1,5 @@
 import type { Options, PositionalOptions } from "yargs";
-import { MOMENT_FORMS } from "../../../core/base/moment.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
 import type { Command } from "../../shared/program/command.ts";
 import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { AT_OPTION } from "../../shared/syntax/moment-option.ts";

@@ -1,5 +1,5 @@
 import { usageError } from "../../../core/base/program-error.ts";
-import { YES_NO_FORMS, yesOrNo } from "../../../core/base/yes-no.ts";
+import { YES_NO_FORMS, yesOrNo } from "../../../core/base/text/yes-no.ts";
 import type { CommandTree } from "./command.ts";
 import { calledBy } from "./command.ts";
 

@@ -1,5 +1,5 @@
-import { choiceOf } from "../../../core/base/choice.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
 import { columnsOf, formatTable } from "../../../system/text/table.ts";
 import { wrapped } from "../terminal/physical-lines.ts";
 import type { Terminal } from "../terminal/terminal.ts";

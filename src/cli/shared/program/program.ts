@@ -1,6 +1,6 @@
 import type { Argv, Options } from "yargs";
-import { choiceOf } from "../../../core/base/choice.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
 import { VERSION } from "../../../core/base/version.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { completionCommand } from "../words/completion-verb.ts";

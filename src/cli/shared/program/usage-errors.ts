@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { Argv } from "yargs";
-import { nearestName } from "../../../core/base/nearest.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { nearestName } from "../../../core/base/text/nearest.ts";
 import { type Command, type CommandTree, calledBy, commandOf, nameOf, namesOf } from "./command.ts";
 import { adviceFor, meantBy } from "./foreign-verbs.ts";
 

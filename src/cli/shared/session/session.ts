@@ -1,13 +1,13 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
-import { DEFAULT_PORT } from "../../../client/endpoint-text.ts";
 import { openClient } from "../../../client/open.ts";
 import type { ClientOptions, RequestOptions } from "../../../client/options.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { DEFAULT_PORT } from "../../../core/base/text/endpoint-text.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";

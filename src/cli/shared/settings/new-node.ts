@@ -1,8 +1,8 @@
 import type { Options } from "yargs";
-import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { localError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { NodeKeys } from "../../../node/runtime/access/node-keys.ts";
 import type { ClusterPlan } from "../../../node/settings/cluster-file.ts";
 import { parseClusterFile, planCluster } from "../../../node/settings/cluster-file.ts";

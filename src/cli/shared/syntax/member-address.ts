@@ -1,8 +1,8 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
-import { formatEndpoint, isLoopback, parseEndpoint } from "../../../client/endpoint-text.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { formatEndpoint, isLoopback, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import type { Run } from "../program/command.ts";
 

@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
-import { MOMENT_FORMS, momentOf } from "../../../core/base/moment.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { MOMENT_FORMS, momentOf } from "../../../core/base/text/moment.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Run } from "../program/command.ts";
 import { print } from "../program/output.ts";

@@ -1,5 +1,5 @@
 import { ProgramError } from "../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../core/base/yes-no.ts";
+import { yesOrNo } from "../../../core/base/text/yes-no.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Rejects unless the user answers yes. */

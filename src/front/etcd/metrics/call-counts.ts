@@ -1,8 +1,8 @@
 import { Durations } from "../../../core/base/time-buckets.ts";
+import { GRPC_CODES, type GrpcCode } from "../../../system/etcd-protocol/errors.ts";
+import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import { histogram, type Labels, type Metric, scalar } from "../../gateway/monitoring/exposition.ts";
-import { GRPC_CODES, type GrpcCode } from "../protocol/errors.ts";
-import { METHODS } from "../protocol/messages.generated.ts";
-import type { Method } from "../protocol/schema.ts";
 
 const GRPC_TYPES = { none: "unary", responses: "server_stream", both: "bidi_stream" };
 /** These wait on purpose, so their durations would only raise the alert for slow calls. */

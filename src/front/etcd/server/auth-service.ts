@@ -7,11 +7,17 @@ import type { AccessChange } from "../../../core/kv/access/access-change.ts";
 import { isUnrestricted, ROOT } from "../../../core/kv/access/principal.ts";
 import type { ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import { isTrusted } from "../../../core/kv/access/rights.ts";
+import {
+  exactInterval,
+  grantOf,
+  hasKeys,
+  permissionOf,
+  rolesOf,
+} from "../../../system/etcd-protocol/auth-store.ts";
+import { EtcdError, etcdError, invalid, type KnownError } from "../../../system/etcd-protocol/errors.ts";
+import type { HeaderResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { hashPassword, passwordProblem } from "../../../system/io/passwords.ts";
-import { EtcdError, etcdError, invalid, type KnownError } from "../protocol/errors.ts";
-import type { HeaderResponse } from "../protocol/messages.generated.ts";
-import type { DoorCall, Service } from "../protocol/service.ts";
-import { exactInterval, grantOf, hasKeys, permissionOf, rolesOf } from "../services/auth-store.ts";
+import type { DoorCall, Service } from "../services/service.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
 

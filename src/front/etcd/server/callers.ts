@@ -5,6 +5,8 @@ import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
+import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { matchesPassword } from "../../../system/io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import {
@@ -20,9 +22,8 @@ import {
   CONFIRM_MS,
   isGood,
 } from "../../gateway/access/authenticator.ts";
-import { EtcdError, etcdError, invalid, isEtcdError } from "../protocol/errors.ts";
-import type { Door } from "../protocol/service.ts";
-import type { LocalNode, NodeView } from "./local-node.ts";
+import type { Door } from "../services/service.ts";
+import type { LocalNode } from "./local-node.ts";
 import { loginOf, loginToken } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
 

@@ -1,12 +1,16 @@
 import type { Intake } from "../../../core/admission/intake.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
+import type { Fields } from "../../../system/etcd-protocol/codec.ts";
+import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
+import type {
+  AlarmRequest,
+  RangeRequest,
+  TxnRequest,
+} from "../../../system/etcd-protocol/messages.generated.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
-import type { Fields } from "../protocol/codec.ts";
-import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../protocol/errors.ts";
-import type { AlarmRequest, RangeRequest, TxnRequest } from "../protocol/messages.generated.ts";
-import type { DoorCall, Services } from "../protocol/service.ts";
 import { isSerializable } from "../services/serializable-txn.ts";
+import type { DoorCall, Services } from "../services/service.ts";
 import type { Callers } from "./callers.ts";
 import type { HttpExchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";

@@ -1,7 +1,7 @@
 import type { Readable, Writable } from "node:stream";
-import type { Fields, MessageName, Parts } from "../protocol/codec.ts";
-import type { EtcdError } from "../protocol/errors.ts";
-import type { Method } from "../protocol/schema.ts";
+import type { Fields, MessageName, Parts } from "../../../system/etcd-protocol/codec.ts";
+import type { EtcdError } from "../../../system/etcd-protocol/errors.ts";
+import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 
 /** Turns the bytes of a call into requests. Its methods throw an `EtcdError`. */

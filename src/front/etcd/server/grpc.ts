@@ -4,11 +4,17 @@ import {
   type OutgoingHttpHeaders,
   type ServerHttp2Stream,
 } from "node:http2";
-import { decode, encodeParts, type Fields, type MessageName, type Parts } from "../protocol/codec.ts";
-import { EtcdError, GRPC_CODES } from "../protocol/errors.ts";
-import { FrameReader } from "../protocol/frames.ts";
-import { METHODS } from "../protocol/messages.generated.ts";
-import type { Method } from "../protocol/schema.ts";
+import {
+  decode,
+  encodeParts,
+  type Fields,
+  type MessageName,
+  type Parts,
+} from "../../../system/etcd-protocol/codec.ts";
+import { EtcdError, GRPC_CODES } from "../../../system/etcd-protocol/errors.ts";
+import { FrameReader } from "../../../system/etcd-protocol/frames.ts";
+import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
 import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";

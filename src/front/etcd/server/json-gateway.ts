@@ -2,12 +2,23 @@ import { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } from "no
 import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
+import {
+  emptyMessage,
+  type Fields,
+  type MessageName,
+  type Parts,
+} from "../../../system/etcd-protocol/codec.ts";
+import {
+  EtcdError,
+  etcdError,
+  GRPC_CODES,
+  type GrpcCode,
+  invalid,
+} from "../../../system/etcd-protocol/errors.ts";
+import { fromJson, parseExactly, toJson } from "../../../system/etcd-protocol/json-codec.ts";
+import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import { EXPOSITION_TYPE } from "../../gateway/monitoring/exposition.ts";
-import { emptyMessage, type Fields, type MessageName, type Parts } from "../protocol/codec.ts";
-import { EtcdError, etcdError, GRPC_CODES, type GrpcCode, invalid } from "../protocol/errors.ts";
-import { fromJson, parseExactly, toJson } from "../protocol/json-codec.ts";
-import { METHODS } from "../protocol/messages.generated.ts";
-import type { Method } from "../protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
 import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";

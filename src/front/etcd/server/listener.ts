@@ -14,10 +14,10 @@ import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } 
 import { type Intake, LISTEN_BACKLOG } from "../../../core/admission/intake.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
-import { EtcdError } from "../protocol/errors.ts";
-import type { Door } from "../protocol/service.ts";
+import type { Door } from "../services/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";

@@ -1,37 +1,11 @@
 import type { Clock } from "../../../core/base/seams.ts";
 import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
-import {
-  Principals,
-  type ReadonlyPrincipals,
-  type StoredPrincipal,
-} from "../../../core/kv/access/principals.ts";
+import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import type { ResponseHeader } from "../protocol/messages.generated.ts";
+import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
 import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
-
-export interface DoorMember {
-  readonly id: number;
-  readonly name: string;
-  /** Its UDP address, `HOST:PORT`. */
-  readonly endpoint: string;
-  readonly isLearner: boolean;
-  /** The URL of its door. Undefined if it has none, or has never been up. */
-  readonly url: string | undefined;
-}
-
-/** What a node tells its front. */
-export interface NodeView {
-  readonly status: NodeStatus;
-  readonly members: readonly DoorMember[];
-  /** Whether it would refuse a write for lack of space. */
-  readonly isFull: boolean;
-  /** Undefined if they are the same as in the previous view. */
-  readonly principals: readonly StoredPrincipal[] | undefined;
-  /** From `loginKeysOf`. */
-  readonly loginKeys: readonly Uint8Array[];
-  readonly principalsAgeMs: number | undefined;
-}
 
 /** The front's knowledge of the node that started it. */
 export class LocalNode {

@@ -7,11 +7,6 @@ import type { Login } from "../../gateway/access/access.ts";
 
 const TOKEN = /^kvd~([\w-]{1,86})~([\w-]{43})$/;
 
-/** The keys for tokens, the one in force first. In a plain cluster, tokens rest on the stored secrets alone. */
-export function loginKeysOf(clusterKeys: readonly Uint8Array[] = [new Uint8Array(0)]): readonly Uint8Array[] {
-  return clusterKeys.map((key) => createHmac("sha256", key).update("kvd login token 1").digest());
-}
-
 export function loginToken(id: string, verifier: Uint8Array, key: Uint8Array): string {
   return `kvd~${Buffer.from(id).toString("base64url")}~${macOf(id, verifier, key)}`;
 }

@@ -1,10 +1,11 @@
 import type { Address } from "../../../core/base/seams.ts";
 import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import { EtcdError, etcdError } from "../protocol/errors.ts";
-import type { DoorCall, Service } from "../protocol/service.ts";
+import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { hashKeys } from "../services/hash.ts";
-import { hasLeader, isLearner, type LocalNode, type NodeView } from "./local-node.ts";
+import type { DoorCall, Service } from "../services/service.ts";
+import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
   return {

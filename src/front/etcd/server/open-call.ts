@@ -5,11 +5,11 @@ import type { Intake, WorkKind } from "../../../core/admission/intake.ts";
 import type { Upload } from "../../../core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock } from "../../../core/base/seams.ts";
+import { type Fields, lengthOf, type Parts } from "../../../system/etcd-protocol/codec.ts";
+import { EtcdError, etcdError, type GrpcCode, invalid } from "../../../system/etcd-protocol/errors.ts";
+import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
-import { type Fields, lengthOf, type Parts } from "../protocol/codec.ts";
-import { EtcdError, etcdError, type GrpcCode, invalid } from "../protocol/errors.ts";
-import type { ResponseHeader } from "../protocol/messages.generated.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import type { DoorCall } from "../services/service.ts";
 import type { DoorCaller } from "./callers.ts";
 import type { HttpExchange, RequestReader } from "./exchange.ts";
 import {

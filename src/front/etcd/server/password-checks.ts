@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from "node:crypto";
 import type { Clock } from "../../../core/base/seams.ts";
-import { EtcdError, etcdError } from "../protocol/errors.ts";
+import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 
 /** An address may try this many wrong passwords for one user. From then on it gets one attempt per FAILURE_MS. */
 const FAILURES_MAX = 10;

@@ -1,7 +1,7 @@
-import type { Door, Services } from "../protocol/service.ts";
 import { electionService } from "../services/election-service.ts";
 import { leaseService } from "../services/lease-service.ts";
 import { lockService } from "../services/lock-service.ts";
+import type { Door, Services } from "../services/service.ts";
 import { watchService } from "../services/watch-service.ts";
 import { authService } from "./auth-service.ts";
 import type { Callers } from "./callers.ts";

@@ -1,4 +1,4 @@
-import { EtcdError } from "../protocol/errors.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 
 /** The gRPC and JSON paths of etcd's methods that change members. */
 const MEMBER_CHANGES = /Cluster\/Member|\/cluster\/member\//;

@@ -2,11 +2,11 @@ import type { TxnDo } from "../../../client/arguments/txn.ts";
 import { throughOutages } from "../../../client/calls/outages.ts";
 import type { TxnReply } from "../../../client/replies.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { EtcdError, etcdError } from "../protocol/errors.ts";
-import type { LeaderKey } from "../protocol/messages.generated.ts";
-import type { Door, DoorCall, Service } from "../protocol/service.ts";
-import { keyValueOf } from "./key-value.ts";
+import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
+import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated.ts";
 import { Queue } from "./queue.ts";
+import type { Door, DoorCall, Service } from "./service.ts";
 
 /** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
 export function electionService(door: Door): Service<"Election"> {

@@ -1,6 +1,6 @@
 import type { ReadLevel } from "../../../client/options.ts";
-import { type EtcdError, etcdError } from "../protocol/errors.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import { type EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
+import type { DoorCall } from "./service.ts";
 
 /** The revisions that a caller of the door may read, both included. */
 export interface Readable {

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { encode } from "../protocol/codec.ts";
-import type { HashKVResponse } from "../protocol/messages.generated.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import { encode } from "../../../system/etcd-protocol/codec.ts";
+import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type { HashKVResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { readable, revisionError } from "./floor.ts";
-import { keyValueOf } from "./key-value.ts";
+import type { DoorCall } from "./service.ts";
 import { View } from "./view.ts";
 
 /**

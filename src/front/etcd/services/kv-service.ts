@@ -1,5 +1,6 @@
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
-import { etcdError, isEtcdError } from "../protocol/errors.ts";
+import { etcdError, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { boundsOf, intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
 import type {
   CompactionRequest,
   CompactionResponse,
@@ -8,16 +9,15 @@ import type {
   PutRequest,
   PutResponse,
   RequestOp,
-} from "../protocol/messages.generated.ts";
-import type { Sparse } from "../protocol/schema.ts";
-import type { DoorCall, Service } from "../protocol/service.ts";
-import { boundsOf, intervalOf, isOneKey } from "./intervals.ts";
+} from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { ListCounts } from "./list-counts.ts";
 import { checkAccess, checkPermitted } from "./permissions.ts";
 import { range } from "./range.ts";
 import { rangeParts } from "./range-stream.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
 import { isSerializable, serializableTxn } from "./serializable-txn.ts";
+import type { DoorCall, Service } from "./service.ts";
 import { txn } from "./txn.ts";
 
 /** etcd's service KV. It refuses a transaction with more operations than this. */

@@ -5,7 +5,8 @@ import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
 import { leaseOwner } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
-import { etcdError } from "../protocol/errors.ts";
+import { etcdError } from "../../../system/etcd-protocol/errors.ts";
+import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -17,11 +18,10 @@ import type {
   LeaseStatus,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
-} from "../protocol/messages.generated.ts";
-import type { Sparse } from "../protocol/schema.ts";
-import type { Door, DoorCall, Service } from "../protocol/service.ts";
+} from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable } from "./floor.ts";
-import { randomLeaseId } from "./key-value.ts";
+import type { Door, DoorCall, Service } from "./service.ts";
 
 /** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
 const TTL_SECONDS_MIN = 2;

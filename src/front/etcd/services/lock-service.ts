@@ -1,6 +1,6 @@
-import { etcdError } from "../protocol/errors.ts";
-import type { Door, Service } from "../protocol/service.ts";
+import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { Queue } from "./queue.ts";
+import type { Door, Service } from "./service.ts";
 
 export function lockService(door: Door): Service<"Lock"> {
   return {

@@ -1,9 +1,9 @@
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
 import { isUnrestricted } from "../../../core/kv/access/principal.ts";
 import { keyRefusal, type Rights } from "../../../core/kv/access/rights.ts";
-import { etcdError } from "../protocol/errors.ts";
-import type { TxnRequest } from "../protocol/messages.generated.ts";
-import { intervalOf, type KeyRange } from "./intervals.ts";
+import { etcdError } from "../../../system/etcd-protocol/errors.ts";
+import { intervalOf, type KeyRange } from "../../../system/etcd-protocol/intervals.ts";
+import type { TxnRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
 /**
  * The store checks each request too. But the door reads previous values and old revisions after a transaction has

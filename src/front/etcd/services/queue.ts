@@ -1,14 +1,14 @@
-import { bytesOf, keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import { throughOutages } from "../../../client/calls/outages.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { KeyChange } from "../../../client/replies.ts";
-import { concatBytes, equalBytes } from "../../../core/base/bytes.ts";
+import { concatBytes, equalBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
-import { EtcdError } from "../protocol/errors.ts";
-import type { Door, DoorCall } from "../protocol/service.ts";
-import { randomLeaseId } from "./key-value.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
+import type { Door, DoorCall } from "./service.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
 const DEFAULT_TTL_MS = 60_000;

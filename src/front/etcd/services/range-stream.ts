@@ -1,13 +1,17 @@
-import { EtcdError } from "../protocol/errors.ts";
-import type { KeyValue, RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
-import type { Sparse } from "../protocol/schema.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
+import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type {
+  KeyValue,
+  RangeRequest,
+  RangeResponse,
+} from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable, revisionError } from "./floor.ts";
-import { intervalOf, isOneKey } from "./intervals.ts";
-import { keyValueOf } from "./key-value.ts";
 import type { ListCounts } from "./list-counts.ts";
 import { range } from "./range.ts";
 import { isFiltered, isInKeyOrder } from "./selection.ts";
+import type { DoorCall } from "./service.ts";
 import { View } from "./view.ts";
 
 /** Many clients take messages of 4 MiB at most. */

@@ -1,15 +1,15 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { present } from "../../../core/base/assert.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import type { Encoded } from "../protocol/codec.ts";
-import type { RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import type { Encoded } from "../../../system/etcd-protocol/codec.ts";
+import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
+import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type { RangeRequest, RangeResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { readable, revisionError } from "./floor.ts";
-import { intervalOf, isOneKey } from "./intervals.ts";
-import { keyValueOf } from "./key-value.ts";
 import type { ListCounts, Remainder } from "./list-counts.ts";
 import { holdPage, isFiltered, isInKeyOrder, select } from "./selection.ts";
+import type { DoorCall } from "./service.ts";
 import { View } from "./view.ts";
 
 /** Answers a Range. The header has the store's revision, also when an earlier one is read. */

@@ -1,9 +1,9 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import { TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { etcdError } from "../protocol/errors.ts";
-import type { PutRequest, RequestOp, TxnRequest } from "../protocol/messages.generated.ts";
-import { intervalOf, overlap } from "./intervals.ts";
+import { etcdError } from "../../../system/etcd-protocol/errors.ts";
+import { intervalOf, overlap } from "../../../system/etcd-protocol/intervals.ts";
+import type { PutRequest, RequestOp, TxnRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
 // These checks need no store. They come in etcd's order, so that a request with two faults gets the same error.
 

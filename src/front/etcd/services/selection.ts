@@ -1,8 +1,12 @@
 import { compareBytes, EMPTY_BYTES, ownedBytes } from "../../../core/base/bytes.ts";
-import { EtcdError } from "../protocol/errors.ts";
-import type { KeyValue, RangeRequest, RangeResponse } from "../protocol/messages.generated.ts";
-import type { DoorCall } from "../protocol/service.ts";
-import { keyValueOf } from "./key-value.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type {
+  KeyValue,
+  RangeRequest,
+  RangeResponse,
+} from "../../../system/etcd-protocol/messages.generated.ts";
+import type { DoorCall } from "./service.ts";
 import type { View } from "./view.ts";
 
 const MIB = 2 ** 20;

@@ -1,12 +1,17 @@
 import { compareBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { related } from "../../../core/kv/operations/txn/compare.ts";
-import type { Compare, KeyValue, TxnRequest, TxnResponse } from "../protocol/messages.generated.ts";
-import type { Sparse } from "../protocol/schema.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import { intervalOf, type KeyRange } from "../../../system/etcd-protocol/intervals.ts";
+import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type {
+  Compare,
+  KeyValue,
+  TxnRequest,
+  TxnResponse,
+} from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable, revisionError } from "./floor.ts";
-import { intervalOf, type KeyRange } from "./intervals.ts";
-import { keyValueOf } from "./key-value.ts";
 import { select } from "./selection.ts";
+import type { DoorCall } from "./service.ts";
 import { RELATIONS } from "./txn-request.ts";
 import { View } from "./view.ts";
 

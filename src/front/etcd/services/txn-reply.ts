@@ -2,18 +2,18 @@ import type { TxnAnswer } from "../../../client/replies.ts";
 import { assert, present } from "../../../core/base/assert.ts";
 import { compareBytes } from "../../../core/base/bytes.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { intervalOf, isBelow, overlap } from "../../../system/etcd-protocol/intervals.ts";
 import type {
   KeyValue,
   RequestOp,
   ResponseOp,
   TxnRequest,
   TxnResponse,
-} from "../protocol/messages.generated.ts";
-import type { Sparse } from "../protocol/schema.ts";
-import type { DoorCall } from "../protocol/service.ts";
-import { intervalOf, isBelow, overlap } from "./intervals.ts";
+} from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { writeOf } from "./request-checks.ts";
 import { firstKeys, select } from "./selection.ts";
+import type { DoorCall } from "./service.ts";
 import { type Part, View } from "./view.ts";
 
 /** What the store says about a transaction, or about a nested one. */

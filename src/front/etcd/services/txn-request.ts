@@ -6,8 +6,13 @@ import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { related } from "../../../core/kv/operations/txn/compare.ts";
-import type { Compare, PutRequest, RequestOp, TxnRequest } from "../protocol/messages.generated.ts";
-import { boundsOf, intervalOf, isOneKey, overlap } from "./intervals.ts";
+import { boundsOf, intervalOf, isOneKey, overlap } from "../../../system/etcd-protocol/intervals.ts";
+import type {
+  Compare,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from "../../../system/etcd-protocol/messages.generated.ts";
 import { writeOf } from "./request-checks.ts";
 
 export const RELATIONS: Record<Compare["result"], Relation> = {

@@ -1,10 +1,10 @@
 import type { TxnRequest as StoreTxn } from "../../../client/arguments/txn.ts";
 import { hasCode } from "../../../core/base/errors.ts";
-import { etcdError } from "../protocol/errors.ts";
-import type { TxnRequest, TxnResponse } from "../protocol/messages.generated.ts";
-import type { Sparse } from "../protocol/schema.ts";
-import type { DoorCall } from "../protocol/service.ts";
+import { etcdError } from "../../../system/etcd-protocol/errors.ts";
+import type { TxnRequest, TxnResponse } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable, revisionError } from "./floor.ts";
+import type { DoorCall } from "./service.ts";
 import { stepsOf, TxnReply, type TxnResult } from "./txn-reply.ts";
 import { operationsOf, storeTxn } from "./txn-request.ts";
 

@@ -1,10 +1,10 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import type { ReadLevel } from "../../../client/options.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
-import type { DoorCall } from "../protocol/service.ts";
-import { boundsOf } from "./intervals.ts";
+import { boundsOf } from "../../../system/etcd-protocol/intervals.ts";
+import type { DoorCall } from "./service.ts";
 
 /** An interval as it was after `revision`. Without one it is read at the revision of its first page. */
 export interface Part extends KeyInterval {

@@ -1,4 +1,4 @@
-import type { Door, Service } from "../protocol/service.ts";
+import type { Door, Service } from "./service.ts";
 import { Feeds } from "./watch/feeds.ts";
 import { checkedRequests } from "./watch/requests.ts";
 import { type WatchLimits, WatchStream } from "./watch/stream.ts";

@@ -1,5 +1,5 @@
 import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
-import { savedPieces, TextError, withoutInvisibleEnds } from "../../../core/base/saved-text.ts";
+import { savedPieces, TextError, withoutInvisibleEnds } from "../../../core/base/text/saved-text.ts";
 import { type Json, jsonOf } from "../../../core/kv/arguments/json-text.ts";
 import { type JsonGuard, JsonTokens } from "../../../core/kv/arguments/json-tokens.ts";
 import { badRequest, HttpError } from "./http-error.ts";

@@ -1,5 +1,5 @@
 import Negotiator from "negotiator";
-import { nearestName } from "../../../core/base/nearest.ts";
+import { nearestName } from "../../../core/base/text/nearest.ts";
 import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
 import type { LeaseIds } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";

@@ -1,7 +1,6 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import type { LifetimeOptions } from "../../../client/options.ts";
 import type { RangePage } from "../../../client/replies.ts";
-import { prefixEnd } from "../../../core/base/bytes.ts";
+import { keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";

@@ -1,8 +1,8 @@
-import { choiceOf } from "../../../core/base/choice.ts";
-import { DURATION_FORMS, durationMs } from "../../../core/base/duration.ts";
-import { MOMENT_FORMS, momentOf } from "../../../core/base/moment.ts";
-import { nearestName } from "../../../core/base/nearest.ts";
-import { YES_NO_FORMS, yesOrNo } from "../../../core/base/yes-no.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
+import { DURATION_FORMS, durationMs } from "../../../core/base/text/duration.ts";
+import { MOMENT_FORMS, momentOf } from "../../../core/base/text/moment.ts";
+import { nearestName } from "../../../core/base/text/nearest.ts";
+import { YES_NO_FORMS, yesOrNo } from "../../../core/base/text/yes-no.ts";
 import { type LeaseIds, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
 import { base64Octets, percentDecoded, utf8Text } from "./octets.ts";

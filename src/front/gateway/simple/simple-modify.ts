@@ -1,8 +1,8 @@
 import type { Modification } from "../../../client/arguments/operations.ts";
 import { withStoredValue } from "../../../client/stored-value.ts";
-import { choiceOf } from "../../../core/base/choice.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
 import { json, REPLAYED } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, KEY, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";

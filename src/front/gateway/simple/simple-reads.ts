@@ -1,6 +1,6 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import type { RangeOptions } from "../../../client/options.ts";
 import type { RangePage } from "../../../client/replies.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import { headersOf, json } from "../http/answer.ts";
 import { KEY, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { notFound } from "../http/http-error.ts";

@@ -1,7 +1,7 @@
 import type { IntervalOptions, PastPoint } from "../../../client/options.ts";
 import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
-import { MOMENT_FORMS } from "../../../core/base/moment.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";

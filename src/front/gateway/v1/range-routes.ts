@@ -1,6 +1,6 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import type { CountOptions, RangeOptions } from "../../../client/options.ts";
 import type { RangePage } from "../../../client/replies.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { headersOf, json } from "../http/answer.ts";
 import {

@@ -9,8 +9,8 @@ import {
 import type { IntervalOptions, LifetimeOptions } from "../../../client/options.ts";
 import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
-import { choiceOf } from "../../../core/base/choice.ts";
 import { TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
+import { choiceOf } from "../../../core/base/text/choice.ts";
 import type { Json } from "../../../core/kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { choiceAccess } from "../../../core/kv/operations/txn/txn-steps.ts";

@@ -1,6 +1,6 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import type { KvdError } from "../../../core/base/errors.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";

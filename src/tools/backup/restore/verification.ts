@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { DEFAULT_PORT } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
+import { DEFAULT_PORT } from "../../../core/base/text/endpoint-text.ts";
 import { planCluster } from "../../../node/settings/cluster-file.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";

@@ -1,11 +1,11 @@
 import type { Client } from "../../../client/client.ts";
-import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { HOME_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { decodeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";

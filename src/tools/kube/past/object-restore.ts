@@ -1,10 +1,10 @@
-import { bytesOf, keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { RestoreOptions } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import type { RestoreStep } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
-import { compareBytes } from "../../../core/base/bytes.ts";
+import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { hinted } from "../../../core/base/program-error.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { shownKey } from "../../../core/kv/key-text.ts";

@@ -4,7 +4,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, reasonOf } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
-import type { KeyValue } from "../../../front/etcd/protocol/messages.generated.ts";
+import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import { Census } from "../census.ts";
 import type { EtcdSource } from "./source.ts";

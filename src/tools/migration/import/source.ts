@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
 import { connect } from "node:tls";
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
 import { present } from "../../../core/base/assert.ts";
+import { keyAfter } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { type Hint, hinted, ProgramError } from "../../../core/base/program-error.ts";
-import { EtcdError, isEtcdError } from "../../../front/etcd/protocol/errors.ts";
+import { EtcdError, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import {
   GrpcClient,
   type GrpcOptions,
@@ -12,8 +12,8 @@ import {
   type MethodName,
   type RequestOf,
   type ResponseOf,
-} from "../../../front/etcd/protocol/grpc-client.ts";
-import type { KeyValue } from "../../../front/etcd/protocol/messages.generated.ts";
+} from "../../../system/etcd-protocol/grpc-client.ts";
+import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 
 /** etcd limits a page only by its number of keys. That number adapts, so that a page has about this many bytes. */
 const PAGE_BYTES = 4 * 2 ** 20;

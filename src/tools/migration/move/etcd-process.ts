@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { endianness, uptime } from "node:os";
 import { basename, join, relative, resolve } from "node:path";
-import { parseEndpoint } from "../../../client/endpoint-text.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import { identify, type ProcessIdentity } from "../../dev/process-identity.ts";
+import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import { identify, type ProcessIdentity } from "../../../system/processes/process-identity.ts";
 import { type Configuration, Reading, type Remark } from "./etcd-flags.ts";
 import { databasePath, isStopped, type LogOwner, lastStartOf, ownerOfSegment } from "./member-file.ts";
 import type { Setup } from "./member-setup.ts";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { GrpcOptions } from "../../../front/etcd/protocol/grpc-client.ts";
+import type { GrpcOptions } from "../../../system/etcd-protocol/grpc-client.ts";
 import { certificatesIn } from "../../../system/io/certificates.ts";
 import { type EtcdAccess, EtcdSource } from "../import/source.ts";
 import type { EtcdFlags } from "./etcd-flags.ts";

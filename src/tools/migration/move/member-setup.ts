@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { resolve } from "node:path";
-import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import type { Member } from "../../../front/etcd/protocol/messages.generated.ts";
+import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
+import type { Member } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { EtcdFlags } from "./etcd-flags.ts";
 import type { PlannedMember } from "./plan-file.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, type Verdict } from "./verdicts.ts";

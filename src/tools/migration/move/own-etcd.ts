@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
-import { stateOf } from "../../dev/process-identity.ts";
+import { stateOf } from "../../../system/processes/process-identity.ts";
 import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, type Observed, observe, processOfMember } from "./etcd-process.ts";
 import { type EtcdRecord, readRecord } from "./etcd-record.ts";

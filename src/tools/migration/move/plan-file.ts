@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { z } from "zod";
-import { parseEndpoint } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { planCluster } from "../../../node/settings/cluster-file.ts";
 import { newClusterSecrets, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import {

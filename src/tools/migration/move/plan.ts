@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
-import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
 import { present } from "../../../core/base/assert.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import type { Member } from "../../../front/etcd/protocol/messages.generated.ts";
+import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import { freeId } from "../../../node/settings/cluster-secrets.ts";
+import type { Member } from "../../../system/etcd-protocol/messages.generated.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { receiveEtcdFile } from "../snapshot/etcd-file.ts";
 import { readEtcdStore } from "../snapshot/etcd-store.ts";

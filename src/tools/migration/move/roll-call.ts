@@ -2,9 +2,9 @@ import { createHmac } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
-import { isLoopback } from "../../../client/endpoint-text.ts";
 import { localError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { endpointOf, type Plan, type PlannedMember } from "./plan-file.ts";
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { basename, dirname, join, resolve } from "node:path";
 import { hinted, localError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
-import { type ProcessIdentity, signalProcess, stateOf } from "../../dev/process-identity.ts";
+import { type ProcessIdentity, signalProcess, stateOf } from "../../../system/processes/process-identity.ts";
 import { startDaemon } from "../../dev/programs.ts";
 
 /** As in the package's script first-start. */

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { readStat } from "../../dev/process-identity.ts";
+import { readStat } from "../../../system/processes/process-identity.ts";
 import { execute } from "./services.ts";
 
 export const USUAL_UNIT = "etcd.service";

@@ -1,14 +1,14 @@
 import { isIP } from "node:net";
-import { formatEndpoint, isLoopback } from "../../../client/endpoint-text.ts";
-import { durationMs } from "../../../core/base/duration.ts";
 import {
   ELECTION_TIMEOUT_MS,
   TTL_MS_MAX,
   TXN_OPERATIONS_MAX,
   VALUE_BYTES_MAX,
 } from "../../../core/base/limits.ts";
-import { nearestName } from "../../../core/base/nearest.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { durationMs } from "../../../core/base/text/duration.ts";
+import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
+import { nearestName } from "../../../core/base/text/nearest.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import type { Configuration, EtcdFlags } from "./etcd-flags.ts";

@@ -1,7 +1,7 @@
 import { compareBytes } from "../../../core/base/bytes.ts";
 import { UNMATCHED_HASH } from "../../../core/base/verifier.ts";
-import { encode } from "../../../front/etcd/protocol/codec.ts";
-import type { AuthStore } from "../../../front/etcd/services/auth-store.ts";
+import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
+import { encode } from "../../../system/etcd-protocol/codec.ts";
 import type { BoltReader } from "../bolt/bolt-reader.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { bigEndian, decodeRow } from "./buckets.ts";

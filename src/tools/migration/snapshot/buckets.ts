@@ -1,7 +1,7 @@
-import { decode, type MessageName } from "../../../front/etcd/protocol/codec.ts";
-import { EtcdError } from "../../../front/etcd/protocol/errors.ts";
-import type { Messages } from "../../../front/etcd/protocol/messages.generated.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { decode, type MessageName } from "../../../system/etcd-protocol/codec.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
+import type { Messages } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { FoundRow } from "../bolt/bolt-reader.ts";
 
 // The rows of etcd's buckets. The README lists the buckets.

@@ -1,8 +1,8 @@
 import type { Job } from "../../../core/base/job.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
-import type { KeyValue } from "../../../front/etcd/protocol/messages.generated.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
+import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { FoundRow, ReadableFile } from "../bolt/bolt-reader.ts";
 import { sizeProblem } from "../census.ts";
 import { decodeRow, readRevisionKey } from "./buckets.ts";

@@ -18,10 +18,10 @@ import {
   type StateRow,
 } from "../../../core/kv/state.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
-import type { KeyValue } from "../../../front/etcd/protocol/messages.generated.ts";
 import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../node/storage/format/state-operation.ts";
 import type { FoundingState } from "../../../node/storage/state/founding-state.ts";
+import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { sizeProblem } from "../census.ts";
 import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
 import { type EtcdStore, founderConflict } from "./etcd-store.ts";

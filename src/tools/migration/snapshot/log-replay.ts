@@ -2,15 +2,15 @@ import { compareBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { ROOT } from "../../../core/kv/access/principal.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
-import { decode, encode } from "../../../front/etcd/protocol/codec.ts";
+import { type AuthStore, exactInterval } from "../../../system/etcd-protocol/auth-store.ts";
+import { decode, encode } from "../../../system/etcd-protocol/codec.ts";
+import { isBelow, type KeyRange } from "../../../system/etcd-protocol/intervals.ts";
 import type {
   Compare,
   KeyValue,
   RequestOp,
   StoredLease,
-} from "../../../front/etcd/protocol/messages.generated.ts";
-import { type AuthStore, exactInterval } from "../../../front/etcd/services/auth-store.ts";
-import { isBelow, type KeyRange } from "../../../front/etcd/services/intervals.ts";
+} from "../../../system/etcd-protocol/messages.generated.ts";
 import type { FoundRow } from "../bolt/bolt-reader.ts";
 import { decodeRow, readRevisionKey, revisionKey } from "./buckets.ts";
 import { type LogEntry, type RawMessage, rawMessage } from "./etcd-log.ts";

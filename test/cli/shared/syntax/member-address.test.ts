@@ -4,7 +4,7 @@ import {
   typedAddress,
   unreachableReason,
 } from "../../../../src/cli/shared/syntax/member-address.ts";
-import { parseEndpoint } from "../../../../src/client/endpoint-text.ts";
+import { parseEndpoint } from "../../../../src/core/base/text/endpoint-text.ts";
 
 const reasonOf = (...endpoints: readonly string[]): string | undefined =>
   unreachableReason(

@@ -1,7 +1,7 @@
 import { compareBytes } from "../../../../src/core/base/bytes.ts";
-import { EtcdError, isEtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
-import type { MethodName, RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import { EtcdError, isEtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
+import type { MethodName, RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type { NewStore } from "../new-stores.ts";
 import { callAsJson } from "./json-call.ts";
 import { Requests } from "./requests.ts";

@@ -1,9 +1,9 @@
 import { present } from "../../../../src/core/base/assert.ts";
-import { decode, encode, type Fields } from "../../../../src/front/etcd/protocol/codec.ts";
-import { EtcdError, GRPC_CODES } from "../../../../src/front/etcd/protocol/errors.ts";
-import type { MethodName } from "../../../../src/front/etcd/protocol/grpc-client.ts";
-import { fromJson, toJson } from "../../../../src/front/etcd/protocol/json-codec.ts";
-import { METHODS } from "../../../../src/front/etcd/protocol/messages.generated.ts";
+import { decode, encode, type Fields } from "../../../../src/system/etcd-protocol/codec.ts";
+import { EtcdError, GRPC_CODES } from "../../../../src/system/etcd-protocol/errors.ts";
+import type { MethodName } from "../../../../src/system/etcd-protocol/grpc-client.ts";
+import { fromJson, toJson } from "../../../../src/system/etcd-protocol/json-codec.ts";
+import { METHODS } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 
 export interface JsonCall {
   /** `HOST:PORT`. */

@@ -1,11 +1,11 @@
-import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import type { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {
   Compare,
   RequestOp,
   WatchCreateRequest,
-} from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
-import type { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+} from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 

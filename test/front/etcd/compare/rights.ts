@@ -1,8 +1,8 @@
-import type { MethodName, RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
-import type { RequestOp } from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
-import { intervalOf, type KeyRange } from "../../../../src/front/etcd/services/intervals.ts";
 import type { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import type { MethodName, RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
+import { intervalOf, type KeyRange } from "../../../../src/system/etcd-protocol/intervals.ts";
+import type { RequestOp } from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import type { Requests } from "./requests.ts";
 
 export type Drawn = { [Name in MethodName]: readonly [Name, RequestOf<Name>] }[MethodName];

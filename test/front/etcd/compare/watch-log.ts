@@ -1,7 +1,7 @@
-import { toEtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
-import type { GrpcClient, GrpcStream } from "../../../../src/front/etcd/protocol/grpc-client.ts";
-import type { WatchCreateRequest } from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
+import { toEtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
+import type { GrpcClient, GrpcStream } from "../../../../src/system/etcd-protocol/grpc-client.ts";
+import type { WatchCreateRequest } from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 
 /** A watch that stays silent for this long while an event is due has lost it. */
 const PATIENCE_MS = 60_000;

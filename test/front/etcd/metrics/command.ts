@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isInstalled } from "../../../../bench/systems/processes.ts";
-import { GrpcClient } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
 import { failingDiskLibrary } from "../../../disk-faults/failing-faults.ts";
 import { CannotRunError, inScratchDirectory, runCheck } from "../../../long-check.ts";

@@ -1,5 +1,6 @@
 import t from "tap";
-import { LocalNode, type NodeView } from "../../../../src/front/etcd/server/local-node.ts";
+import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
+import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
 
 t.test("the door's table of principals ages while the machine is suspended", async (t) => {
   let wallMs = 0;

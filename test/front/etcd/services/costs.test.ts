@@ -2,13 +2,13 @@
 import t, { type Test } from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { UNSENT_BYTES_MAX } from "../../../../src/core/transport/stream-transport.ts";
-import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
-import type { WatchResponse } from "../../../../src/front/etcd/protocol/messages.generated.ts";
 import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
 import { range } from "../../../../src/front/etcd/services/range.ts";
 import { txn } from "../../../../src/front/etcd/services/txn.ts";
 import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
+import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
+import type { WatchResponse } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import { newToken } from "../../../../src/system/io/principal-token.ts";
 import { KeyedCluster } from "../../../node/runtime/access/keyed-cluster.ts";
 import { bytes, callOf, sent } from "./simulated-door.ts";

@@ -1,9 +1,9 @@
 import { Readable } from "node:stream";
 import t from "tap";
-import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
 import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
 import { rangeParts } from "../../../../src/front/etcd/services/range-stream.ts";
 import { select } from "../../../../src/front/etcd/services/selection.ts";
+import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-door.ts";
 
 /** Makes the store answer in pages of two keys, and calls `between` after each. */

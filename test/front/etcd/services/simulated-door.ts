@@ -1,17 +1,17 @@
 import type { Test } from "tap";
 import type { Client } from "../../../../src/client/client.ts";
-import { decode, encode, type MessageName } from "../../../../src/front/etcd/protocol/codec.ts";
-import { toEtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
-import type { RequestOf, ResponseOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
+import { leaseService } from "../../../../src/front/etcd/services/lease-service.ts";
+import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
+import { decode, encode, type MessageName } from "../../../../src/system/etcd-protocol/codec.ts";
+import { toEtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
+import type { RequestOf, ResponseOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import {
   type KeyValue,
   METHODS,
   type Messages,
-} from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
-import type { DoorCall } from "../../../../src/front/etcd/protocol/service.ts";
-import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
-import { leaseService } from "../../../../src/front/etcd/services/lease-service.ts";
+} from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { threeNodes } from "../../../client/world.ts";
 
 type Unary =

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { RequestOf } from "../../../../src/front/etcd/protocol/grpc-client.ts";
-import type { Compare, RequestOp } from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
+import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
+import type { Compare, RequestOp } from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { refusal } from "../../../client/world.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-door.ts";
 

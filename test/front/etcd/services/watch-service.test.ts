@@ -4,15 +4,15 @@ import { PassThrough } from "node:stream";
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { GrpcClient } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
+import type { WatchLimits } from "../../../../src/front/etcd/services/watch/stream.ts";
+import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
+import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {
   WatchCreateRequest,
   WatchResponse,
-} from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
-import type { DoorCall } from "../../../../src/front/etcd/protocol/service.ts";
-import type { WatchLimits } from "../../../../src/front/etcd/services/watch/stream.ts";
-import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
+} from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { keysOf } from "../../../../src/system/io/principal-token.ts";
 import { SystemClock } from "../../../../src/system/io/system-clock.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";

@@ -1,10 +1,10 @@
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
-import type { GrpcClient, GrpcStream } from "../../../../src/front/etcd/protocol/grpc-client.ts";
+import type { GrpcClient, GrpcStream } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {
   WatchCreateRequest,
   WatchResponse,
-} from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
+} from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 
 export const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 

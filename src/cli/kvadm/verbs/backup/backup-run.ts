@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
-import { sizeBytes } from "../../../../core/base/size.ts";
+import { sizeBytes } from "../../../../core/base/text/size.ts";
 import { diskSpace } from "../../../../system/io/disk-space.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
 import { pause } from "../../../../system/io/system-timers.ts";

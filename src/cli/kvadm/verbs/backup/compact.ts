@@ -1,7 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
 import { HOME_GROUP } from "../../../../core/base/ids.ts";
-import { MOMENT_FORMS, momentOf } from "../../../../core/base/moment.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { MOMENT_FORMS, momentOf } from "../../../../core/base/text/moment.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { timeAheadMs } from "../../../../tools/monitor/cluster-findings.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";

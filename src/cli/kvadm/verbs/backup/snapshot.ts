@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
-import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
+import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { shownPrincipals } from "../../../../core/kv/state.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../node/storage/data-directory.ts";

@@ -51,11 +51,14 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
     throw usageError("cannot write an archive to a terminal: name a file, or redirect standard output");
   const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
   try {
+    // Loaded late, because no other kvadm command needs the gateway.
+    const { nodeMetrics } = await import("../../../../front/gateway/monitoring/node-metrics.ts");
     const gathered = await gatherBundle({
       configs: run.args.texts("config"),
       logs: run.args.texts("log"),
       directory: run.args.optionalText("data-dir") ?? ".",
       timeoutMs: timeoutOf(run),
+      metricsOf: nodeMetrics,
       withClient: (use) => withClient(run, use),
     });
     const archive = new Uint8Array(gzipSync(tarOf(filesOf(root, gathered, now), now.getTime())));

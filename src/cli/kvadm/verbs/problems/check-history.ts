@@ -1,7 +1,7 @@
 import { usageError } from "../../../../core/base/program-error.ts";
 import { answerText, requestText } from "../../../../node/recorder/call-text.ts";
 import type { Capture } from "../../../../node/recorder/capture.ts";
-import { readCapture } from "../../../../system/files/capture-file.ts";
+import { readCapture } from "../../../../node/recorder/capture-file.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import {

@@ -1,9 +1,9 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { formatBallot } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
+import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import type { Command as LoggedCommand, Operation } from "../../../../core/kv/command.ts";
 import type { LogEntry } from "../../../../core/paxos/log/log-reader.ts";
 import { lowestOf } from "../../../../core/paxos/log/slot-set.ts";

@@ -1,6 +1,6 @@
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { Capture } from "../../../../node/recorder/capture.ts";
-import { encodeCapture } from "../../../../system/files/capture-file.ts";
+import { encodeCapture } from "../../../../node/recorder/capture-file.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { formatTable } from "../../../../system/text/table.ts";

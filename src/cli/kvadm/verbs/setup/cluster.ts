@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
-import { DEFAULT_PORT, formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
+import { DEFAULT_PORT, formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import {
   formatClusterFile,

@@ -1,4 +1,3 @@
-import { durationMs } from "../../../../core/base/duration.ts";
 import {
   AUDIT_ENTRIES_MAX,
   AUDIT_ENTRIES_MIN,
@@ -6,7 +5,8 @@ import {
   LEASE_MS_MIN,
 } from "../../../../core/base/limits.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
-import { yesOrNo } from "../../../../core/base/yes-no.ts";
+import { durationMs } from "../../../../core/base/text/duration.ts";
+import { yesOrNo } from "../../../../core/base/text/yes-no.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { leaderOf, noLeaderError, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";

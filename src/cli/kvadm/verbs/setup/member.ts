@@ -1,10 +1,10 @@
 import { rm, writeFile } from "node:fs/promises";
 import type { Client } from "../../../../client/client.ts";
-import { formatEndpoint } from "../../../../client/endpoint-text.ts";
 import { EMPTY_BYTES, equalBytes, toHex } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
+import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../../core/wire/member-messages.ts";
 import { backupPrincipalOf } from "../../../../node/settings/backup-key.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { DEFAULT_PORT } from "../../../../client/endpoint-text.ts";
+import { DEFAULT_PORT } from "../../../../core/base/text/endpoint-text.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { shortened } from "../../../../system/text/shortened.ts";
 import { formatTable } from "../../../../system/text/table.ts";

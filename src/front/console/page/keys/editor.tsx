@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
-import { DURATION_FORMS, durationMs } from "../../../../core/base/duration.ts";
+import { DURATION_FORMS, durationMs } from "../../../../core/base/text/duration.ts";
 import type { Stored, Write } from "../../api.ts";
 import { escaped, unescaped, valueBytes, valueText } from "../../bytes-text.ts";
 import { problemOf } from "../../problem.ts";

@@ -1,7 +1,7 @@
 import { pause } from "../../../../client/calls/pause.ts";
 import { failure, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
-import type { DoorCall } from "../../protocol/service.ts";
+import type { DoorCall } from "../service.ts";
 import { type Change, type Cursor, changeBytes } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
 import { LAG_MS, readPage } from "./pages.ts";

@@ -6,7 +6,7 @@ import { equalBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
-import type { Door } from "../../protocol/service.ts";
+import type { Door } from "../service.ts";
 import type { Cursor, Scope } from "./cursor.ts";
 import { asKvdError, LAG_MS, readPage } from "./pages.ts";
 import { RecentChanges } from "./recent-changes.ts";

@@ -3,7 +3,7 @@ import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../../core/base/byte
 import { failure, KvdError } from "../../../../core/base/errors.ts";
 import { shownKey } from "../../../../core/kv/key-text.ts";
 import { overlapsPrefix } from "../../../../core/kv/shards/location.ts";
-import type { Door } from "../../protocol/service.ts";
+import type { Door } from "../service.ts";
 import type { Cursor, Scope } from "./cursor.ts";
 import { Feed, type FeedListener } from "./feed.ts";
 import { asKvdError } from "./pages.ts";

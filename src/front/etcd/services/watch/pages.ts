@@ -2,7 +2,7 @@ import type { Client } from "../../../../client/client.ts";
 import type { ChangesOptions } from "../../../../client/options.ts";
 import type { ChangesPage } from "../../../../client/replies.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { boundsOf } from "../intervals.ts";
+import { boundsOf } from "../../../../system/etcd-protocol/intervals.ts";
 import type { Scope } from "./cursor.ts";
 
 /** The pause after an empty page from a node that has not applied the wanted revision yet. */

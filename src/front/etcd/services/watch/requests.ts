@@ -3,9 +3,12 @@ import { throughOutages } from "../../../../client/calls/outages.ts";
 import { copyBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
-import type { WatchCreateRequest, WatchRequest } from "../../protocol/messages.generated.ts";
-import type { DoorCall } from "../../protocol/service.ts";
-import { boundsOf, intervalOf } from "../intervals.ts";
+import { boundsOf, intervalOf } from "../../../../system/etcd-protocol/intervals.ts";
+import type {
+  WatchCreateRequest,
+  WatchRequest,
+} from "../../../../system/etcd-protocol/messages.generated.ts";
+import type { DoorCall } from "../service.ts";
 import type { Scope } from "./cursor.ts";
 import { asKvdError } from "./pages.ts";
 

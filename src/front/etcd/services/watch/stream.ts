@@ -1,11 +1,11 @@
 import { pauseForOutage, throughOutages } from "../../../../client/calls/outages.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timer } from "../../../../core/base/seams.ts";
-import { type EtcdError, etcdError, toEtcdError } from "../../protocol/errors.ts";
-import type { Event, WatchResponse } from "../../protocol/messages.generated.ts";
-import type { Sparse } from "../../protocol/schema.ts";
-import type { Door, DoorCall } from "../../protocol/service.ts";
-import { keyValueOf } from "../key-value.ts";
+import { type EtcdError, etcdError, toEtcdError } from "../../../../system/etcd-protocol/errors.ts";
+import { keyValueOf } from "../../../../system/etcd-protocol/key-value.ts";
+import type { Event, WatchResponse } from "../../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../system/etcd-protocol/schema.ts";
+import type { Door, DoorCall } from "../service.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
 import { type Change, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";

@@ -6,7 +6,7 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { KEY_BYTES_MAX } from "../../../../../src/core/base/limits.ts";
-import { encode } from "../../../../../src/front/etcd/protocol/codec.ts";
+import { encode } from "../../../../../src/system/etcd-protocol/codec.ts";
 import { newRow } from "../../../../../src/tools/migration/bolt/bolt-writer.ts";
 import { authBuckets } from "../../../../../src/tools/migration/snapshot/auth-buckets.ts";
 import { revisionKey } from "../../../../../src/tools/migration/snapshot/buckets.ts";

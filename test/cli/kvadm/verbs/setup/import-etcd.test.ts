@@ -8,7 +8,7 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../../src/core/base/limits.ts";
-import { GrpcClient } from "../../../../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
 import { importAll } from "../../../../../src/tools/migration/import/import.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import t from "tap";
 import { EtcdCluster } from "../../../../../bench/systems/etcd-cluster.ts";
 import { isInstalled } from "../../../../../bench/systems/processes.ts";
-import { GrpcClient } from "../../../../../src/front/etcd/protocol/grpc-client.ts";
+import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
 import { directoryServices } from "../../../../../src/tools/migration/move/services.ts";
 import { runProgram } from "../../../../e2e/programs.ts";

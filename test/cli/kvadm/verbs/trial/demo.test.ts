@@ -8,8 +8,8 @@ import type { Readable } from "node:stream";
 import type { Test } from "tap";
 import t from "tap";
 import { programPath } from "../../../../../src/cli/kvadm/verbs/trial/demo.ts";
+import { identify } from "../../../../../src/system/processes/process-identity.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { identify } from "../../../../../src/tools/dev/process-identity.ts";
 
 const KVADM = join(import.meta.dirname, "../../../../../../bin/kvadm");
 

@@ -1,12 +1,12 @@
 // The rules of a stream of watches, in simulated time. So a missing response fails a test instead of stalling it.
 import { PassThrough } from "node:stream";
 import t, { type Test } from "tap";
+import { watchService } from "../../../../../src/front/etcd/services/watch-service.ts";
 import type {
   WatchRequest,
   WatchResponse,
-} from "../../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../../src/front/etcd/protocol/schema.ts";
-import { watchService } from "../../../../../src/front/etcd/services/watch-service.ts";
+} from "../../../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../../../src/system/etcd-protocol/schema.ts";
 import { refusal } from "../../../../client/world.ts";
 import { bytes, SimulatedDoor, sent } from "../simulated-door.ts";
 import { eventTexts, under } from "../watcher.ts";

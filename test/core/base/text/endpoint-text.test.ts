@@ -1,5 +1,5 @@
 import t from "tap";
-import { formatEndpoint, parseEndpoint } from "../../src/client/endpoint-text.ts";
+import { formatEndpoint, parseEndpoint } from "../../../../src/core/base/text/endpoint-text.ts";
 
 t.test("an endpoint survives being printed and typed", async (t) => {
   for (const address of [

@@ -1,7 +1,6 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
-import { compareBytes, concatBytes } from "../../../core/base/bytes.ts";
-import { KEY_BYTES_MAX } from "../../../core/base/limits.ts";
-import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { compareBytes, concatBytes, keyAfter } from "../../core/base/bytes.ts";
+import { KEY_BYTES_MAX } from "../../core/base/limits.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
 
 /** How etcd names keys: no `rangeEnd` means one key, and a single zero byte means every key from `key` on. */
 export interface KeyRange {

@@ -1,8 +1,8 @@
 import protobuf from "protobufjs/minimal.js";
-import { unreachable } from "../../../core/base/assert.ts";
-import { escapedText, unescapedBytes } from "../../../core/base/escaped-text.ts";
-import { writeBigint } from "../../../core/wire/clients/etcd-page.ts";
-import { GatheringWriter } from "../../../core/wire/gathering-writer.ts";
+import { unreachable } from "../../core/base/assert.ts";
+import { escapedText, unescapedBytes } from "../../core/base/text/escaped-text.ts";
+import { writeBigint } from "../../core/wire/clients/etcd-page.ts";
+import { GatheringWriter } from "../../core/wire/gathering-writer.ts";
 import { EtcdError, etcdError, invalid } from "./errors.ts";
 import { FIELDS, type Messages } from "./messages.generated.ts";
 import type { Field, Sparse } from "./schema.ts";

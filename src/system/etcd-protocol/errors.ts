@@ -1,5 +1,5 @@
-import { type ErrorCode, KvdError } from "../../../core/base/errors.ts";
-import { machineLimitOf } from "../../../core/base/machine-limit.ts";
+import { type ErrorCode, KvdError } from "../../core/base/errors.ts";
+import { machineLimitOf } from "../../core/base/machine-limit.ts";
 
 /** gRPC's status codes, indexed by their number. */
 export const GRPC_CODES = [

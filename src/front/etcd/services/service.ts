@@ -2,8 +2,8 @@ import type { Client } from "../../../client/client.ts";
 import type { ReadLevel, RequestOptions } from "../../../client/options.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
-import type { ResponseHeader, Signatures } from "./messages.generated.ts";
-import type { Sparse } from "./schema.ts";
+import type { ResponseHeader, Signatures } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 
 /** What all calls of one door share. The door makes each service once, from this. */
 export interface Door {

@@ -4,7 +4,7 @@ import {
   TextError,
   Utf8Converter,
   withoutInvisibleEnds,
-} from "../../../src/core/base/saved-text.ts";
+} from "../../../../src/core/base/text/saved-text.ts";
 
 const TEXT = "grün: 1\nßtraße: 😀\n";
 const utf16 = Buffer.from(TEXT, "utf16le");

@@ -1,6 +1,6 @@
 import t from "tap";
-import { ERROR_CODES, failure, KvdError } from "../../../../src/core/base/errors.ts";
-import { toEtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
+import { ERROR_CODES, failure, KvdError } from "../../../src/core/base/errors.ts";
+import { toEtcdError } from "../../../src/system/etcd-protocol/errors.ts";
 
 t.test(
   "an unknown outcome is always a timeout, because other errors promise that nothing happened",

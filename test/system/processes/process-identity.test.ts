@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import t from "tap";
-import { identify, signalProcess, stateOf } from "../../../src/tools/dev/process-identity.ts";
+import { identify, signalProcess, stateOf } from "../../../src/system/processes/process-identity.ts";
 
 t.test("a later process with the same pid is recognised, and never signalled", async (t) => {
   const child = spawn("sleep", ["60"]);

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES } from "./bytes.ts";
+import { EMPTY_BYTES } from "../bytes.ts";
 
 /**
  * Bytes that cannot be read as text without guessing their encoding. The message continues a sentence that

@@ -11,8 +11,8 @@ import type { Membership } from "../../../src/core/paxos/membership/membership.t
 import type { LinkId } from "../../../src/core/transport/service.ts";
 import { MEMBERSHIP_CODEC } from "../../../src/core/wire/members/membership-codec.ts";
 import type { Part } from "../../../src/node/recorder/capture.ts";
+import { encodeCapture } from "../../../src/node/recorder/capture-file.ts";
 import { Recorder } from "../../../src/node/recorder/recorder.ts";
-import { encodeCapture } from "../../../src/system/files/capture-file.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
 import { runAt } from "../../cli/run-at.ts";

@@ -6,8 +6,8 @@ import {
   type SecureClientSessionOptions,
 } from "node:http2";
 import { unescape as percentDecoded } from "node:querystring";
-import { assert } from "../../../core/base/assert.ts";
-import { SystemTimers } from "../../../system/io/system-timers.ts";
+import { assert } from "../../core/base/assert.ts";
+import { SystemTimers } from "../io/system-timers.ts";
 import { decode, encodeFrame, type MessageName } from "./codec.ts";
 import { EtcdError, GRPC_CODES } from "./errors.ts";
 import { FrameReader } from "./frames.ts";

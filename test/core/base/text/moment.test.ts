@@ -1,5 +1,5 @@
 import t from "tap";
-import { momentOf } from "../../../src/core/base/moment.ts";
+import { momentOf } from "../../../../src/core/base/text/moment.ts";
 
 const ZONE = process.env["TZ"];
 t.before(() => {

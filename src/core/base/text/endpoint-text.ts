@@ -1,5 +1,5 @@
-import { withoutInvisibleEnds } from "../core/base/saved-text.ts";
-import type { Address } from "../core/base/seams.ts";
+import type { Address } from "../seams.ts";
+import { withoutInvisibleEnds } from "./saved-text.ts";
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/;
 

@@ -1,14 +1,14 @@
-import { KvdError } from "../../../core/base/errors.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
-import type { Address } from "../../../core/base/seams.ts";
-import { EtcdError } from "../../../front/etcd/protocol/errors.ts";
-import type { DoorCall, Service } from "../../../front/etcd/protocol/service.ts";
-import { decodeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
-import { diskSpace } from "../../../system/io/disk-space.ts";
-import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { type Buckets, boltSnapshot } from "../bolt/bolt-writer.ts";
-import { etcdBuckets } from "./kvd-to-etcd.ts";
-import { ScratchFile } from "./scratch-file.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Address } from "../../core/base/seams.ts";
+import { decodeManifest } from "../../node/storage/format/snapshot-manifest.ts";
+import { EtcdError } from "../../system/etcd-protocol/errors.ts";
+import { diskSpace } from "../../system/io/disk-space.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { type Buckets, boltSnapshot } from "../../tools/migration/bolt/bolt-writer.ts";
+import { etcdBuckets } from "../../tools/migration/snapshot/kvd-to-etcd.ts";
+import { ScratchFile } from "../../tools/migration/snapshot/scratch-file.ts";
+import type { DoorCall, Service } from "../etcd/services/service.ts";
 
 /** For each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;

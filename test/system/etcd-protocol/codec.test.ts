@@ -10,14 +10,14 @@ import {
   type MessageField,
   type MessageName,
   setField,
-} from "../../../../src/front/etcd/protocol/codec.ts";
-import { EtcdError } from "../../../../src/front/etcd/protocol/errors.ts";
-import { fromJson, parseExactly, toJson } from "../../../../src/front/etcd/protocol/json-codec.ts";
-import { FIELDS, type TxnRequest } from "../../../../src/front/etcd/protocol/messages.generated.ts";
-import type { Sparse } from "../../../../src/front/etcd/protocol/schema.ts";
+} from "../../../src/system/etcd-protocol/codec.ts";
+import { EtcdError } from "../../../src/system/etcd-protocol/errors.ts";
+import { fromJson, parseExactly, toJson } from "../../../src/system/etcd-protocol/json-codec.ts";
+import { FIELDS, type TxnRequest } from "../../../src/system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../src/system/etcd-protocol/schema.ts";
 
 const NAMES = Object.keys(FIELDS) as MessageName[];
-const { root } = protobuf.parse(readFileSync("src/front/etcd/protocol/etcd.proto", "utf8"), {
+const { root } = protobuf.parse(readFileSync("src/system/etcd-protocol/etcd.proto", "utf8"), {
   keepCase: true,
 });
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { escapedText, unescapedBytes } from "../../../src/core/base/escaped-text.ts";
+import { escapedText, unescapedBytes } from "../../../../src/core/base/text/escaped-text.ts";
 
 t.test("any bytes come back from their text, and UTF-8 is read as usual", async (t) => {
   for (const hex of ["", "61", "636166e9", "c3a9ff", "efbbbf61", "edb280", "f09f9280", "f09f92"])

@@ -1,5 +1,5 @@
 import t from "tap";
-import { sizeBytes } from "../../../src/core/base/size.ts";
+import { sizeBytes } from "../../../../src/core/base/text/size.ts";
 
 t.test("sizes are written with their unit, or as bytes", async (t) => {
   for (const [text, bytes] of [

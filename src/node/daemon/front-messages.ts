@@ -1,11 +1,11 @@
 import type { HeapSpaceInfo } from "node:v8";
 import type { Address } from "../../core/base/seams.ts";
 import type { Durations } from "../../core/base/time-buckets.ts";
+import type { StoredPrincipal } from "../../core/kv/access/principals.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
-import type { Log } from "../../node/runtime/log.ts";
-import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
-import type { HttpConfig } from "../../node/settings/http-config.ts";
-import type { NodeView } from "../etcd/server/local-node.ts";
+import type { Log } from "../runtime/log.ts";
+import type { EtcdConfig } from "../settings/etcd-config.ts";
+import type { HttpConfig } from "../settings/http-config.ts";
 
 /** The front's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
 export const STREAM_DESCRIPTOR = 4;
@@ -29,6 +29,29 @@ export interface FrontSetup {
  */
 export function lookMsOf({ etcd }: FrontSetup): number {
   return etcd === undefined ? 2_000 : 500;
+}
+
+export interface DoorMember {
+  readonly id: number;
+  readonly name: string;
+  /** Its UDP address, `HOST:PORT`. */
+  readonly endpoint: string;
+  readonly isLearner: boolean;
+  /** The URL of its door. Undefined if it has none, or has never been up. */
+  readonly url: string | undefined;
+}
+
+/** What a node tells its front. */
+export interface NodeView {
+  readonly status: NodeStatus;
+  readonly members: readonly DoorMember[];
+  /** Whether it would refuse a write for lack of space. */
+  readonly isFull: boolean;
+  /** Undefined if they are the same as in the previous view. */
+  readonly principals: readonly StoredPrincipal[] | undefined;
+  /** The keys for the door's login tokens, the one in force first. */
+  readonly loginKeys: readonly Uint8Array[];
+  readonly principalsAgeMs: number | undefined;
 }
 
 /** The figures of the node's process that only it can read. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { durationMs } from "../../../src/core/base/duration.ts";
+import { durationMs } from "../../../../src/core/base/text/duration.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
-import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { etcdLeaseId } from "../../../core/kv/lease-id.ts";
-import type { KeyValue } from "../protocol/messages.generated.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { etcdLeaseId } from "../../core/kv/lease-id.ts";
+import type { KeyValue } from "./messages.generated.ts";
 
 export function keyValueOf(key: Uint8Array, record: KeyRecord): KeyValue {
   const { createRevision, modRevision, version, value } = record;

@@ -1,6 +1,6 @@
 import t from "tap";
-import { choiceOf } from "../../../src/core/base/choice.ts";
-import { yesOrNo } from "../../../src/core/base/yes-no.ts";
+import { choiceOf } from "../../../../src/core/base/text/choice.ts";
+import { yesOrNo } from "../../../../src/core/base/text/yes-no.ts";
 
 t.test("choices match in any case, and other words do not", async (t) => {
   t.equal(choiceOf(" JSON\r", ["table", "json"]), "json");

@@ -1,8 +1,8 @@
 import { open, stat } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 import { localError } from "../../core/base/program-error.ts";
-import { type ByTape, CAPTURE_VERSION, type Capture, type Part } from "../../node/recorder/capture.ts";
-import { filePieces, readBytes } from "./text-file.ts";
+import { filePieces, readBytes } from "../../system/files/text-file.ts";
+import { type ByTape, CAPTURE_VERSION, type Capture, type Part } from "./capture.ts";
 
 const MAGIC = "kvd capture ";
 const FIRST_LINE = `${MAGIC}${CAPTURE_VERSION}\n`;

@@ -1,8 +1,8 @@
 import t from "tap";
-import { KEYLESS_VERIFIER } from "../../../../src/core/base/verifier.ts";
-import { certifiedVerifier, keyTagOf, subjectOf } from "../../../../src/core/kv/access/certified.ts";
-import { KEY_ONLY_SERIAL } from "../../../../src/core/kv/access/principal.ts";
-import { authStoreOf, rowsOfAuthStore } from "../../../../src/front/etcd/services/auth-store.ts";
+import { KEYLESS_VERIFIER } from "../../../src/core/base/verifier.ts";
+import { certifiedVerifier, keyTagOf, subjectOf } from "../../../src/core/kv/access/certified.ts";
+import { KEY_ONLY_SERIAL } from "../../../src/core/kv/access/principal.ts";
+import { authStoreOf, rowsOfAuthStore } from "../../../src/system/etcd-protocol/auth-store.ts";
 
 const EMPTY = new Uint8Array(0);
 

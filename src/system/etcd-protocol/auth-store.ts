@@ -1,13 +1,8 @@
-import { keyAfter } from "../../../client/arguments/key-bytes.ts";
-import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
-import { GRANTS_BYTES_MAX, PRINCIPALS_MAX } from "../../../core/base/limits.ts";
-import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
-import {
-  passwordHashProblem,
-  roleNameProblem,
-  userNameProblem,
-} from "../../../core/kv/access/access-change.ts";
-import { FIRST_KEY, type Grant } from "../../../core/kv/access/grants.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes, keyAfter } from "../../core/base/bytes.ts";
+import { GRANTS_BYTES_MAX, PRINCIPALS_MAX } from "../../core/base/limits.ts";
+import { KEYLESS_VERIFIER } from "../../core/base/verifier.ts";
+import { passwordHashProblem, roleNameProblem, userNameProblem } from "../../core/kv/access/access-change.ts";
+import { FIRST_KEY, type Grant } from "../../core/kv/access/grants.ts";
 import {
   extended,
   isKeyOnly,
@@ -15,13 +10,13 @@ import {
   ownGrants,
   type Principal,
   ROOT,
-} from "../../../core/kv/access/principal.ts";
-import { Principals, type StoredPrincipal } from "../../../core/kv/access/principals.ts";
-import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { grantedBytes } from "../../../core/kv/operations/change-access.ts";
-import type { PrincipalRow } from "../../../core/kv/state.ts";
-import type { Permission } from "../protocol/messages.generated.ts";
+} from "../../core/kv/access/principal.ts";
+import { Principals, type StoredPrincipal } from "../../core/kv/access/principals.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { grantedBytes } from "../../core/kv/operations/change-access.ts";
+import type { PrincipalRow } from "../../core/kv/state.ts";
 import { isBelow, type KeyRange } from "./intervals.ts";
+import type { Permission } from "./messages.generated.ts";
 
 // Translates between etcd's users, roles and permissions, and kvd's principals, named roles and grants.
 

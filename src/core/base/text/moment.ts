@@ -1,5 +1,5 @@
+import { failure, KvdError } from "../errors.ts";
 import { durationMs } from "./duration.ts";
-import { failure, KvdError } from "./errors.ts";
 
 /** The accepted forms, for help and error messages. */
 export const MOMENT_FORMS = "10m (ago), 14:05 (local) or 2031-05-17T14:05:00Z";
