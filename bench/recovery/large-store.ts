@@ -9,7 +9,7 @@ import type { Way } from "../systems/relay.ts";
 import type { Contender } from "./contender.ts";
 import { FAR, joinTime, NEAR, settle } from "./faults.ts";
 
-export const STEPS = ["start", "save", "backup", "join", "join-far", "shrink"] as const;
+export const STEPS = ["start", "save", "backup", "restore", "join", "join-far", "shrink"] as const;
 const STEP_MS_MAX = 3_600_000;
 /** About as much as 20 values of 4 KiB, and no more keys than etcd allows in a transaction. */
 const TXN_BYTES = 20 * 4096;
@@ -49,6 +49,7 @@ export class LargeStore {
       start: () => this.#start(),
       save: () => this.#save(),
       backup: () => this.#backUp(),
+      restore: () => this.#restore(),
       join: () => this.#join("a new member at 2 ms", NEAR),
       "join-far": () => this.#join("a new member at 30 ms and 1 % loss", FAR),
       shrink: () => this.#shrink(),
@@ -80,14 +81,25 @@ export class LargeStore {
   }
 
   async *#backUp(): AsyncIterable<Figure> {
-    const { cluster, save, restore } = this.#contender;
-    const [file, directory] = [
-      join(cluster.system.directory, "saved.snap"),
-      join(cluster.system.directory, "restored"),
-    ];
+    const { cluster, save } = this.#contender;
+    const file = join(cluster.system.directory, "saved.snap");
     yield* this.#besideClient("a snapshot in the system's own format", () => save(file));
-    yield { what: "its restore, s", value: await seconds(() => restore(file, directory)) };
-    for (const path of [file, directory]) rmSync(path, { recursive: true });
+    rmSync(file);
+  }
+
+  async *#restore(): AsyncIterable<Figure> {
+    const { cluster, save, restore } = this.#contender;
+    const { directory } = cluster.system;
+    const [file, restored] = [join(directory, "saved.snap"), join(directory, "restored")];
+    await save(file);
+    await this.#rest();
+    const before = deviceBytesWritten(directory);
+    yield { what: "restore of such a snapshot, s", value: await seconds(() => restore(file, restored)) };
+    yield {
+      what: "restore of such a snapshot: bytes written, to the data",
+      value: (deviceBytesWritten(directory) - before) / (this.#size.keys * this.#size.valueBytes),
+    };
+    for (const path of [file, restored]) rmSync(path, { recursive: true });
   }
 
   /** The bytes are those of the whole device, so no client runs meanwhile. */
