@@ -27,6 +27,8 @@ export interface PulledSnapshot {
   readonly servedBy: string;
   /** Yields the sealed chunks in order, with only a few in memory. The caller verifies them. */
   chunks(): AsyncGenerator<Uint8Array, void, undefined>;
+  /** Lets the node replace the snapshot, if the caller does not need its chunks. */
+  release(): Promise<void>;
 }
 
 /** Asks a node for an existing or new snapshot. `timeoutMs` applies to each request. */
@@ -47,7 +49,9 @@ export async function pullSnapshot(
     if (offered !== undefined) {
       const { manifest } = offered;
       const ask = (index: number) => askChunk(index, { offered, address, timing, caller });
-      return { manifest, servedBy: reply.servedBy, chunks: () => inOrder(offered.chunks, ask) };
+      // A node holds the snapshot until it is asked for the last chunk, or until nobody has asked for a while.
+      const release = () => ask(Math.max(0, offered.chunks - 1)).then(ignore, ignore);
+      return { manifest, servedBy: reply.servedBy, chunks: () => inOrder(offered.chunks, ask), release };
     }
     await new Promise<void>((resolve) => timers.after(MAKING_MS, resolve));
   }
@@ -81,10 +85,12 @@ async function* inOrder(
     while (next < count && asked.length < CHUNKS_ASKED_MAX) {
       const chunk = ask(next++);
       // Avoids an unhandled rejection if the consumer stops early.
-      chunk.catch(() => undefined);
+      chunk.catch(ignore);
       asked.push(chunk);
     }
     const first = asked.shift();
     if (first !== undefined) yield await first;
   }
 }
+
+function ignore(): void {}

@@ -86,3 +86,13 @@ t.test("a snapshot that is gone in the middle is an error that says so", async (
   t.match(await world.resolve(failed), { failure: { code: "unavailable", outcome: "not_applied" } });
   client.close();
 });
+
+t.test("a snapshot is released by asking for its last chunk, even if the node has replaced it", async (t) => {
+  const { world, client, asked, address } = setUp();
+  world.snapshots.push(offered);
+  const snapshot = await world.resolve(client.operator.snapshot(address, options));
+  world.chunks = [];
+  await world.resolve(snapshot.release());
+  t.match(asked("chunk"), [{ index: COUNT - 1 }]);
+  client.close();
+});

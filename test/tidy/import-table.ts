@@ -311,6 +311,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/node/daemon/front-messages.ts",
       "src/node/daemon/memory.ts",
       "src/node/storage/format/snapshot-manifest.ts",
+      "src/node/storage/offline/stored-stream.ts",
+      "src/node/storage/snapshots/snapshot-file.ts",
       "src/node/runtime/log.ts",
     ],
     outside: ["node:*"],

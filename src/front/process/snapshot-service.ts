@@ -1,19 +1,21 @@
+import type { PulledSnapshot } from "../../client/snapshot-pull.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { decodeManifest } from "../../node/storage/format/snapshot-manifest.ts";
+import { NodeSnapshot } from "../../node/storage/offline/stored-stream.ts";
+import { SnapshotFileError } from "../../node/storage/snapshots/snapshot-file.ts";
 import { EtcdError } from "../../system/etcd-protocol/errors.ts";
 import { diskSpace } from "../../system/io/disk-space.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { type Buckets, boltSnapshot } from "../../tools/migration/bolt/bolt-writer.ts";
-import { etcdBuckets } from "../../tools/migration/snapshot/kvd-to-etcd.ts";
+import { etcdBuckets, refuseSharded } from "../../tools/migration/snapshot/kvd-to-etcd.ts";
+import { receivedStream } from "../../tools/migration/snapshot/row-pages.ts";
 import { ScratchFile } from "../../tools/migration/snapshot/scratch-file.ts";
 import type { DoorCall, Service } from "../etcd/services/service.ts";
 
 /** For each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
-/** With small values the indexes are as large as the rows. The rest stays free for the node. */
-const SPACE_FACTOR = 3;
 const MIB = 2 ** 20;
 
 export interface SnapshotNode {
@@ -22,37 +24,63 @@ export interface SnapshotNode {
   readonly dataDirectory: string;
 }
 
-/** Answers `etcdctl snapshot save` at a door. The node checks the caller's rights, as for `kvadm snapshot save`. */
+/** The files of one call. They stay open until its last page is sent. */
+type OpenFiles = { close(): Promise<void> }[];
+
+/**
+ * Answers `etcdctl snapshot save` at a door. The node checks the caller's rights, as for `kvadm snapshot save`, and makes a
+ * snapshot. The door reads the values from the node's own file, and writes only an index of the keys.
+ */
 export function snapshotMethod(node: SnapshotNode): Service<"Maintenance">["Snapshot"] {
   // One conversion runs at a time, which bounds the door's memory.
   let converting: Promise<unknown> = Promise.resolve();
   return async function* (_request, call) {
-    let scratch: ScratchFile | undefined;
+    const files: OpenFiles = [];
     try {
-      const buckets = converting.then(async () => {
-        scratch = await ScratchFile.create(node.dataDirectory);
-        return convert(node, call, scratch);
-      });
+      const buckets = converting.then(() => convert(node, call, files));
       converting = buckets.then(
         () => undefined,
         () => undefined,
       );
       yield* boltSnapshot(await buckets);
     } catch (error) {
-      throw error instanceof ProgramError
+      throw error instanceof ProgramError || error instanceof SnapshotFileError
         ? new EtcdError("FailedPrecondition", `kvd: ${error.message}`)
         : error;
     } finally {
-      await scratch?.close();
+      await Promise.all(files.map((file) => file.close()));
     }
   };
 }
 
-async function convert(
-  { address, dataDirectory }: SnapshotNode,
-  call: DoorCall,
-  scratch: ScratchFile,
-): Promise<Buckets> {
+async function convert(node: SnapshotNode, call: DoorCall, files: OpenFiles): Promise<Buckets> {
+  const { address, dataDirectory } = node;
+  const crypto = new SystemCrypto();
+  const pulled = await askNode(address, call);
+  const manifest = decodeManifest(crypto, pulled.manifest);
+  const own = await NodeSnapshot.open(dataDirectory, manifest, crypto);
+  if (own !== undefined) {
+    files.push(own);
+    await pulled.release();
+  }
+  refuseSharded(manifest);
+  const scratch = await ScratchFile.create(dataDirectory);
+  files.push(scratch);
+  const job = {
+    signal: call.signal,
+    onProgress: () => demandSpace(dataDirectory, scratch),
+    onNote: () => {},
+  };
+  try {
+    if (own !== undefined) return await etcdBuckets(own, scratch, job);
+  } catch (error) {
+    if (!(error instanceof SnapshotFileError)) throw error;
+  }
+  // Only the node can discard a damaged snapshot, and it does so when it reads the damaged chunk.
+  return etcdBuckets(await receivedStream({ manifest, chunks: pulled.chunks() }, scratch, job), scratch, job);
+}
+
+async function askNode(address: Address, call: DoorCall): Promise<PulledSnapshot> {
   const {
     signal,
     auditedClient: { operator },
@@ -62,19 +90,16 @@ async function convert(
     // As in etcd, a member without a quorum saves what it has.
     return (await operator.status(address, call.options)).applied;
   });
-  const pulled = await operator.snapshot(address, { least, signal, timeoutMs: TIMEOUT_MS });
-  const manifest = decodeManifest(new SystemCrypto(), pulled.manifest);
-  const neededBytes = SPACE_FACTOR * manifest.bytes;
-  if (diskSpace(dataDirectory).freeBytes < neededBytes) {
-    const advice = "free some, ask another node, or use kvadm snapshot save";
-    throw new EtcdError(
-      "ResourceExhausted",
-      `kvd: etcd's file needs ${Math.ceil(neededBytes / MIB)} MiB of free space on this node's disk; ${advice}`,
-    );
-  }
-  return etcdBuckets({ manifest, chunks: pulled.chunks() }, scratch, {
-    signal,
-    onProgress: () => {},
-    onNote: () => {},
-  });
+  return operator.snapshot(address, { least, signal, timeoutMs: TIMEOUT_MS });
+}
+
+/** The last sort may double the scratch file. As much again stays free for the node. */
+function demandSpace(dataDirectory: string, scratch: ScratchFile): void {
+  const neededBytes = 2 * scratch.bytes;
+  if (diskSpace(dataDirectory).freeBytes >= neededBytes) return;
+  const advice = "free some, ask another node, or use kvadm snapshot save";
+  throw new EtcdError(
+    "ResourceExhausted",
+    `kvd: etcd's file needs more than ${Math.ceil(neededBytes / MIB)} MiB of free space on this node's disk; ${advice}`,
+  );
 }

@@ -17,8 +17,10 @@ import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
 import { SnapshotKeys } from "../../../src/tools/kube/files/snapshot-keys.ts";
 import { etcdBuckets } from "../../../src/tools/migration/snapshot/kvd-to-etcd.ts";
+import { receivedStream } from "../../../src/tools/migration/snapshot/row-pages.ts";
 import { ScratchFile } from "../../../src/tools/migration/snapshot/scratch-file.ts";
 import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
+import { readerOf, snapshotOf } from "../migration/bolt/bolt-files.ts";
 import { QUIET_JOB as job, TrialDisk } from "./trial-disk.ts";
 
 const SETTINGS = { recipients: [], fullEveryMs: 3_600_000, keep: {} };
@@ -101,9 +103,9 @@ t.test("a snapshot from the middle of a range delete shows none of the deleted k
     const chunks = items.flatMap((item) =>
       item.kind === "chunk" ? [sealChunk(crypto, item.index, item.content)] : [],
     );
-    const { key: rows = [] } = await etcdBuckets({ manifest, chunks }, file, job);
-    const keys = [];
-    for await (const row of rows) keys.push(keyText(decode("KeyValue", row.value()).key));
+    const buckets = await etcdBuckets(await receivedStream({ manifest, chunks }, file, job), file, job);
+    const rows = readerOf(await snapshotOf(buckets)).bucket("key") ?? [];
+    const keys = Array.from(rows, ({ value }) => keyText(decode("KeyValue", value).key));
     t.same(keys, ["a/99"], "in etcd's format too");
   });
 });

@@ -4,14 +4,18 @@
 import type { Crypto } from "../../../core/base/seams.ts";
 import { isDoomed } from "../../../core/kv/clearings.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
-import type { MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
+import type { KeyRow, MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import { decodeStoredRow } from "./stored-row.ts";
 
 /** Like `decodeStoredRow`, but a key that counts as deleted has no record. `machine` belongs to the same state. */
 export function visibleRow(crypto: Crypto, machine: MachineMeta, stored: StoredRow): Row | ReplacedRow {
   const row = decodeStoredRow(crypto, stored);
-  const isGone = row.table === "keys" && row.record && isDoomed(machine.clearings ?? [], row.key, row.record);
+  return row.table === "keys" ? visibleKey(machine, row) : row;
+}
+
+export function visibleKey({ clearings }: MachineMeta, row: KeyRow): KeyRow {
+  const isGone = clearings && row.record && isDoomed(clearings, row.key, row.record);
   return isGone ? { ...row, record: undefined } : row;
 }
 

@@ -111,6 +111,13 @@ export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uin
   return tree !== undefined && walk.findValue(tree, keyText(key)) !== undefined;
 }
 
+/** Where the values of a table begin in the file, in the order of their keys. Throws on damage. */
+export function findValues(file: TreeFile, main: TreeRecord, table: string): number[] {
+  const walk = new TreeWalk(file);
+  const tree = walk.findTable(main, table);
+  return tree === undefined ? [] : walk.findValues(tree);
+}
+
 /** What the walk of one tree has found so far. */
 interface Found {
   branches: number;
@@ -173,6 +180,20 @@ class TreeWalk {
       if (node !== undefined) return { view: page.view, offset: dataOf(page, node) };
     }
     return undefined;
+  }
+
+  findValues(tree: TreeRecord): number[] {
+    const { pageBytes } = this.#file;
+    let level = rootOf(tree);
+    for (let depth = tree.depth; depth > 1; depth--) level = this.#visitBranches(level, nothingFound(false));
+    const offsets = new Array<number[]>(level.pages.length);
+    for (const page of this.#read(level.pages, LEAF))
+      offsets[page.index] = nodesOf(page, false, 0).map((node) =>
+        page.view.getUint16(node + NODE_FLAGS, true) === NODE_IS_LARGE
+          ? readNumber(page.view, dataOf(page, node)) * pageBytes + PAGE_HEADER_BYTES
+          : page.number * pageBytes + dataOf(page, node),
+      );
+    return offsets.flat();
   }
 
   readFirstPages(tree: TreeRecord, end: string, pagesMax: number): number {

@@ -53,7 +53,11 @@ export class SnapshotKeys implements KeyReader {
       if (row.value.length === 0) continue;
       const { revision, isDelete } = readRevisionKey(row.key);
       const { key, lease } = decodeRow("KeyValue", row);
-      await index.set(key, isDelete || lease !== 0n ? undefined : [row.offset, row.value.length, revision]);
+      index.set(
+        keyText(key),
+        isDelete || lease !== 0n ? undefined : [row.offset, row.value.length, revision],
+      );
+      await index.spill();
       await stage.advance(row.value.length);
     }
     const valueAt = ([offset, length]: Span) =>
@@ -75,13 +79,14 @@ export class SnapshotKeys implements KeyReader {
         const row = stored.table === "keys" ? visibleRow(crypto, source.manifest.machine, stored) : undefined;
         if (row?.table !== "keys") continue;
         const { key, record } = row;
-        await index.set(
-          key,
+        index.set(
+          keyText(key),
           record?.leaseId === 0
             ? [await scratch.append(record.value), record.value.length, record.modRevision]
             : undefined,
         );
       }
+      await index.spill();
     }
     return new SnapshotKeys(scratch, ([offset, length]) => scratch.read(offset, length)).#filled(index);
   }
@@ -121,8 +126,8 @@ export class SnapshotKeys implements KeyReader {
       if (firstKey !== undefined)
         this.#blocks.push({ firstKey, offset: await this.#scratch.append(bytes), length: bytes.length });
     };
-    for await (const [key, span] of index.entries())
-      if (entries.push([keyText(key), span]) === BLOCK_KEYS) await write();
+    for await (const page of index.pages())
+      for (const entry of page) if (entries.push(entry) === BLOCK_KEYS) await write();
     await write();
     await this.#scratch.flush();
     return this;

@@ -29,11 +29,11 @@ const PIECE_BYTES = 256 * 1024;
 export interface NewRow {
   readonly key: Uint8Array;
   readonly valueBytes: number;
-  value(): Uint8Array;
+  writeValue(target: Uint8Array, offset: number): void;
 }
 
-/** The rows of each bucket, in the order of their keys. They are iterated twice. */
-export type Buckets = Readonly<Record<string, Iterable<NewRow> | AsyncIterable<NewRow>>>;
+/** The rows of each bucket in the order of their keys, singly or a few at a time. They are iterated twice. */
+export type Buckets = Readonly<Record<string, Iterable<NewRow> | AsyncIterable<readonly NewRow[]>>>;
 
 export interface Piece {
   readonly blob: Uint8Array;
@@ -54,95 +54,109 @@ type Content =
 type TreeNode = Content & { readonly id: number; readonly pages: number };
 
 export function newRow(key: Uint8Array, value: Uint8Array): NewRow {
-  return { key, valueBytes: value.length, value: () => value };
+  return { key, valueBytes: value.length, writeValue: (target, offset) => target.set(value, offset) };
 }
 
 /** Yields a bbolt file, and then its SHA-256. The file begins with its size and its root, so a first pass only places the nodes. */
 export async function* boltSnapshot(buckets: Buckets): AsyncGenerator<Piece> {
   let last: TreeNode | undefined;
-  for await (const node of new Placement().file(buckets)) last = node;
+  for await (const nodes of new Placement().file(buckets)) last = nodes.at(-1);
   const root = present(last, "a file has a root");
   const hash = createHash("sha256");
   let remainingBytes = (root.id + root.pages) * PAGE_BYTES;
-  const waiting = [metaPage(0, root), metaPage(1, root), blankPages(FREE_LIST_PAGE, "freeList")];
-  let waitingBytes = 0;
-  for await (const node of new Placement().file(buckets)) {
-    waiting.push(encodeNode(node));
-    waitingBytes += node.pages * PAGE_BYTES;
-    if (waitingBytes < PIECE_BYTES && node.id !== root.id) continue;
-    const blob = Buffer.concat(waiting.splice(0));
-    waitingBytes = 0;
+  const pieceOf = (blob: Buffer): Piece => {
     remainingBytes -= blob.length;
     hash.update(blob);
-    yield { blob, remainingBytes };
-  }
-  assert(remainingBytes === 0 && waiting.length === 0, "both passes get the same rows");
+    return { blob, remainingBytes };
+  };
+  const freeList = withHeader(Buffer.alloc(PAGE_BYTES), FREE_LIST_PAGE, "freeList");
+  yield pieceOf(Buffer.concat([metaPage(0, root), metaPage(1, root), freeList]));
+  for await (const nodes of new Placement().file(buckets)) yield pieceOf(encodeNodes(nodes));
+  assert(remainingBytes === 0, "both passes get the same rows");
   yield { blob: hash.digest(), remainingBytes };
 }
 
-/** Builds trees from the bottom up, and yields their nodes in the order of the file. Each node follows its children. */
+/** Builds trees from the bottom up. In the file, each node follows its children. */
 class Placement {
   #nextId = FREE_LIST_PAGE + 1;
+  /** The nodes that are not yielded yet. */
+  readonly #placed: TreeNode[] = [];
+  #leaf: NewRow[] = [];
+  #leafBytes: number = HEADER.bytes;
   /** For each level of the current tree, from the leaves up, the nodes that have no parent yet. */
   #orphans: Child[][] = [];
 
-  async *file(buckets: Buckets): AsyncGenerator<TreeNode> {
+  /** Yields the nodes in the order of the file, about PIECE_BYTES at a time. */
+  async *file(buckets: Buckets): AsyncGenerator<readonly TreeNode[]> {
     const roots: NewRow[] = [];
-    for (const [name, rows] of Object.entries(buckets).sort(([one], [other]) => (one < other ? -1 : 1))) {
-      for await (const leaf of leavesOf(rows)) yield* this.#place({ kind: "leaf", rows: leaf }, 0);
+    for (const [name, bucket] of Object.entries(buckets).sort(([one], [other]) => (one < other ? -1 : 1))) {
+      for await (const rows of Symbol.asyncIterator in bucket ? bucket : [bucket])
+        for (const row of rows) {
+          this.#add(row);
+          const pages = this.#nextId - (this.#placed[0]?.id ?? this.#nextId);
+          if (pages * PAGE_BYTES >= PIECE_BYTES) yield this.#placed.splice(0);
+        }
       const value = Buffer.alloc(BUCKET_BYTES);
-      putNumber(value, 0, yield* this.#finishTree());
+      putNumber(value, 0, this.#finishTree());
       roots.push(newRow(Buffer.from(name), value));
     }
-    yield* this.#place({ kind: "leaf", rows: roots, hasBuckets: true }, 0);
+    this.#place({ kind: "leaf", rows: roots, hasBuckets: true }, 0);
+    yield this.#placed;
   }
 
-  *#place(content: Content, level: number): Generator<TreeNode> {
+  #add(row: NewRow): void {
+    const capacity = Math.ceil(this.#leafBytes / PAGE_BYTES) * PAGE_BYTES;
+    if (this.#leafBytes + rowBytes(row) > capacity && this.#leafBytes >= capacity * FILL_MIN) this.#endLeaf();
+    this.#leaf.push(row);
+    this.#leafBytes += rowBytes(row);
+  }
+
+  #endLeaf(): void {
+    this.#place({ kind: "leaf", rows: this.#leaf }, 0);
+    [this.#leaf, this.#leafBytes] = [[], HEADER.bytes];
+  }
+
+  #place(content: Content, level: number): void {
     const id = this.#nextId;
     let bytes = HEADER.bytes;
     for (const row of content.rows) bytes += rowBytes(row);
     const pages = Math.ceil(bytes / PAGE_BYTES);
     this.#nextId += pages;
-    yield { ...content, id, pages };
+    this.#placed.push({ ...content, id, pages });
     const orphans = this.#orphans[level] ?? [];
     this.#orphans[level] = orphans;
     orphans.push({ key: content.rows[0]?.key ?? EMPTY_BYTES, id });
     if (orphans.length === CHILDREN + CHILDREN_MIN)
-      yield* this.#place({ kind: "branch", rows: orphans.splice(0, CHILDREN) }, level + 1);
+      this.#place({ kind: "branch", rows: orphans.splice(0, CHILDREN) }, level + 1);
   }
 
-  /** Returns the id of the root. */
-  *#finishTree(): Generator<TreeNode, number> {
+  /** Returns the id of the root. An empty bucket has one empty leaf. */
+  #finishTree(): number {
+    this.#endLeaf();
     for (const [level, rows] of this.#orphans.entries())
-      if (rows.length >= CHILDREN_MIN) yield* this.#place({ kind: "branch", rows }, level + 1);
+      if (rows.length >= CHILDREN_MIN) this.#place({ kind: "branch", rows }, level + 1);
     const root = present(this.#orphans.at(-1)?.[0], "a tree has a root");
     this.#orphans = [];
     return root.id;
   }
 }
 
-/** An empty bucket has one empty leaf. */
-async function* leavesOf(rows: Buckets[string]): AsyncGenerator<readonly NewRow[]> {
-  const leaf: NewRow[] = [];
-  let bytes = HEADER.bytes;
-  for await (const row of rows) {
-    const capacity = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
-    if (bytes + rowBytes(row) > capacity && bytes >= capacity * FILL_MIN) {
-      yield leaf.splice(0);
-      bytes = HEADER.bytes;
-    }
-    leaf.push(row);
-    bytes += rowBytes(row);
-  }
-  yield leaf;
-}
-
 function rowBytes(row: NewRow | Child): number {
   return ELEMENT_BYTES + row.key.length + ("id" in row ? 0 : row.valueBytes);
 }
 
-function encodeNode(node: TreeNode): Buffer {
-  const bytes = blankPages(node.id, node.kind, node.pages);
+function encodeNodes(nodes: readonly TreeNode[]): Buffer {
+  const bytes = Buffer.alloc(nodes.reduce((sum, { pages }) => sum + pages * PAGE_BYTES, 0));
+  let end = 0;
+  for (const node of nodes) {
+    const start = end;
+    end += node.pages * PAGE_BYTES;
+    writeNode(withHeader(bytes.subarray(start, end), node.id, node.kind), node);
+  }
+  return bytes;
+}
+
+function writeNode(bytes: Buffer, node: TreeNode): void {
   const fields = node.kind === "leaf" ? LEAF : BRANCH;
   bytes.writeUInt16LE(node.rows.length, HEADER.count);
   let keyAt = HEADER.bytes + node.rows.length * ELEMENT_BYTES;
@@ -155,15 +169,14 @@ function encodeNode(node: TreeNode): Buffer {
     else {
       bytes.writeUInt32LE("hasBuckets" in node ? 1 : 0, element + LEAF.isBucket);
       bytes.writeUInt32LE(row.valueBytes, element + LEAF.valueBytes);
-      bytes.set(row.value(), keyAt + row.key.length);
+      row.writeValue(bytes, keyAt + row.key.length);
     }
     keyAt += rowBytes(row) - ELEMENT_BYTES;
   }
-  return bytes;
 }
 
 function metaPage(id: number, root: TreeNode): Buffer {
-  const page = blankPages(id, "meta");
+  const page = withHeader(Buffer.alloc(PAGE_BYTES), id, "meta");
   page.writeUInt32LE(MAGIC, META.magic);
   page.writeUInt32LE(VERSION, META.version);
   page.writeUInt32LE(PAGE_BYTES, META.pageBytes);
@@ -175,11 +188,10 @@ function metaPage(id: number, root: TreeNode): Buffer {
   return page;
 }
 
-function blankPages(id: number, kind: keyof typeof PAGE_KIND, pages = 1): Buffer {
-  const bytes = Buffer.alloc(pages * PAGE_BYTES);
+function withHeader(bytes: Buffer, id: number, kind: keyof typeof PAGE_KIND): Buffer {
   putNumber(bytes, HEADER.id, id);
   bytes.writeUInt16LE(PAGE_KIND[kind], HEADER.kind);
-  bytes.writeUInt32LE(pages - 1, HEADER.extraPages);
+  bytes.writeUInt32LE(bytes.length / PAGE_BYTES - 1, HEADER.extraPages);
   return bytes;
 }
 

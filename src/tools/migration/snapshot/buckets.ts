@@ -1,3 +1,4 @@
+import { highHalf, putU32 } from "../../../core/base/layout.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { decode, type MessageName } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -10,13 +11,16 @@ import type { FoundRow } from "../bolt/bolt-reader.ts";
 export const COMPACTION_ROWS = ["finishedCompactRev", "scheduledCompactRev"] as const;
 
 const REVISION_KEY_BYTES = 17;
+const UNDERSCORE = 0x5f;
 
 /** The revision, `_`, and the number of a change within that revision. A `t` at the end marks a delete. */
 export function revisionKey(revision: number, subRevision = 0, isDelete = false): Buffer {
   const key = Buffer.allocUnsafe(REVISION_KEY_BYTES + (isDelete ? 1 : 0));
-  key.writeBigInt64BE(BigInt(revision));
-  key.write("_", 8);
-  key.writeBigInt64BE(BigInt(subRevision), 9);
+  putU32(key, 0, highHalf(revision));
+  putU32(key, 4, revision);
+  key[8] = UNDERSCORE;
+  putU32(key, 9, 0);
+  putU32(key, 13, subRevision);
   if (isDelete) key.write("t", REVISION_KEY_BYTES);
   return key;
 }

@@ -1,6 +1,6 @@
 import type { Job } from "../../../core/base/job.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
-import { keyText, textBytes } from "../../../core/kv/key-text.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { FoundRow, ReadableFile } from "../bolt/bolt-reader.ts";
@@ -52,33 +52,33 @@ export class EtcdKeys {
     this.compacted = compacted;
     const stage = new Stage(this.#job, "indexed", this.#file.bytes);
     for (const row of rows) {
-      await this.#add(row);
+      this.#add(row);
+      await this.#index.spill();
       await stage.advance(row.value.length);
     }
     // A compaction removes the last changes if they were deletes.
     this.revision = Math.max(this.revision, compacted);
     const changed = new Set(this.history.map(({ key }) => key));
-    for await (const [bytes, span] of this.#index.entries()) {
-      const key = bytes.toString("latin1");
-      if (changed.has(key)) this.replaced.set(key, span);
-    }
-    for (const change of this.history) await this.#apply(change);
+    for await (const entries of this.#index.pages())
+      for (const [key, span] of entries) if (changed.has(key)) this.replaced.set(key, span);
+    for (const change of this.history) this.#apply(change);
   }
 
   /** The current keys, ascending. `verb` names the pass in the progress. */
   async *current(verb: string): AsyncGenerator<KeyValue> {
     const stage = new Stage(this.#job, verb, this.#file.bytes);
-    for await (const [, span] of this.#index.entries()) {
-      yield this.at(span);
-      await stage.advance(span[1]);
-    }
+    for await (const entries of this.#index.pages())
+      for (const [, span] of entries) {
+        yield this.at(span);
+        await stage.advance(span[1]);
+      }
   }
 
   at([offset, length]: Span): KeyValue {
     return decodeRow("KeyValue", { value: this.#file.read(offset, length), offset });
   }
 
-  async #add(row: FoundRow): Promise<void> {
+  #add(row: FoundRow): void {
     const { revision, isDelete } = readRevisionKey(row.key);
     if (revision !== this.revision) this.#changed.clear();
     this.revision = revision;
@@ -88,14 +88,14 @@ export class EtcdKeys {
     if (!isDelete && !isPutAt(revision, item))
       throw damaged(`the row at byte ${row.offset} has impossible revisions`);
     const span = [row.offset, row.value.length] as const;
-    if (revision > this.compacted && !this.#fitsHistory(item)) await this.#compact(revision);
-    if (revision <= this.compacted) return this.#index.set(item.key, isDelete ? undefined : span);
+    if (revision > this.compacted && !this.#fitsHistory(item)) this.#compact(revision);
     const key = keyText(item.key);
+    if (revision <= this.compacted) return this.#apply({ key, revision, isDelete, span });
     this.#changed.add(key);
     this.history.push({ key, revision, isDelete, span });
     this.#historyBytes += row.value.length;
     if (this.history.length > HISTORY_CHANGES_MAX || this.#historyBytes > HISTORY_BYTES_MAX)
-      await this.#compact(this.history[Math.floor(this.history.length / 8)]?.revision ?? revision);
+      this.#compact(this.history[Math.floor(this.history.length / 8)]?.revision ?? revision);
   }
 
   /** Whether kvd could have made this change in the revision being read. */
@@ -107,17 +107,17 @@ export class EtcdKeys {
     );
   }
 
-  async #compact(revision: number): Promise<void> {
+  #compact(revision: number): void {
     this.compacted = revision;
     const count = this.history.findLastIndex((change) => change.revision <= revision) + 1;
     for (const change of this.history.splice(0, count)) {
       this.#historyBytes -= change.span[1];
-      await this.#apply(change);
+      this.#apply(change);
     }
   }
 
-  #apply({ key, isDelete, span }: EtcdChange): Promise<void> {
-    return this.#index.set(textBytes(key), isDelete ? undefined : span);
+  #apply({ key, isDelete, span }: EtcdChange): void {
+    this.#index.set(key, isDelete ? undefined : span);
   }
 }
 

@@ -4,7 +4,8 @@ import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { pollMembers } from "../../monitor/poll.ts";
 import { boltSnapshot } from "../bolt/bolt-writer.ts";
-import { etcdBuckets } from "./kvd-to-etcd.ts";
+import { etcdBuckets, refuseSharded } from "./kvd-to-etcd.ts";
+import { receivedStream } from "./row-pages.ts";
 import { ScratchFile } from "./scratch-file.ts";
 import { Stage } from "./stage.ts";
 
@@ -13,10 +14,12 @@ export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetch
   const { client, timeoutMs, job } = fetching;
   const members = await pollMembers(client, timeoutMs);
   const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
+  refuseSharded(home.manifest);
   const manifest = { ...home.manifest, bytes: 0 };
   await ScratchFile.during(directory, async (scratch) => {
+    const buckets = await etcdBuckets(await receivedStream(home, scratch, job), scratch, job);
     let stage: Stage | undefined;
-    for await (const { blob, remainingBytes } of boltSnapshot(await etcdBuckets(home, scratch, job))) {
+    for await (const { blob, remainingBytes } of boltSnapshot(buckets)) {
       await sink.write(blob);
       stage ??= new Stage(job, "wrote", blob.length + remainingBytes);
       await stage.advance(blob.length);

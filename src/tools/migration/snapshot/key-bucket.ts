@@ -1,146 +1,228 @@
+import { setImmediate } from "node:timers/promises";
+import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { replacesRecord } from "../../../core/kv/history/change-record.ts";
+import { type ChangeRecord, replacesRecord } from "../../../core/kv/history/change-record.ts";
+import { decodeEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import type { EventRow, KeyRow, MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
+import type { EventRow, KeyRow, ReplacedRow } from "../../../core/kv/state.ts";
 import { visibleCompacted } from "../../../node/storage/format/visible-row.ts";
-import { decode, encode } from "../../../system/etcd-protocol/codec.ts";
-import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
-import { bigEndian, revisionKey } from "./buckets.ts";
+import { revisionKey } from "./buckets.ts";
+import { keyValueRow, type LazyRecord } from "./key-value-row.ts";
+import { type RowPage, rowPages } from "./row-pages.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { SortedIndex } from "./sorted-index.ts";
 
-/** Where a `KeyValue` lies in the scratch file. `subRevision` orders the changes of one revision. */
-type Stored = readonly [offset: number, length: number, subRevision?: number];
+/** A record, with the place of its value in the stream. */
+type Placed = readonly [
+  modRevision: number,
+  createRevision: number,
+  version: number,
+  valueAt: number,
+  valueBytes: number,
+  leaseId: number,
+  wideLeaseId?: string,
+];
 
-/** What an entry says about a key at a revision. `replaced` means that a later change of the history replaced that record. */
-const FACT = { replaced: 0, put: 1, delete: 2, current: 3 } as const;
+/** What an entry says about a record from before the history. `needed` means that a change of the history has replaced it. */
+const FACT = { needed: "0", known: "1", current: "2" } as const;
 type Fact = (typeof FACT)[keyof typeof FACT];
-/** An entry's key is the revision in 8 bytes, the fact, and the user's key. */
-const FACT_AT = 8;
-
-interface Change {
-  readonly stored: Stored;
-  readonly subRevision: number;
-  readonly isDelete: boolean;
-}
+/** An entry's key is the revision in this many digits of base 36, the fact, and the user's key. */
+const FACT_AT = 11;
+const NOWHERE: Placed = [0, 0, 0, 0, 0, 0];
 
 /**
- * Sorts the keys and the history of a kvd snapshot into the rows of etcd's bucket `key`. These are the current records, the changes
- * since the last compaction, and the older records that those changes replaced.
+ * Makes the rows of etcd's bucket `key`, which is ordered by revision, from a snapshot that it can read at any offset. The values stay
+ * there until they are written.
+ *
+ * The *history* is the changes since the last compaction. The snapshot has them in order, so they are simply read again. Before them
+ * come the *older* records: those that are still current, and those that the history has replaced. The snapshot orders these by key,
+ * so an index sorts their places.
  */
-export class KeyBucket implements AsyncIterable<NewRow> {
+export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
   /** The oldest revision that can be read. It is final once the rows were iterated. */
   compacted: number;
-  readonly #revision: number;
+  readonly #stream: StoredStream;
+  readonly #signal: AbortSignal;
   /** The history has all changes from this revision on. */
   readonly #historyFrom: number;
+  /** The parts of the stream that have rows of the history. */
+  readonly #history: { readonly start: number; end: number }[] = [];
+  #lastChanged = 0;
   /** The last revision of a range delete that took several. etcd would show a part of that delete at earlier ones. */
   #lastLate = 0;
-  readonly #scratch: ScratchFile;
-  readonly #byKey: SortedIndex<readonly [offset: number, length: number, revision: number, leaseId: number]>;
-  readonly #byRevision: SortedIndex<Stored>;
+  /** A key may have several rows in the snapshot, and the last one counts. */
+  readonly #byKey: SortedIndex<Placed>;
+  readonly #older: SortedIndex<Placed>;
+  /** The current records in the history that get another lease, by their keys. */
+  readonly #newLeases = new Map<string, readonly [revision: number, leaseId: number]>();
 
-  constructor(machine: MachineMeta, scratch: ScratchFile, signal: AbortSignal) {
+  constructor(stream: StoredStream, scratch: ScratchFile, signal: AbortSignal) {
+    const { machine } = stream.manifest;
     const { revision, floor = 0, sharding } = machine;
     // The history lacks the changes that keys had while they were in another group.
     const unknown = sharding === undefined ? visibleCompacted(machine) : revision;
     this.#historyFrom = Math.max(unknown + 1, floor);
     // etcd lets a watch begin at the compacted revision, so all changes of that one must be known.
     this.compacted = unknown === 0 ? floor : this.#historyFrom;
-    this.#revision = revision;
-    this.#scratch = scratch;
+    this.#stream = stream;
+    this.#signal = signal;
     this.#byKey = new SortedIndex(scratch, signal);
-    this.#byRevision = new SortedIndex(scratch, signal);
+    this.#older = new SortedIndex(scratch, signal);
   }
 
-  /** Takes the rows in the order of the snapshot, where a later one replaces an earlier one. */
-  async add(row: KeyRow | ReplacedRow | EventRow): Promise<void> {
-    if (row.table === "events") return this.#addEvents(row);
-    const { key, record } = row;
-    if (row.table === "keys")
-      return this.#byKey.set(
-        key,
-        record && [...(await this.#store(key, record)), record.modRevision, record.leaseId],
-      );
-    if (record !== undefined && record.modRevision < this.#historyFrom)
-      await this.#note(record.modRevision, FACT.put, key, await this.#store(key, record));
+  /** Takes the rows in the order of the snapshot. Call `spill` after each page. */
+  add(row: KeyRow | ReplacedRow | EventRow, page: RowPage): void {
+    if (row.table === "events") this.#addChanges(row.events, page);
+    else if (row.table === "keys") this.#byKey.set(keyText(row.key), row.record && placed(row.record, page));
+    else this.#addOlder(row, page);
+  }
+
+  async spill(): Promise<void> {
+    await this.#byKey.spill();
+    await this.#older.spill();
   }
 
   /** Call after the last row. `newLeaseOf` may attach a current key to another lease. */
-  async finish(newLeaseOf: (key: Uint8Array, leaseId: number) => bigint | undefined): Promise<void> {
+  async finish(newLeaseOf: (key: string, leaseId: number) => number | undefined): Promise<void> {
     this.compacted = Math.max(this.compacted, this.#lastLate);
-    for await (const [key, [offset, length, revision, leaseId]] of this.#byKey.entries()) {
-      const lease = newLeaseOf(key, leaseId);
-      const stored: Stored =
-        lease === undefined
-          ? [offset, length]
-          : await this.#append(
-              encode("KeyValue", { ...decode("KeyValue", this.#scratch.read(offset, length)), lease }),
-            );
-      await this.#note(revision, FACT.current, key, stored);
+    for await (const entries of this.#byKey.pages()) {
+      for (const [key, record] of entries) {
+        const [revision, created, version, valueAt, valueBytes, leaseId] = record;
+        const lease = newLeaseOf(key, leaseId);
+        if (revision < this.#historyFrom) {
+          const leased: Placed = lease ? [revision, created, version, valueAt, valueBytes, lease] : record;
+          this.#note(revision, FACT.current, key, leased);
+        } else if (lease !== undefined) this.#newLeases.set(key, [revision, lease]);
+      }
+      await this.#older.spill();
     }
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<NewRow> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<readonly NewRow[]> {
+    const lastOlder = yield* this.#olderRows();
+    yield* this.#historyRows();
+    const { revision } = this.#stream.manifest.machine;
+    // etcd goes on from its last row, and kvd's last revision may have no change. `etcdutl` bumps it with such a row too.
+    if (revision > Math.max(lastOlder, this.#lastChanged, this.compacted, 1))
+      yield [newRow(revisionKey(revision), EMPTY_BYTES)];
+  }
+
+  #addChanges(changes: readonly ChangeRecord[], page: RowPage): void {
+    for (const change of changes) {
+      const { key, revision, previousRevision } = change;
+      if (change.effectiveRevision !== undefined) this.#lastLate = Math.max(this.#lastLate, revision);
+      if (revision > this.compacted && previousRevision < this.#historyFrom && replacesRecord(change))
+        this.#note(previousRevision, FACT.needed, keyText(key), NOWHERE);
+      if (revision < this.#historyFrom) this.#addOlder(change, page);
+      else this.#addToHistory(revision, page);
+    }
+  }
+
+  #addToHistory(revision: number, { start, end }: RowPage): void {
+    assert(revision >= this.#lastChanged, "a snapshot has its changes in the order of their revisions");
+    this.#lastChanged = revision;
+    const last = this.#history.at(-1);
+    if (last !== undefined && last.end >= start) last.end = end;
+    else this.#history.push({ start, end });
+  }
+
+  #addOlder({ key, record }: Pick<KeyRow, "key" | "record">, page: RowPage): void {
+    if (record !== undefined && record.modRevision < this.#historyFrom)
+      this.#note(record.modRevision, FACT.known, keyText(key), placed(record, page));
+  }
+
+  #note(revision: number, fact: Fact, key: string, record: Placed): void {
+    this.#older.set(revision.toString(36).padStart(FACT_AT, "0") + fact + key, record);
+  }
+
+  /** Returns the last revision that has an entry. */
+  async *#olderRows(): AsyncGenerator<readonly NewRow[], number> {
     let revision = 0;
     // A key maps to undefined while it waits for its replaced record.
-    const changes = new Map<string, Change | undefined>();
-    for await (const [entry, stored] of this.#byRevision.entries()) {
-      const next = Number(entry.readBigInt64BE());
-      if (next !== revision) {
-        yield* this.#rowsOf(revision, [...changes.values()]);
-        changes.clear();
-        revision = next;
+    const records = new Map<string, Placed | undefined>();
+    const rows: NewRow[] = [];
+    const endRevision = (): void => {
+      let subRevision = 0;
+      for (const [key, record] of records) {
+        // A node may lack a replaced record. etcd would then answer a read of the past wrongly.
+        if (record === undefined)
+          this.compacted = Math.max(this.compacted, this.#stream.manifest.machine.revision);
+        else
+          rows.push(
+            keyValueRow(revisionKey(revision, subRevision++), Buffer.from(key, "latin1"), this.#at(record)),
+          );
       }
-      const [fact, key] = [entry[FACT_AT], entry.toString("latin1", FACT_AT + 1)];
-      const subRevision = stored[2] ?? changes.get(key)?.subRevision ?? 0;
-      if (fact === FACT.replaced) changes.set(key, undefined);
-      else if (fact === FACT.current || revision >= this.#historyFrom || changes.has(key))
-        changes.set(key, { stored, subRevision, isDelete: fact === FACT.delete });
+      records.clear();
+    };
+    for await (const entries of this.#older.pages()) {
+      for (const [entry, record] of entries) {
+        const next = Number.parseInt(entry.slice(0, FACT_AT), 36);
+        if (next !== revision) endRevision();
+        revision = next;
+        const [fact, key] = [entry[FACT_AT], entry.slice(FACT_AT + 1)];
+        if (fact === FACT.needed) records.set(key, undefined);
+        else if (fact === FACT.current || records.has(key)) records.set(key, record);
+      }
+      yield rows.splice(0);
     }
-    yield* this.#rowsOf(revision, [...changes.values()]);
-    // etcd goes on from its last row, and kvd's last revision may have no change. `etcdutl` bumps it with such a row too.
-    if (this.#revision > Math.max(revision, this.compacted, 1))
-      yield newRow(revisionKey(this.#revision), EMPTY_BYTES);
+    endRevision();
+    yield rows;
+    return revision;
   }
 
-  #rowsOf(revision: number, changes: readonly (Change | undefined)[]): NewRow[] {
-    const known = changes
-      .filter((change) => change !== undefined)
-      .sort((one, other) => one.subRevision - other.subRevision);
-    // A node may lack a replaced record. etcd would then answer a read of the past wrongly.
-    if (known.length < changes.length) this.compacted = Math.max(this.compacted, this.#revision);
-    return known.map(({ stored: [offset, length], isDelete }, subRevision) => ({
-      key: revisionKey(revision, subRevision, isDelete),
-      valueBytes: length,
-      value: () => this.#scratch.read(offset, length),
-    }));
+  async *#historyRows(): AsyncGenerator<readonly NewRow[]> {
+    let [last, subRevision] = [0, 0];
+    for (const { start, end } of this.#history)
+      for (const page of rowPages(this.#stream, start, end)) {
+        const rows: NewRow[] = [];
+        for (const { table, value } of page.rows) {
+          if (table !== "events" || value === undefined) continue;
+          for (const { key, revision, record } of decodeEvents(value.subarray(ROW_HEADER_BYTES))) {
+            if (revision < this.#historyFrom) continue;
+            subRevision = revision === last ? subRevision + 1 : 0;
+            last = revision;
+            const rowKey = revisionKey(revision, subRevision, record === undefined);
+            rows.push(keyValueRow(rowKey, key, record && this.#changed(key, record)));
+          }
+        }
+        yield rows;
+        await setImmediate(undefined, { signal: this.#signal });
+      }
   }
 
-  async #addEvents({ events, part }: EventRow): Promise<void> {
-    for (const [index, change] of events.entries()) {
-      const { key, revision, record, previousRevision } = change;
-      if (change.effectiveRevision !== undefined) this.#lastLate = Math.max(this.#lastLate, revision);
-      const stored = [...(await this.#store(key, record)), part + index / events.length] as const;
-      await this.#note(revision, record === undefined ? FACT.delete : FACT.put, key, stored);
-      if (revision > this.compacted && previousRevision < this.#historyFrom && replacesRecord(change))
-        await this.#note(previousRevision, FACT.replaced, key, [0, 0]);
-    }
+  #changed(key: Uint8Array, record: KeyRecord): LazyRecord {
+    const { createRevision, modRevision, version, value, leaseId, wideLeaseId } = record;
+    const given = this.#newLeases.size === 0 ? undefined : this.#newLeases.get(keyText(key));
+    const isNew = given?.[0] === modRevision;
+    return {
+      createRevision,
+      modRevision,
+      version,
+      leaseId: isNew ? given[1] : leaseId,
+      wideLeaseId: isNew ? undefined : wideLeaseId,
+      valueBytes: value.length,
+      value: () => value,
+    };
   }
 
-  #note(revision: number, fact: Fact, key: Uint8Array, stored: Stored): Promise<void> {
-    return this.#byRevision.set(
-      Buffer.concat([bigEndian(BigInt(revision)), Uint8Array.of(fact), key]),
-      stored,
-    );
+  #at([modRevision, createRevision, version, valueAt, valueBytes, leaseId, wideLeaseId]: Placed): LazyRecord {
+    const value = (): Uint8Array => this.#stream.read(valueAt, valueBytes);
+    return { createRevision, modRevision, version, leaseId, wideLeaseId, valueBytes, value };
   }
+}
 
-  #store(key: Uint8Array, record: KeyRecord | undefined): Promise<readonly [number, number]> {
-    return this.#append(encode("KeyValue", record === undefined ? { key } : keyValueOf(key, record)));
-  }
-
-  async #append(bytes: Uint8Array): Promise<readonly [number, number]> {
-    return [await this.#scratch.append(bytes), bytes.length];
-  }
+function placed(record: KeyRecord, page: RowPage): Placed {
+  const { modRevision, createRevision, version, value, leaseId, wideLeaseId } = record;
+  const numbers = [
+    modRevision,
+    createRevision,
+    version,
+    page.offsetOf(value),
+    value.length,
+    leaseId,
+  ] as const;
+  return wideLeaseId === undefined ? numbers : [...numbers, wideLeaseId];
 }

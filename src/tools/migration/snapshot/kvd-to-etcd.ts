@@ -1,6 +1,6 @@
-import { equalBytes } from "../../../core/base/bytes.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
+import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { decodeShape } from "../../../core/base/shape.ts";
 import { isKeyless } from "../../../core/base/verifier.ts";
@@ -9,23 +9,24 @@ import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import type { AuditRow } from "../../../core/kv/audit/trail.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
-import type { ReplacedRow } from "../../../core/kv/state.ts";
+import type { MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
 import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
 import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
 import type { RowTable } from "../../../node/storage/format/schema.ts";
-import { STREAM_START } from "../../../node/storage/format/snapshot-chunks.ts";
-import { visibleRow } from "../../../node/storage/format/visible-row.ts";
+import { visibleKey, visibleRow } from "../../../node/storage/format/visible-row.ts";
+import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
+import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
-import { joinChunks } from "../../../node/storage/snapshots/state-build.ts";
 import { type AuthStore, authStoreOf } from "../../../system/etcd-protocol/auth-store.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import type { SnapshotStream } from "../../backup/snapshot/snapshot-job.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { authBuckets } from "./auth-buckets.ts";
 import { COMPACTION_ROWS, revisionKey } from "./buckets.ts";
 import { KeyBucket } from "./key-bucket.ts";
 import { LeaseBucket } from "./lease-bucket.ts";
+import { type RowPage, rowPages } from "./row-pages.ts";
 import type { ScratchFile } from "./scratch-file.ts";
+import { Stage } from "./stage.ts";
 
 /** The way back stops at notes with these words. */
 export const NO_CHECKS =
@@ -45,27 +46,39 @@ const TABLES: readonly RowTable[] = [
 /** etcd's tools expect these, and fill them when they restore the file. */
 const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: [] };
 
-/** Converts a snapshot of home. The buckets are valid while the scratch file is open, which grows to about the snapshot's size. */
-export async function etcdBuckets(
-  snapshot: SnapshotStream,
-  scratch: ScratchFile,
-  job: Job,
-): Promise<Buckets> {
-  const { machine } = snapshot.manifest;
-  if (!new OwnedShards(HOME_GROUP, machine.sharding).isWhole) {
-    const message =
-      "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
-    throw new ProgramError(message, { reason: "refused", code: "sharded" });
-  }
-  const keys = new KeyBucket(machine, scratch, job.signal);
+/** Throws a ProgramError if etcd's file cannot express the snapshot. */
+export function refuseSharded({ machine }: SnapshotManifest): void {
+  if (new OwnedShards(HOME_GROUP, machine.sharding).isWhole) return;
+  const message =
+    "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
+  throw new ProgramError(message, { reason: "refused", code: "sharded" });
+}
+
+/**
+ * Converts a snapshot that has passed `refuseSharded`. The buckets are valid while the stream and the scratch file are open. The
+ * scratch file gets the keys, but no values. Rejects with SnapshotFileError.
+ */
+export async function etcdBuckets(stream: StoredStream, scratch: ScratchFile, job: Job): Promise<Buckets> {
+  const { machine, bytes } = stream.manifest;
+  const keys = new KeyBucket(stream, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);
   const principals = new Map<string, Principal | undefined>();
   const withdrawn = new Set<string>();
-  for await (const row of rowsOf(snapshot, job)) {
-    if (row.table === "principals") principals.set(row.id, row.principal);
-    else if (row.table === "audit") withdrawn.add(withdrawnIn(row) ?? "");
-    else if (row.table === "leases" || row.table === "expiries") leases.add(row);
-    else if (row.table === "keys" || row.table === "events" || row.table === "replaced") await keys.add(row);
+  const stage = new Stage(job, "indexed", bytes);
+  try {
+    for (const page of rowPages(stream, 0, bytes)) {
+      for (const row of rowsOf(page, machine)) {
+        if (row.table === "principals") principals.set(row.id, row.principal);
+        else if (row.table === "audit") withdrawn.add(withdrawnIn(row) ?? "");
+        else if (row.table === "leases" || row.table === "expiries") leases.add(row);
+        else if (row.table === "keys" || row.table === "events" || row.table === "replaced")
+          keys.add(row, page);
+      }
+      await keys.spill();
+      await stage.advance(page.end - page.start);
+    }
+  } catch (error) {
+    throw error instanceof LayoutError ? damaged(error.message) : error;
   }
   job.onProgress(undefined, "the keys are being sorted");
   await keys.finish((key, leaseId) => leases.newLeaseOf(key, leaseId));
@@ -125,19 +138,18 @@ function* metaRows({ compacted }: KeyBucket): Generator<NewRow> {
     for (const name of COMPACTION_ROWS) yield newRow(Buffer.from(name), revisionKey(compacted));
 }
 
-async function* rowsOf({ manifest, chunks }: SnapshotStream, job: Job): AsyncGenerator<Row | ReplacedRow> {
+/** The keys and values are views into the page. Throws LayoutError. */
+function rowsOf(page: RowPage, machine: MachineMeta): (Row | ReplacedRow)[] {
   const crypto = new SystemCrypto();
-  let progress = STREAM_START;
-  for await (const chunk of chunks) {
-    job.signal.throwIfAborted();
-    const joined = joinChunks(crypto, { progress, chunks: [chunk] });
-    if (joined === undefined) throw damaged(`chunk ${progress.chunks} fails its check`);
-    progress = joined.progress;
+  const rows: (Row | ReplacedRow)[] = [];
+  for (const stored of page.rows) {
     // Only compacted changes are ever removed, and those do no harm.
-    for (const row of joined.rows)
-      if (TABLES.includes(row.table) && (row.table !== "events" || row.value !== undefined))
-        yield visibleRow(crypto, manifest.machine, row);
-    job.onProgress(progress.chunks / manifest.chunks, `${progress.chunks} of ${manifest.chunks} chunks read`);
+    if (!TABLES.includes(stored.table) || (stored.table === "events" && stored.value === undefined)) continue;
+    const row = visibleRow(crypto, machine, stored);
+    rows.push(row);
+    const held = stored.holdsKey && row.table === "events" ? row.events[0] : undefined;
+    if (held !== undefined)
+      rows.push(visibleKey(machine, { table: "keys", key: held.key, record: held.record }));
   }
-  if (!equalBytes(progress.chain, manifest.chain)) throw damaged("its hash does not match its content");
+  return rows;
 }

@@ -33,11 +33,11 @@ export class LeaseBucket {
    * In etcd only leases expire, so a key with a TTL of its own gets a lease for the time that it has left. So does a key that is
    * still to be deleted after the end of its lease, which can no longer be renewed. Undefined for all other keys.
    */
-  newLeaseOf(key: Uint8Array, leaseId: number): bigint | undefined {
-    const expiresMs = leaseId === 0 ? this.#expiries.get(keyText(key)) : this.#timeMs;
+  newLeaseOf(key: string, leaseId: number): number | undefined {
+    const expiresMs = leaseId === 0 ? this.#expiries.get(key) : this.#timeMs;
     if (expiresMs === undefined || this.#leases.has(leaseId)) return undefined;
     const seconds = Math.max(1, Math.ceil((expiresMs - this.#timeMs) / 1000));
-    return BigInt(this.#newLeasesBySeconds.get(seconds) ?? this.#grant(seconds));
+    return this.#newLeasesBySeconds.get(seconds) ?? this.#grant(seconds);
   }
 
   /** The rows have no remaining time. By default etcd would take that for the TTL of every renewal. */

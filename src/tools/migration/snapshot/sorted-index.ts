@@ -6,10 +6,11 @@ import type { ScratchFile } from "./scratch-file.ts";
 const RUN_BYTES = 8 * 2 ** 20;
 const BLOCK_BYTES = 32 * 1024;
 /** The memory of an entry besides its key. */
-const ENTRY_BYTES = 128;
+const ENTRY_BYTES = 192;
 /** A merge lets other work run after this many entries. */
-const ENTRIES_PER_PASS = 1000;
+const PAGE_ENTRIES = 1000;
 
+/** The key is as `keyText` gives it. */
 type Entry<Value> = readonly [key: string, value: Value];
 
 interface Block {
@@ -25,12 +26,12 @@ interface Head<Value> {
 }
 
 /** A map from byte strings to a few numbers, too large for memory. It is filled, and then read in order by an external merge sort. */
-export class SortedIndex<Value extends readonly (number | undefined)[]> {
+export class SortedIndex<Value extends readonly (number | string | undefined)[]> {
   readonly #scratch: ScratchFile;
   readonly #signal: AbortSignal;
   readonly #runs: (readonly Block[])[] = [];
   /** Deleted keys have null, which JSON can store. */
-  readonly #recent = new Map<string, Value | null>();
+  #recent: Entry<Value | null>[] = [];
   #recentBytes = 0;
 
   constructor(scratch: ScratchFile, signal: AbortSignal) {
@@ -38,15 +39,19 @@ export class SortedIndex<Value extends readonly (number | undefined)[]> {
     this.#signal = signal;
   }
 
-  /** Without a value, this deletes the key. */
-  async set(key: Uint8Array, value: Value | undefined): Promise<void> {
-    this.#recent.set(Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1"), value ?? null);
+  /** Without a value, this deletes the key. The entry stays in memory until the next `spill`. */
+  set(key: string, value: Value | undefined): void {
+    this.#recent.push([key, value ?? null]);
     this.#recentBytes += key.length + ENTRY_BYTES;
+  }
+
+  /** Writes the entries in memory to the file, if they are many. */
+  async spill(): Promise<void> {
     if (this.#recentBytes >= RUN_BYTES) await this.#writeRun();
   }
 
   /** Each key with its last value, ascending. */
-  async *entries(): AsyncGenerator<readonly [Buffer, Value]> {
+  async *pages(): AsyncGenerator<readonly Entry<Value>[]> {
     await this.#writeRun();
     const heads = new Heap<Head<Value | null>>(comesBefore);
     const advance = (run: number, remainder: Iterator<Entry<Value | null>>): void => {
@@ -54,33 +59,35 @@ export class SortedIndex<Value extends readonly (number | undefined)[]> {
       if (!next.done) heads.push({ entry: next.value, run, remainder });
     };
     for (const [run, blocks] of this.#runs.entries()) advance(run, this.#readRun(blocks));
+    const page: Entry<Value>[] = [];
     let last: string | undefined;
     for (let head = heads.pop(), count = 1; head !== undefined; head = heads.pop(), count++) {
       const [key, value] = head.entry;
-      if (key !== last && value !== null) yield [Buffer.from(key, "latin1"), value];
+      if (key !== last && value !== null) page.push([key, value]);
       last = key;
       advance(head.run, head.remainder);
-      if (count % ENTRIES_PER_PASS === 0) await setImmediate(undefined, { signal: this.#signal });
+      if (count % PAGE_ENTRIES !== 0) continue;
+      yield page.splice(0);
+      await setImmediate(undefined, { signal: this.#signal });
     }
+    yield page;
   }
 
   async #writeRun(): Promise<void> {
-    const keys = [...this.#recent.keys()].sort();
+    // The sort is stable, so the newest of equal keys comes first, as in the merge.
+    const entries = this.#recent.reverse().sort(([one], [other]) => (one < other ? -1 : Number(one > other)));
+    [this.#recent, this.#recentBytes] = [[], 0];
     const blocks: Block[] = [];
-    const entries: Entry<Value | null>[] = [];
-    let bytes = 0;
-    for (const key of keys) {
-      entries.push([key, this.#recent.get(key) ?? null]);
+    let [from, bytes] = [0, 0];
+    for (const [index, [key]] of entries.entries()) {
       bytes += key.length + ENTRY_BYTES;
-      if (bytes < BLOCK_BYTES && key !== keys.at(-1)) continue;
-      const block = Buffer.from(JSON.stringify(entries.splice(0)), "latin1");
+      if (bytes < BLOCK_BYTES && index < entries.length - 1) continue;
+      const block = Buffer.from(JSON.stringify(entries.slice(from, index + 1)), "latin1");
       blocks.push({ offset: await this.#scratch.append(block), length: block.length });
-      bytes = 0;
+      [from, bytes] = [index + 1, 0];
     }
     await this.#scratch.flush();
     this.#runs.push(blocks);
-    this.#recent.clear();
-    this.#recentBytes = 0;
   }
 
   *#readRun(blocks: readonly Block[]): Generator<Entry<Value | null>> {

@@ -16,7 +16,7 @@ t.test("a tree of any size has all its rows, and no branch with a single child",
     t.ok(
       isDeepStrictEqual(
         found,
-        rows.map(({ key, value }) => [key, value()]),
+        rows.map(({ key }, at) => [key, Buffer.alloc(4000, at)]),
       ),
       `${leaves} leaves`,
     );

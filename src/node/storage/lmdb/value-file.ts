@@ -1,0 +1,36 @@
+import { promises, readSync } from "node:fs";
+import { join } from "node:path";
+import { DATA_FILE } from "../format/schema.ts";
+import { withTrees } from "./lmdb-check.ts";
+import { findValues } from "./lmdb-trees.ts";
+
+/**
+ * Reads parts of the values of a table that no longer changes. It does without LMDB, which would copy a whole value for each
+ * part, and would end the process at a read error.
+ */
+export class ValueFile {
+  readonly #handle: promises.FileHandle;
+  readonly #offsets: readonly number[];
+
+  private constructor(handle: promises.FileHandle, offsets: readonly number[]) {
+    this.#handle = handle;
+    this.#offsets = offsets;
+  }
+
+  /** Rejects if the file cannot be read, or its trees are damaged. */
+  static async open(directory: string, table: string): Promise<ValueFile> {
+    const offsets = withTrees(directory, (file, [, main]) => findValues(file, main, table));
+    return new ValueFile(await promises.open(join(directory, DATA_FILE)), offsets);
+  }
+
+  /** Fills `target` from an offset in the table's value number `index`, and returns it. What the file lacks becomes zeros. */
+  read(index: number, from: number, target: Uint8Array): Uint8Array {
+    const offset = this.#offsets[index];
+    return target.fill(0, offset ? readSync(this.#handle.fd, target, 0, target.length, offset + from) : 0);
+  }
+
+  /** In the background, because the last one to close a deleted file waits until its space is free. */
+  close(): Promise<void> {
+    return this.#handle.close();
+  }
+}

@@ -1,0 +1,81 @@
+import { join } from "node:path";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { newBytes } from "../../../core/base/new-bytes.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
+import { SYSTEM_FILES } from "../directory/files.ts";
+import { RECORD_HEADER_BYTES } from "../format/record.ts";
+import { SNAPSHOT_DIRECTORY_PATTERN } from "../format/schema.ts";
+import { CHUNK_BYTES, openChunk } from "../format/snapshot-chunks.ts";
+import { ValueFile } from "../lmdb/value-file.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { damaged } from "../snapshots/snapshot-file.ts";
+
+/** The contents of a snapshot's chunks, one after the other. */
+export interface StoredStream {
+  readonly manifest: SnapshotManifest;
+  /** The range lies within `manifest.bytes`. Throws SnapshotFileError. */
+  read(offset: number, length: number): Uint8Array;
+}
+
+/** A snapshot in the directory of a running node. It stays readable until it is closed, even if the node deletes it. */
+export class NodeSnapshot implements StoredStream {
+  readonly manifest: SnapshotManifest;
+  readonly #chunks: ValueFile;
+  readonly #crypto: Crypto;
+  #verifiedChunks = 0;
+
+  private constructor(manifest: SnapshotManifest, chunks: ValueFile, crypto: Crypto) {
+    this.manifest = manifest;
+    this.#chunks = chunks;
+    this.#crypto = crypto;
+  }
+
+  /** Undefined unless the directory has this snapshot, and it can be opened. */
+  static async open(
+    dataDirectory: string,
+    manifest: SnapshotManifest,
+    crypto: Crypto,
+  ): Promise<NodeSnapshot | undefined> {
+    for (const name of SYSTEM_FILES.list(dataDirectory).filter((one) =>
+      SNAPSHOT_DIRECTORY_PATTERN.test(one),
+    )) {
+      // Another snapshot may be half written, or half deleted.
+      const chunks = await chunksOf(join(dataDirectory, name), manifest).catch(() => undefined);
+      if (chunks !== undefined) return new NodeSnapshot(manifest, chunks, crypto);
+    }
+    return undefined;
+  }
+
+  read(offset: number, length: number): Uint8Array {
+    const bytes = newBytes(length);
+    for (let done = 0; done < length; ) {
+      const [index, from] = [Math.floor((offset + done) / CHUNK_BYTES), (offset + done) % CHUNK_BYTES];
+      this.#verifyUpTo(index);
+      const part = bytes.subarray(done, done + CHUNK_BYTES - from);
+      this.#chunks.read(index, RECORD_HEADER_BYTES + from, part);
+      done += part.length;
+    }
+    return bytes;
+  }
+
+  close(): Promise<void> {
+    return this.#chunks.close();
+  }
+
+  #verifyUpTo(last: number): void {
+    for (; this.#verifiedChunks <= last; this.#verifiedChunks++) {
+      const index = this.#verifiedChunks;
+      const contentBytes = Math.min(CHUNK_BYTES, this.manifest.bytes - index * CHUNK_BYTES);
+      const chunk = this.#chunks.read(index, 0, newBytes(RECORD_HEADER_BYTES + contentBytes));
+      if (openChunk(this.#crypto, index, chunk) === undefined)
+        throw damaged(`chunk ${index} fails its check`);
+    }
+  }
+}
+
+async function chunksOf(path: string, { encoded }: SnapshotManifest): Promise<ValueFile | undefined> {
+  const meta = await ValueFile.open(path, "meta");
+  const stored = meta.read(0, RECORD_HEADER_BYTES, newBytes(encoded.length));
+  await meta.close();
+  return equalBytes(stored, encoded) ? ValueFile.open(path, "chunks") : undefined;
+}
