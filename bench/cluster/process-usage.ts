@@ -47,9 +47,18 @@ export function activityOf(pid: number): { readonly cpuUs: number; readonly wake
   const activity = { cpuUs: 0, wakeUps: 0 };
   for (const thread of readdirSync(`/proc/${pid}/task`).map(Number)) {
     activity.cpuUs += threadCpuUs(thread);
-    activity.wakeUps += Number(statusField(thread, "voluntary_ctxt_switches"));
+    activity.wakeUps += threadWakeUps(thread);
   }
   return activity;
+}
+
+export function threadWakeUps(thread: number): number {
+  return Number(statusField(thread, "voluntary_ctxt_switches"));
+}
+
+/** The sends of datagrams in a process's network namespace. A send that the kernel cuts into packets counts once. */
+export function udpSendsOf(pid: number): number {
+  return parseUdpSends(readFileSync(`/proc/${pid}/net/snmp`, "latin1"));
 }
 
 /** Resident memory: all of it, and the part that is not mapped from files. */
@@ -113,6 +122,12 @@ export function parseCpuUs(stat: string): number {
 /** Parses /proc/PID/io. Source: proc(5). */
 export function parseBytesWritten(io: string): number {
   return Number(/^write_bytes: (\d+)$/m.exec(io)?.[1]);
+}
+
+/** Parses /proc/net/snmp, which has a line of names and a line of numbers for each protocol. */
+export function parseUdpSends(snmp: string): number {
+  const [names = [], counts = []] = (snmp.match(/^Udp: .*/gm) ?? []).map((line) => line.split(" "));
+  return Number(counts[names.indexOf("OutDatagrams")]);
 }
 
 /** Parses /proc/stat: user, nice, system, irq, softirq and steal, but not idle and iowait. Source: proc(5). */

@@ -1,7 +1,13 @@
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
-import { deviceBytesWritten, memoryOf, usageOf } from "../cluster/process-usage.ts";
+import {
+  deviceBytesWritten,
+  memoryOf,
+  threadWakeUps,
+  udpSendsOf,
+  usageOf,
+} from "../cluster/process-usage.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { type BystanderResult, USERS_LOADS, type UsersLoad } from "../load/etcd-users.ts";
 import type { LoadResult, Timing } from "../load/load.ts";
@@ -13,11 +19,21 @@ import { startDoor } from "../systems/door.ts";
 import { ETCD, ETCD_GENERATOR, startEtcd } from "../systems/etcd.ts";
 import { Generator } from "../systems/generator.ts";
 import { type Kvd, prepareKvd } from "../systems/kvd.ts";
-import { enterNetwork, onClientHost } from "../systems/network.ts";
+import { enterNetwork, isInside, onClientHost } from "../systems/network.ts";
 import { type CommandLine, outputOf } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const NAMES = USERS_LOADS.map(({ name }) => name);
+/** The rows of the summary: a title, a load, and a figure of that load. */
+const SUMMARY = [
+  ["at 50 updates a second: sends for one", "update-usual", "sendsPerCall"],
+  ["  wake-ups of the nodes' main threads", "update-usual", "wakeUpsPerCall"],
+  ["  processor time, µs", "update-usual", "cpuUsPerCall"],
+  ["  median latency, ms", "update-usual", "p50"],
+  ["updates a second", "update", "rate"],
+  ["gets a second", "get", "rate"],
+  ["lists a second", "list", "rate"],
+] as const;
 const ROUNDS_MAX = 100;
 /** Only a load's first window has the whole warm-up. */
 const RESTART_MS = 1_000;
@@ -36,6 +52,9 @@ interface Result extends LoadResult {
   readonly of: UsersLoad;
   readonly rate: number;
   readonly cpuUsPerCall: number;
+  /** These two are for all nodes, without their fronts. NaN for etcd, which uses TCP and has no main thread. */
+  readonly sendsPerCall: number;
+  readonly wakeUpsPerCall: number;
   /** These two are for one server. */
   readonly kbPerCall: number;
   readonly anonymousMiB: number;
@@ -56,6 +75,8 @@ await runCommand(async () => {
   )
     .options(NETWORK_OPTIONS)
     .option("only", { type: "string", describe: `some of the loads: ${NAMES.join(", ")}` })
+    .option("summary", { type: "boolean", describe: "only the four loads of the summary" })
+    .conflicts("summary", "only")
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
     .option("before", {
       type: "string",
@@ -69,9 +90,12 @@ await runCommand(async () => {
     })
     .option("rounds", { type: "number", default: 3, describe: "how often each window and each burst comes" })
     .example("$0 --mtu 1500", "every load, in about half an hour")
+    .example("$0 --mtu 1500 --summary --rounds 1", "a first look, in about two minutes")
     .example("$0 --systems kvd --only update-burst", "one burst, in about three minutes")
     .parseSync();
-  const names = choices("only", options.only ?? NAMES.join(), NAMES);
+  const names: readonly string[] = options.summary
+    ? SUMMARY.map(([, name]) => name)
+    : choices("only", options.only ?? NAMES.join(), NAMES);
   const systems = choices("systems", options.systems, SYSTEMS);
   const rounds = whole("rounds", options.rounds, ROUNDS_MAX);
   const timing = {
@@ -100,6 +124,8 @@ await runCommand(async () => {
   report.add(loadTable([...results, ...bursts.map((rounds) => middleOf(rounds))]));
   report.add(costTable(results));
   if (bursts.length > 0) report.add(burstTable(bursts));
+  const summary = summaryTable(results);
+  if (summary.rows.length > 0) report.add(summary);
 });
 
 async function kvdContender(kvd: Kvd): Promise<Contender> {
@@ -138,6 +164,9 @@ async function measureCalm(
     return {
       ...middleOf(results),
       p50: middle(({ p50 }) => p50),
+      cpuUsPerCall: middle(({ cpuUsPerCall }) => cpuUsPerCall),
+      sendsPerCall: middle(({ sendsPerCall }) => sendsPerCall),
+      wakeUpsPerCall: middle(({ wakeUpsPerCall }) => wakeUpsPerCall),
       kbPerCall: middle(({ kbPerCall }) => kbPerCall),
       anonymousMiB: middle(({ anonymousMiB }) => anonymousMiB),
     };
@@ -201,9 +230,9 @@ async function measure(
   const generator = (of.isLibrary && library) ?? cluster.generator;
   generator.send("window", { ...of.load, ...timing, endpoints });
   await generator.read(timing.warmUpMs);
-  const before = usageOf(cluster.pids());
+  const before = workOf(cluster);
   await generator.read(timing.windowMs);
-  const cpuUs = usageOf(cluster.pids()).cpuUs - before.cpuUs;
+  const after = workOf(cluster);
   const anonymousMiB = sum(cluster.pids().map((pid) => memoryOf(pid).anonymousMiB)) / servers.length;
   const result: LoadResult = JSON.parse(await generator.read());
   bystander?.mark();
@@ -219,10 +248,48 @@ async function measure(
     system,
     of,
     rate,
-    cpuUsPerCall: cpuUs / result.ops,
+    cpuUsPerCall: (after.cpuUs - before.cpuUs) / result.ops,
+    sendsPerCall: (after.sends - before.sends) / result.ops,
+    wakeUpsPerCall: (after.wakeUps - before.wakeUps) / result.ops,
     kbPerCall,
     anonymousMiB,
     bystander: seen,
+  };
+}
+
+/** What the servers have done since they started. */
+function workOf(cluster: Cluster): Readonly<Record<"cpuUs" | "sends" | "wakeUps", number>> {
+  const { name, servers } = cluster.system;
+  const ofNodes = (count: (pid: number) => number): number =>
+    name === ETCD.name ? Number.NaN : sum(servers.map((_, server) => count(cluster.pid(server))));
+  return {
+    cpuUs: usageOf(cluster.pids()).cpuUs,
+    // The kernel counts for a whole network namespace, so each node needs its own.
+    sends: isInside ? ofNodes(udpSendsOf) : Number.NaN,
+    wakeUps: ofNodes(threadWakeUps),
+  };
+}
+
+function summaryTable(results: readonly Result[]) {
+  const measured = SUMMARY.filter(([, load]) => results.some(({ of }) => of.name === load));
+  const hasBefore = results.some(({ system }) => system === "before");
+  return {
+    title: "Summary",
+    notes: isInside ? [] : ["Sends are counted only with --mtu."],
+    columns: {
+      title: "figure",
+      kvd: "kvd",
+      ...(hasBefore && { before: "before" }),
+      etcd: "etcd",
+      ratio: "ratio",
+      ...(hasBefore && { ratioBefore: "ratio before" }),
+    },
+    rows: measured.map(([title, load, figure]) => {
+      const at = (name: string): number =>
+        results.find(({ system, of }) => system === name && of.name === load)?.[figure] ?? Number.NaN;
+      const [kvd, before, etcd] = [at("kvd"), at("before"), at("etcd")];
+      return { title, kvd, before, etcd, ratio: kvd / etcd, ratioBefore: before / etcd };
+    }),
   };
 }
 

@@ -24,8 +24,8 @@ const PUT_64K = { ...PUT, valueBytes: 65_536 };
 const UPDATE = { ...PUT_4K, op: "update", watchers: 3 } as const;
 
 /**
- * Kubernetes' usual pace comes first, while the nodes are new. Reads follow, because a burst of writes slows the reads of
- * etcd 3.4. Large values come last, as they fill the caches.
+ * The first load meets new nodes, and `update-usual` nodes that have compiled their code. Reads come early, because a burst
+ * of writes slows the reads of etcd 3.4. Large values come last, as they fill the caches.
  */
 export const USERS_LOADS: readonly UsersLoad[] = [
   { name: "update-paced", title: "update, watched, 100 a second", load: { ...UPDATE, rate: 100 } },
@@ -50,6 +50,7 @@ export const USERS_LOADS: readonly UsersLoad[] = [
     load: { ...PUT_4K, outstanding: 1000, connections: 300 },
   },
   { name: "update", title: "update, 4 KiB, watched", load: UPDATE },
+  { name: "update-usual", title: "update, watched, 50 a second", load: { ...UPDATE, rate: 50 } },
   {
     name: "update-burst",
     title: "2,000 watched updates in flight",

@@ -7,7 +7,7 @@ import { Relay, type Way } from "./relay.ts";
 
 /** Set for the process that runs inside the network. */
 const INSIDE = "BENCH_HAS_NETWORK";
-const isInside = process.env[INSIDE] !== undefined;
+export const isInside = process.env[INSIDE] !== undefined;
 const SUBNET = "10.77.0";
 
 /** Names the namespace of the bridge, and runs the rest of its arguments there. */

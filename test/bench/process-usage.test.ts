@@ -4,6 +4,7 @@ import {
   parseBytesWritten,
   parseCpuUs,
   parseMachineCpuUs,
+  parseUdpSends,
   usageOf,
 } from "../../bench/cluster/process-usage.ts";
 
@@ -21,6 +22,16 @@ t.test("bytes written are those that reach storage", async (t) => {
 
 t.test("the machine's CPU time leaves out idle, iowait and what guests used a second time", async (t) => {
   t.equal(parseMachineCpuUs("cpu  1 2 4 1000 2000 8 16 32 64 128\ncpu0 9 9 9 9\n"), 63 * 10_000);
+});
+
+t.test("sends of datagrams are found by their name, among those of UDP", async (t) => {
+  const snmp = [
+    "UdpLite: InDatagrams OutDatagrams",
+    "UdpLite: 1 2",
+    "Udp: InDatagrams NoPorts OutDatagrams RcvbufErrors",
+    "Udp: 3 4 5 6",
+  ];
+  t.equal(parseUdpSends(snmp.join("\n")), 5);
 });
 
 t.test("this process's own usage can be read", async (t) => {
