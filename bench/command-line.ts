@@ -14,6 +14,7 @@ export function commandLine(name: string, usage: string, argv: readonly string[]
     .usage(usage)
     .parserConfiguration({ "duplicate-arguments-array": false, "parse-positional-numbers": false })
     .option("json", { type: "boolean", default: false, describe: "print a JSON line for each row" })
+    .option("wide", { type: "boolean", default: false, describe: "print all columns of the tables" })
     .option("html", {
       type: "string",
       requiresArg: true,

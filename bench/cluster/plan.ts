@@ -52,7 +52,8 @@ export function parsePlan(argv: readonly string[]): ClusterPlan | AttachPlan {
   if (options.attach === undefined) {
     const nodes = wholes("nodes", options.nodes, NODES_MAX);
     const security = options.encryption ? "both" : options.encrypted ? "encrypted" : "plain";
-    return { kind: "cluster", loads, nodes, security, ...schedule, json: options.json, html: options.html };
+    const { json, wide, html } = options;
+    return { kind: "cluster", loads, nodes, security, ...schedule, json, wide, html };
   }
   if (loads.length > 1)
     throw new PlanError("--attach runs one load: give --ops, --outstanding and each other list one value");

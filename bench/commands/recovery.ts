@@ -115,6 +115,7 @@ function planOf() {
     .parseSync();
   return {
     json: options.json,
+    wide: options.wide,
     html: options.html,
     rows: choices("only", options.only, ROWS),
     systems: choices("systems", options.systems, SYSTEMS),

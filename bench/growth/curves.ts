@@ -7,7 +7,7 @@ import { memoryOf } from "../cluster/process-usage.ts";
 import { measureCell, type Schedule } from "../cluster/rounds.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { keysFor, type Load } from "../load/load.ts";
-import { FIGURE_COLUMNS, SETTING_COLUMNS, warningsOf } from "../report/cell-tables.ts";
+import { FIGURE_COLUMNS, FIGURE_DETAILS, SETTING_COLUMNS, warningsOf } from "../report/cell-tables.ts";
 import type { Table } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
@@ -96,6 +96,7 @@ export async function measureCurve(
       collectionMs: "longest collection ms",
       restartMs: "restart ms",
     },
+    details: FIGURE_DETAILS,
     rows,
     plots: { x: setting, y: ["opsPerSecond", "p99Ms", "anonymousMiB", "restartMs"] },
   };

@@ -40,6 +40,19 @@ export const FIGURE_COLUMNS = {
   errors: "errors",
 } as const;
 
+/** Without these, the default table fits 80 columns. Noise and errors still show, as warnings. */
+export const FIGURE_DETAILS = [
+  "p999Ms",
+  "clientCpuUsPerOp",
+  "bytesWrittenPerOp",
+  "deferredShare",
+  "otherCpus",
+  "otherProgramCpus",
+  "stolenCpus",
+  "idleCpus",
+  "errors",
+] as const;
+
 /** The reasons not to trust these figures. */
 export function warningsOf(cells: readonly Figures[]): readonly string[] {
   const noisy = cells.filter(({ otherCpus }) => otherCpus > OTHER_CPUS_MAX).length;
@@ -69,6 +82,7 @@ export function cellTable(
     title: "Cells",
     notes: [`Medians of ${rounds} x ${seconds} s.`, ...warningsOf(cells)],
     columns: { ...settingColumns(cells), ...FIGURE_COLUMNS },
+    details: FIGURE_DETAILS,
     rows: cells,
     plots: x === undefined ? { x: "op", y } : { x, y, series, facet: "op" },
   };

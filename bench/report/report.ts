@@ -1,11 +1,13 @@
 import { appendFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, release } from "node:os";
 import { pageHead, pageSection } from "./page.ts";
-import { markdownOf, type Table } from "./table.ts";
+import { markdownOf, type Table, withoutDetails } from "./table.ts";
 
 export interface Output {
   /** Whether stdout gets JSON lines instead of Markdown. */
   readonly json: boolean;
+  /** Whether Markdown tables have all their columns. */
+  readonly wide: boolean;
   /** The path of a page to write as well. */
   readonly html: string | undefined;
 }
@@ -25,9 +27,16 @@ export class Report {
   }
 
   add<Row>(table: Table<Row>, { isInJson = true } = {}): void {
-    const { json, html } = this.#output;
+    const { json, wide, html } = this.#output;
     if (html !== undefined) appendFileSync(html, pageSection(table));
-    if (!json) console.log([`\n## ${table.title}`, ...(table.notes ?? []), markdownOf(table)].join("\n\n"));
+    if (!json)
+      console.log(
+        [
+          `\n## ${table.title}`,
+          ...(table.notes ?? []),
+          markdownOf(wide ? table : withoutDetails(table)),
+        ].join("\n\n"),
+      );
     else if (isInJson)
       for (const row of table.rows) console.log(JSON.stringify({ table: table.title, ...row }));
   }

@@ -6,6 +6,8 @@ export interface Table<Row> {
   readonly notes?: readonly string[];
   /** The heading of each field that is shown, in order. */
   readonly columns: { readonly [F in keyof Row]?: string };
+  /** The columns that a terminal gets only with `--wide`. */
+  readonly details?: readonly Field<Row>[];
   readonly rows: readonly Row[];
   readonly plots?: Plots<Row>;
 }
@@ -32,6 +34,12 @@ export function textOf(value: unknown): string {
 export function gridOf<Row>({ columns, rows }: Table<Row>): readonly (readonly string[])[] {
   const fields = Object.keys(columns) as Field<Row>[];
   return [columns, ...rows].map((row) => fields.map((field) => textOf(row[field])));
+}
+
+export function withoutDetails<Row>(table: Table<Row>): Table<Row> {
+  const columns = { ...table.columns };
+  for (const field of table.details ?? []) delete columns[field];
+  return { ...table, columns };
 }
 
 /** A Markdown table whose columns also line up as plain text. */

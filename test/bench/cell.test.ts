@@ -7,7 +7,7 @@ import { DEFAULT_LOAD } from "../../bench/load/load.ts";
 import { cellTable, ratioTable, warningsOf } from "../../bench/report/cell-tables.ts";
 import { chartsOf } from "../../bench/report/charts.ts";
 import { pageSection } from "../../bench/report/page.ts";
-import { markdownOf } from "../../bench/report/table.ts";
+import { markdownOf, withoutDetails } from "../../bench/report/table.ts";
 
 const SCHEDULE = { seconds: 2, rounds: 1, retries: 0, warmUpSeconds: 1 };
 
@@ -79,6 +79,13 @@ t.test("the table's columns line up", async (t) => {
   t.equal(lines.length, 4);
   t.equal(new Set(lines.map((line) => line.length)).size, 1);
   t.match(lines[3], /123,456/);
+});
+
+t.test("the default table fits a terminal of 80 columns", async (t) => {
+  const cell = { ...cellOf(123_456), op: "sget", p50Ms: 1234, p99Ms: 1234, spread: 0.25 } as const;
+  const [head = ""] = markdownOf(withoutDetails(cellTable([cell], SCHEDULE))).split("\n");
+  t.match(head, /ops\/s .* p50 ms .* p99 ms/);
+  t.ok(head.length <= 80, `${head.length} columns`);
 });
 
 t.test("each ratio is to the rival that is best in that figure", async (t) => {

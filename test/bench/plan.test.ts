@@ -15,6 +15,7 @@ t.test("without options every op runs at every count", async (t) => {
     warmUpSeconds: 30,
     rounds: 3,
     json: false,
+    wide: false,
     html: undefined,
     security: "plain",
   });
@@ -31,6 +32,7 @@ t.test("scripts can choose the cells, their length and the form", async (t) => {
     warmUpSeconds: 0.5,
     rounds: 2,
     json: true,
+    wide: false,
     html: undefined,
     security: "plain",
   });
