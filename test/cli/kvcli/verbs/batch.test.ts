@@ -79,7 +79,6 @@ t.test("ranges are shown as tables, trees and lines of JSON", async (t) => {
   t.match(JSON.parse((await kvcli("range", "show/", "show0", "-o", "json")).stdout), { count: 4 });
   t.match(await kvcli("mget", "show/a", "show/none"), { status: 1, stdout: /show\/none +- +- +absent/ });
   t.equal((await kvcli("mget", "show/a", "show/e", "-o", "value")).stdout, "v-a\nv-e\n");
-  t.match(JSON.parse((await kvcli("latency", "--count", "3", "-o", "json")).stdout), { count: 3 });
 });
 
 t.test("du shows a tree, largest first, and the names stay text", async (t) => {

@@ -1,0 +1,142 @@
+import { randomBytes } from "node:crypto";
+import type { Client } from "../../../client/client.ts";
+import { present } from "../../../core/base/assert.ts";
+import { concatBytes } from "../../../core/base/bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { EndSignals } from "../../../system/processes/signals.ts";
+import { formatTable } from "../../../system/text/table.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { interrupted, ownPrefix, withClient } from "../../shared/session/session.ts";
+import { keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+
+const COUNT = 100;
+const COUNT_MAX = 100_000;
+const VALUE_BYTES = 256;
+/** The written key also expires, in case the program is killed or cannot reach the cluster any more. */
+const TTL_MS = 60_000;
+
+/** `kvcli latency`: how long answers take, one at a time. */
+export const latencyCommand: Command = {
+  usage: "latency",
+  describe: "measure the latency of pings, reads and, with --writes, puts",
+  options: {
+    count: { type: "string", describe: `the number of requests of each kind, sent one at a time [${COUNT}]` },
+    writes: {
+      type: "boolean",
+      describe: `also put ${VALUE_BYTES} bytes to a new key under kvcli-latency/, and delete it afterwards`,
+    },
+    prefix: { type: "string", describe: "read and write under this prefix [that of your key]" },
+  },
+  examples: [
+    ["$0 latency --count 1000", "minimum, median, 99th percentile and maximum, in milliseconds"],
+    ["$0 latency --writes", "also durable writes"],
+    ["$0 latency --writes --prefix app/", "if you may write only there, or to measure a shard"],
+  ],
+  run: latency,
+};
+
+type Question = readonly [what: string, ask: () => Promise<unknown>];
+
+async function latency(run: Run): Promise<Result | ExitCode> {
+  const count = run.args.integer("count", 1, COUNT_MAX) ?? COUNT;
+  const typed = run.args.optionalText("prefix");
+  const signals = run.args.flag("writes") ? new EndSignals() : undefined;
+  let written: Uint8Array | undefined;
+  try {
+    const rows = await withClient(run, async (client) => {
+      const prefix = typed === undefined ? await ownPrefix(run, client) : keyBoundOf(run.args, typed);
+      const questions = readsOf(client, prefix);
+      if (run.args.flag("writes")) {
+        // The random name keeps it apart from the user's keys, and from those of other runs.
+        const key = concatBytes([prefix, Buffer.from(`kvcli-latency/${randomBytes(8).toString("hex")}`)]);
+        const value = randomBytes(VALUE_BYTES);
+        const put = async (): Promise<void> => {
+          await client.put(key, value, { ttlMs: TTL_MS });
+          written = key;
+        };
+        // A user who may not write learns that at once.
+        questions.unshift(["put", put]);
+      }
+      return measure(run, questions, count, signals?.signal);
+    });
+    return resultOf(rows, count);
+  } catch (error) {
+    if (signals?.status !== undefined) return signals.status;
+    throw error;
+  } finally {
+    if (written !== undefined) await remove(run, written);
+    signals?.release();
+  }
+}
+
+function readsOf(client: Client, prefix: Uint8Array): Question[] {
+  const one = { prefix, limit: 1, keysOnly: true } as const;
+  return [
+    ["ping", () => client.ping()],
+    ["sequential", () => client.range({ ...one, consistency: "sequential" })],
+    ["linearizable", () => client.range({ ...one, consistency: "linearizable" })],
+  ];
+}
+
+/** Returns a row of the table for each question. A signal lets the request under way finish, so no put follows the delete. */
+async function measure(
+  { terminal }: Run,
+  questions: readonly Question[],
+  count: number,
+  signal: AbortSignal | undefined,
+): Promise<readonly string[][]> {
+  const progress = new ProgressLine(terminal, () => performance.now());
+  const rows: string[][] = [];
+  try {
+    for (const [what, ask] of questions) {
+      const times: number[] = [];
+      while (times.length <= count) {
+        if (signal?.aborted) throw interrupted();
+        progress.show(times.length / count, what);
+        const startMs = performance.now();
+        await ask();
+        times.push(performance.now() - startMs);
+      }
+      // The first answer also opens a link, and does not count.
+      const sorted = times.slice(1).sort((a, b) => a - b);
+      const at = (share: number) =>
+        present(sorted[Math.max(0, Math.ceil(share * count) - 1)], "it was measured");
+      rows.push([what, ...[0, 0.5, 0.99, 1].map((share) => at(share).toFixed(3))]);
+    }
+    return rows;
+  } finally {
+    progress.clear();
+  }
+}
+
+/** It takes a client of its own, because Ctrl-C at the prompt closes those of the session. */
+async function remove({ session: _, ...run }: Run, key: Uint8Array): Promise<void> {
+  try {
+    await withClient(run, (client) => client.delete(key));
+  } catch (error) {
+    if (!(error instanceof KvdError)) throw error;
+    run.terminal.err(
+      `kvcli: the key under kvcli-latency/ was not deleted, and expires in a minute: ${error.message}\n`,
+    );
+  }
+}
+
+function resultOf(rows: readonly string[][], count: number): Result {
+  return {
+    kind: "latency",
+    json: {
+      count,
+      ms: Object.fromEntries(
+        rows.map(([what = "", min, p50, p99, max]) => [
+          what,
+          { min: Number(min), p50: Number(p50), p99: Number(p99), max: Number(max) },
+        ]),
+      ),
+    },
+    text: formatTable(["MS", "MIN", "P50", "P99", "MAX"], rows),
+    value: rows.map((row) => `${row.slice(1).join(" ")}\n`).join(""),
+  };
+}

@@ -1,0 +1,52 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import t from "tap";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { openClient } from "../../../../src/client/open.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
+import { REPOSITORY } from "../../../tidy/source-files.ts";
+import { FakeTerminal } from "../../fake-terminal.ts";
+
+const cluster = await sharedCluster(1);
+const environment = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "20s" };
+const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 20_000 });
+t.teardown(() => client.close());
+
+async function measured(...flags: string[]): Promise<readonly string[]> {
+  const terminal = new FakeTerminal(environment);
+  await runProgram(KVCLI, ["latency", "--count", "3", "-o", "json", ...flags], terminal);
+  return Object.keys(JSON.parse(terminal.stdout).ms);
+}
+
+async function keysUnder(prefix: string): Promise<readonly string[]> {
+  return (await client.range({ prefix })).items.map(({ key }) => Buffer.from(key).toString());
+}
+
+t.test("latency writes only when asked, and leaves the user's keys alone", async (t) => {
+  const { revision } = await client.put("timed/kvcli-latency/mine", "kept");
+  const writes = async () => (await client.range({ prefix: "timed/" })).revision - revision;
+  t.strictSame(await measured(), ["ping", "sequential", "linearizable"]);
+  t.equal(await writes(), 0);
+  t.strictSame(await measured("--writes", "--prefix", "timed/"), [
+    "put",
+    "ping",
+    "sequential",
+    "linearizable",
+  ]);
+  t.equal(await writes(), 5, "one put that does not count, three that do, and the delete");
+  t.strictSame(await keysUnder("timed/"), ["timed/kvcli-latency/mine"]);
+});
+
+t.test("latency removes its key after Ctrl-C", async (t) => {
+  const words = ["latency", "--writes", "--count", "100000", "--prefix", "stopped/"];
+  const child = spawn(process.execPath, [join(REPOSITORY, "bin/kvcli"), ...words], { env: environment });
+  t.teardown(() => child.kill("SIGKILL"));
+  const ended = once(child, "exit");
+  while (child.exitCode === null && (await keysUnder("stopped/")).length === 0) await sleep(5);
+  child.kill("SIGINT");
+  t.strictSame(await ended, [130, null]);
+  t.strictSame(await keysUnder("stopped/"), []);
+});
