@@ -275,7 +275,14 @@ function summaryTable(results: readonly Result[]) {
   const hasBefore = results.some(({ system }) => system === "before");
   return {
     title: "Summary",
-    notes: isInside ? [] : ["Sends are counted only with --mtu."],
+    notes: [
+      ...(isInside ? [] : ["Sends are counted only with --mtu."]),
+      ...results
+        .filter(({ of, p50 }) => of.name === "update-usual" && p50 > 1000 / of.load.rate)
+        .map(
+          ({ system }) => `Warning: the paced updates at ${system} overlapped, so they shared their costs.`,
+        ),
+    ],
     columns: {
       title: "figure",
       kvd: "kvd",
