@@ -19,7 +19,16 @@ import type { OwnedShards } from "./shards/owned-shards.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";
 import type { SideLog } from "./side-log.ts";
-import type { ChangeReader, Expiry, KeyRow, Scanner, StateReader, StateRow, TombstoneRow } from "./state.ts";
+import type {
+  ChangeReader,
+  Counted,
+  Expiry,
+  KeyRow,
+  Scanner,
+  StateReader,
+  StateRow,
+  TombstoneRow,
+} from "./state.ts";
 
 /** A key's row of the slot. */
 interface ChangedKey extends KeyRow {
@@ -265,6 +274,16 @@ export class Draft {
     const reader = this.#reader;
     const read = (start: Uint8Array) => (reader.scanHeads ?? reader.heads).call(reader, start, interval.end);
     return scan<ListedHead>(interval.start, read, this.#changedWithin(interval), this.mustPause);
+  }
+
+  /** See `Scanner`. */
+  countFirst({ start, end }: KeyInterval, rowsMax: number): Counted | undefined {
+    const before = this.#reader.countFirst?.({ start, end }, rowsMax);
+    if (before === undefined) return undefined;
+    let { keys } = before;
+    for (const { key, record } of this.#changedWithin({ start, end: before.nextKey ?? end }))
+      keys += Number(record !== undefined) - Number(this.#reader.head(key) !== undefined);
+    return { keys, nextKey: before.nextKey };
   }
 
   /** Without an `expiry` the key is permanent. */

@@ -206,6 +206,11 @@ export interface StoredCount extends Counted {
 export interface Scanner {
   scanRecords(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
   scanHeads(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
+  /**
+   * Counts the keys of a first stretch of the interval, without a look at each. The stretch has at most `rowsMax` rows on
+   * disk and as many in memory, so its end differs from node to node. Undefined if the disk cannot count.
+   */
+  countFirst(interval: KeyInterval, rowsMax: number): Counted | undefined;
 }
 
 /** Keys in ascending order. A deleted one comes with the revision of its delete, or with 0 if that is not known. */

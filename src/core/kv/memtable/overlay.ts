@@ -5,7 +5,7 @@ import { knownHeads, knownRecords } from "../history/known-keys.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
 import type { SlotEffects } from "../slot-effects.ts";
-import type { AppliedState, EventRow, KnownKeys, Scanner, StoredCount } from "../state.ts";
+import type { AppliedState, Counted, EventRow, KnownKeys, Scanner, StoredCount } from "../state.ts";
 import type { FlushBatch } from "./flush-batch.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
@@ -72,6 +72,20 @@ export class Overlay implements AppliedState, Scanner {
 
   countStored(interval: KeyInterval, keysMax: number): StoredCount | undefined {
     return this.#base.countStored?.(interval, keysMax);
+  }
+
+  countFirst({ start, end }: KeyInterval, rowsMax: number): Counted | undefined {
+    const stored = this.countStored({ start, end }, rowsMax);
+    if (stored === undefined) return undefined;
+    let [keys, rows] = [stored.keys, 0];
+    for (const [key, row] of this.#merged([], { start, end: stored.nextKey ?? end }, (row) => row)) {
+      if (rows++ === rowsMax) {
+        const shorter = this.countFirst({ start, end: key }, rowsMax);
+        return shorter && { keys: shorter.keys, nextKey: key };
+      }
+      keys += Number(!row.isDeleted) - Number(this.#base.head(key) !== undefined);
+    }
+    return { keys, nextKey: stored.nextKey };
   }
 
   /** Applied and not yet flushed. */

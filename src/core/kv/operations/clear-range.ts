@@ -79,7 +79,34 @@ interface Asked extends KeyInterval {
 }
 
 /** Counts the keys to delete, and keeps as many of the first ones as one revision may take. */
-function* countKeys({ limit, stepKeys, scope, ...interval }: Asked, draft: Draft) {
+function* countKeys(asked: Asked, draft: Draft) {
+  const { limit, stepKeys } = asked;
+  const { keys, start } = yield* passOver(asked, draft);
+  if (keys <= stepKeys) return yield* walkKeys(asked, draft);
+  const { first } = yield* walkKeys({ ...asked, limit: Math.min(stepKeys, SLOT_KEYS_MAX) }, draft);
+  const rest = yield* walkKeys({ ...asked, start, limit: limit && limit - keys }, draft);
+  return { ...rest, first, count: keys + rest.count };
+}
+
+/**
+ * Every other request waits for the count, and a walk over millions of keys takes many seconds. So the disk counts the range
+ * in stretches, up to the last one that has a key to delete. Returns where that stretch starts, and the keys before it.
+ */
+function* passOver({ start, end, limit, stepKeys, scope }: Asked, draft: Draft) {
+  let passed = { keys: 0, start };
+  for (let next = passed; scope === undefined && (limit === 0 || next.keys < limit); ) {
+    const rowsMax = Math.min(Math.max(stepKeys, next.keys), SLOT_KEYS_MAX);
+    const stretch = draft.countFirst({ start: next.start, end }, rowsMax);
+    if (stretch?.nextKey === undefined) break;
+    if (stretch.keys > 0) passed = next;
+    next = { keys: next.keys + stretch.keys, start: copyBytes(stretch.nextKey) };
+    if (draft.mustPause()) yield;
+  }
+  return passed;
+}
+
+/** Like `countKeys`, with a look at each key. */
+function* walkKeys({ limit, stepKeys, scope, ...interval }: Asked, draft: Draft) {
   const found = { first: [] as FoundKey[], count: 0, last: undefined as Uint8Array | undefined, more: false };
   let keyBytes = 0;
   for (const item of draft.scanHeads(interval)) {
