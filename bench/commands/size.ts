@@ -22,12 +22,14 @@ await runCommand(async () => {
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
     .option("mb", { type: "number", default: 1000, describe: "the size of all values together" })
     .option("value-bytes", { type: "number", default: 4096, describe: "the size of each value" })
+    .option("nodes", { type: "number", default: NEWCOMER, describe: "the servers before one joins" })
     .example("$0 --mb 50", "a quick look")
     .example("$0 --systems kvd --mb 320 --value-bytes 64", "five million small keys")
     .parseSync();
   const steps = choices("only", options.only, STEPS);
   const systems = choices("systems", options.systems, SYSTEMS);
   const valueBytes = whole("value-bytes", options.valueBytes, 65_536);
+  const nodes = whole("nodes", options.nodes, NEWCOMER);
   const keys = whole("mb", Math.ceil((positive("mb", options.mb) * 1e6) / valueBytes), KEYS_MAX);
   if (!(ETCD.isInstalled() && isInstalled("etcdctl") && isInstalled("cc")))
     throw new Error(
@@ -37,7 +39,9 @@ await runCommand(async () => {
   const report = new Report(`A large store: kvd beside etcd ${await ETCD.prepare()}`, options);
   const rows = new Map<string, { readonly what: string } & Partial<Record<SystemName, Figure["value"]>>>();
   for (const system of systems) {
-    const contender = await (system === "kvd" ? kvdContender({ hasDoor: true }) : etcdContender());
+    const contender = await (system === "kvd"
+      ? kvdContender({ nodes, hasDoor: true })
+      : etcdContender(nodes));
     for await (const { what, value } of new LargeStore(contender, { keys, valueBytes }).measure(steps)) {
       console.error(`${what}: ${system} ${textOf(value)}`);
       rows.set(what, { what, ...rows.get(what), [system]: value });
@@ -47,7 +51,7 @@ await runCommand(async () => {
   report.add({
     title: `${textOf(keys)} keys of ${textOf(valueBytes)} bytes`,
     notes: [
-      "Three encrypted servers with default settings. Disk and memory are those of the server that has most.",
+      `Encrypted servers: ${nodes}, with default settings. Disk and memory are those of the one that has most.`,
     ],
     columns: { what: "figure", kvd: "kvd", etcd: "etcd", ratio: "ratio" },
     rows: [...rows.values()].map((row) => ({

@@ -105,10 +105,10 @@ async function lendCertificates(): Promise<Certificates> {
   return present(kvd.certificates, "the nodes are encrypted");
 }
 
-export async function etcdContender(): Promise<Contender> {
+export async function etcdContender(members?: number): Promise<Contender> {
   lent ??= lendCertificates();
   const certificates = await lent;
-  const cluster = await startEtcd(certificates);
+  const cluster = await startEtcd(certificates, members);
   const { healthUrls, directory } = cluster.system;
   const etcdctl = etcdctlOf(cluster, certificates);
   const header = async () => JSON.parse(await etcdctl(["get", "probe", "-w", "json"])).header;

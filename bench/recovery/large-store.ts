@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { settle as untilIdle } from "../cluster/deferred-work.ts";
-import { deviceBytesWritten, memoryOf } from "../cluster/process-usage.ts";
+import { childrenOf, deviceBytesWritten, memoryOf } from "../cluster/process-usage.ts";
 import type { BystanderResult } from "../load/etcd-users.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { outputOf } from "../systems/processes.ts";
@@ -11,6 +11,7 @@ import { FAR, joinTime, NEAR, settle } from "./faults.ts";
 
 export const STEPS = ["start", "save", "backup", "restore", "join", "join-far", "shrink"] as const;
 const STEP_MS_MAX = 3_600_000;
+const SAMPLE_MS = 500;
 /** About as much as 20 values of 4 KiB, and no more keys than etcd allows in a transaction. */
 const TXN_BYTES = 20 * 4096;
 const TXN_KEYS_MAX = 128;
@@ -40,6 +41,7 @@ export class LargeStore {
 
   async *measure(chosen: readonly (typeof STEPS)[number][]): AsyncIterable<Figure> {
     const { cluster } = this.#contender;
+    const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS).unref();
     const fillBatchKeys = Math.min(TXN_KEYS_MAX, Math.ceil(TXN_BYTES / this.#size.valueBytes));
     const value = await seconds(() => cluster.fill({ ...DEFAULT_LOAD, ...this.#size, fillBatchKeys }));
     yield { what: "fill in transactions, s", value };
@@ -58,7 +60,8 @@ export class LargeStore {
       yield* steps[step]();
       await this.#rest();
     }
-    yield { what: "most memory after a step, without mapped files, MiB", value: this.#memoryMiB };
+    clearInterval(sampling);
+    yield { what: "most memory of a server or tool, without mapped files, MiB", value: this.#memoryMiB };
   }
 
   async *#start(): AsyncIterable<Figure> {
@@ -143,13 +146,21 @@ export class LargeStore {
   }
 
   async #rest(): Promise<void> {
-    const { cluster } = this.#contender;
-    for (const server of cluster.system.servers.keys()) {
-      const mib = cluster.pidsOf(server).reduce((sum, pid) => sum + memoryOf(pid).anonymousMiB, 0);
-      this.#memoryMiB = Math.max(this.#memoryMiB, mib);
-    }
     await settle(this.#contender);
-    await untilIdle(cluster, true);
+    await untilIdle(this.#contender.cluster, true);
+  }
+
+  /** The children of this process are the servers, the newcomer, the tools, and the generator. */
+  #sampleMemory(): void {
+    const { generator } = this.#contender.cluster;
+    for (const child of childrenOf(process.pid).filter((pid) => pid !== generator.pid)) {
+      try {
+        const mib = [child, ...childrenOf(child)].reduce((sum, pid) => sum + memoryOf(pid).anonymousMiB, 0);
+        this.#memoryMiB = Math.max(this.#memoryMiB, mib || 0);
+      } catch {
+        // The process has just ended.
+      }
+    }
   }
 
   async #diskMiB(): Promise<number> {

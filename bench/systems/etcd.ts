@@ -30,11 +30,12 @@ export const ETCD: Peer = {
 /** With `certificates`, the clients and the members use TLS. */
 export async function startEtcd(
   certificates?: Certificates,
+  members = 3,
 ): Promise<Cluster<System & Pick<EtcdCluster, "healthUrls">>> {
   const directory = scratchDirectory();
   const { endpoints, commands, healthUrls } = await EtcdCluster.plan({
     dir: directory,
-    members: 3,
+    members,
     // The gateway would try for ever to log in with the member's certificate, which is only for a server.
     flags: [`--quota-backend-bytes=${QUOTA_BYTES}`, "--enable-grpc-gateway=false"],
     ...(certificates && { tls: { authority: certificates.authority, own: certificates.servers } }),
