@@ -51,7 +51,7 @@ const READ_TRIES = 5;
 const RETRY_MS = 500;
 
 /** A key, or a folder: the prefix up to and including a slash. */
-export interface Entry {
+export interface FolderItem {
   readonly key: Uint8Array;
   readonly isFolder: boolean;
 }
@@ -65,7 +65,7 @@ export interface Stored {
   readonly ttlMs: number | undefined;
 }
 
-export interface Change extends Stamp {
+export interface ShownChange extends Stamp {
   readonly key: Uint8Array;
   readonly revision: number;
   /** Undefined for a deletion. */
@@ -74,7 +74,7 @@ export interface Change extends Stamp {
 }
 
 export interface Watched {
-  readonly changes: readonly (Change & { readonly previous: Uint8Array | undefined })[];
+  readonly changes: readonly (ShownChange & { readonly previous: Uint8Array | undefined })[];
   /** Opaque. A watch that is given it continues after these changes. */
   readonly cursor: string | undefined;
 }
@@ -144,7 +144,7 @@ export class Api {
   }
 
   /** The keys and folders directly below a prefix. It skips the contents of a folder, however large. */
-  async *children(prefix: Uint8Array): Pages<Entry> {
+  async *children(prefix: Uint8Array): Pages<FolderItem> {
     const end = prefixEnd(prefix);
     const from = (start: Uint8Array) =>
       pathOf("/v1/kv", { start, end, keys_only: true, limit: TREE_PAGE_KEYS });
@@ -191,7 +191,7 @@ export class Api {
   }
 
   /** The retained changes of a key, newest first. */
-  async *history(key: Uint8Array): Pages<Change> {
+  async *history(key: Uint8Array): Pages<ShownChange> {
     if (/^\.\.?$/.test(escaped(key)))
       throw refusal("a browser cannot put this key in a path; use kvcli history");
     const path = pathOf(`/v1/kv/${toHex(key).replace(/../g, "%$&")}/history`, {
@@ -410,12 +410,12 @@ function pathOf(
   return `${route}?${query}`;
 }
 
-function entryOf(key: Uint8Array, prefix: Uint8Array): Entry {
+function entryOf(key: Uint8Array, prefix: Uint8Array): FolderItem {
   const slash = key.indexOf(SLASH, prefix.length);
   return slash === -1 ? { key, isFolder: false } : { key: key.subarray(0, slash + 1), isFolder: true };
 }
 
-function changeOf(item: Item): Change {
+function changeOf(item: Item): ShownChange {
   const value = item.kind === "put" ? bytesIn(item, "value") : undefined;
   const isCreation = item.version === 1;
   return { ...stampOf(item), key: bytesIn(item, "key"), revision: item.revision, value, isCreation };

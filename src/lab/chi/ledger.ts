@@ -4,7 +4,7 @@ import type { Content, Question } from "./script.ts";
 
 const ABSENT: Content = { kind: "absent" };
 
-interface Entry {
+interface KeyContents {
   /** The content after the last answered change, or as the last get saw it. */
   known: Content;
   /** The contents that changes of unknown outcome have given the key, or may still give it. */
@@ -16,7 +16,7 @@ interface Entry {
  * return one of these values, even if the script has no expectation for it.
  */
 export class Ledger {
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, KeyContents>();
 
   /** Returns the possible contents of the key if the answer contradicts them, and undefined otherwise. */
   onAnswer(question: Question, answer: Answer): readonly Content[] | undefined {
@@ -28,7 +28,7 @@ export class Ledger {
     return undefined;
   }
 
-  #onSeen(entry: Entry, answer: Answer): readonly Content[] | undefined {
+  #onSeen(entry: KeyContents, answer: Answer): readonly Content[] | undefined {
     if (answer.kind !== "value" && answer.kind !== "absent") return undefined;
     const seen: Content = answer.kind === "value" ? { kind: "value", value: answer.value } : ABSENT;
     if (isSame(entry.known, seen)) return undefined;

@@ -4,7 +4,7 @@ import { EnvironmentFile, flipBit } from "./environment-file.ts";
 
 export const VOLUME_BYTES = 2 ** 40;
 
-type Entry = Directory | PlainFile | EnvironmentFile;
+type DirectoryEntry = Directory | PlainFile | EnvironmentFile;
 
 /** A file of bytes. */
 export class PlainFile {
@@ -50,8 +50,8 @@ export class PlainFile {
 
 /** The names of files and further directories. */
 export class Directory {
-  entries = new Map<string, Entry>();
-  #durable = new Map<string, Entry>();
+  entries = new Map<string, DirectoryEntry>();
+  #durable = new Map<string, DirectoryEntry>();
 
   get bytes(): number {
     let bytes = 0;
@@ -111,8 +111,8 @@ export class Volume {
   }
 
   /** `path` is absolute. */
-  find(path: string): Entry | undefined {
-    let entry: Entry | undefined = this.root;
+  find(path: string): DirectoryEntry | undefined {
+    let entry: DirectoryEntry | undefined = this.root;
     for (const name of path.split("/"))
       if (name !== "") entry = entry instanceof Directory ? entry.entries.get(name) : undefined;
     return entry;

@@ -1,10 +1,10 @@
 import { append } from "../../core/base/lists.ts";
 import { isChatter } from "../report/step-text.ts";
-import type { Entry } from "./entries.ts";
+import type { ViewEntry } from "./entries.ts";
 
 interface Queue {
   /** In reverse order: the next entry is at the end. */
-  readonly entries: Entry[];
+  readonly entries: ViewEntry[];
   shiftMs: number;
 }
 
@@ -13,8 +13,8 @@ interface Queue {
  * A heartbeat that arrives too early proves that the recipient's clock is behind, so all later entries of
  * that node move by the same amount. Other messages may be repeats, and prove nothing.
  */
-export function aligned(entries: readonly Entry[]): readonly Entry[] {
-  const byNode = new Map<string, Entry[]>();
+export function aligned(entries: readonly ViewEntry[]): readonly ViewEntry[] {
+  const byNode = new Map<string, ViewEntry[]>();
   const unsent = new Map<string, number>();
   const underWay = new Map<string, number>();
   for (const entry of entries) {
@@ -22,9 +22,9 @@ export function aligned(entries: readonly Entry[]): readonly Entry[] {
     for (const { signature } of entry.departures) count(unsent, signature, 1);
   }
   const queues = [...byNode.values()].map((own): Queue => ({ entries: own.reverse(), shiftMs: 0 }));
-  const isReady = ({ arrival }: Entry): boolean =>
+  const isReady = ({ arrival }: ViewEntry): boolean =>
     arrival === undefined || underWay.has(arrival) || !unsent.has(arrival);
-  const ordered: Entry[] = [];
+  const ordered: ViewEntry[] = [];
   for (;;) {
     // With gaps in the traces, every node may seem to wait for another one.
     const queue = earliest(queues, isReady) ?? earliest(queues, () => true);
@@ -42,7 +42,7 @@ export function aligned(entries: readonly Entry[]): readonly Entry[] {
   }
 }
 
-function earliest(queues: readonly Queue[], isReady: (entry: Entry) => boolean): Queue | undefined {
+function earliest(queues: readonly Queue[], isReady: (entry: ViewEntry) => boolean): Queue | undefined {
   let best: Queue | undefined;
   let bestAt = Number.POSITIVE_INFINITY;
   for (const queue of queues) {

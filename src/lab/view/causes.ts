@@ -3,7 +3,7 @@ import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-
 import type { Cause } from "../debugger/execution.ts";
 import { getOrSet } from "../maps.ts";
 import { fieldText, items, part, texts } from "../report/record-fields.ts";
-import type { Departure, Entry, NameOf } from "./entries.ts";
+import type { Departure, NameOf, ViewEntry } from "./entries.ts";
 import { type Faults, isFault, statusAfter } from "./faults.ts";
 
 /** The most faults that one moment names as its causes. */
@@ -12,30 +12,30 @@ const FAULTS_MAX = 3;
 /** The entries of one process that may cause later ones. */
 interface Memory {
   /** The last message from the leader that it followed, and the moment of the first loss after it. */
-  heard?: { readonly entry: Entry; readonly leader: string; lost?: number } | undefined;
-  started?: Entry;
-  timedOut?: Entry;
+  heard?: { readonly entry: ViewEntry; readonly leader: string; lost?: number } | undefined;
+  started?: ViewEntry;
+  timedOut?: ViewEntry;
   /** Where it last became candidate or leader. */
-  rose?: Entry;
-  steppedDown?: Entry;
+  rose?: ViewEntry;
+  steppedDown?: ViewEntry;
   /** Where it began to hand over. The message leaves once the successor has caught up. */
-  yielded?: Entry | undefined;
+  yielded?: ViewEntry | undefined;
   /** The last step that chose slots or gave reads their index. */
-  decided?: Entry;
+  decided?: ViewEntry;
   /** The last payload that arrived. */
-  received?: Entry;
-  fault?: Entry;
+  received?: ViewEntry;
+  fault?: ViewEntry;
   /** Requests that arrived, by link and number, and by request id. */
-  readonly requests: Map<string, Entry>;
+  readonly requests: Map<string, ViewEntry>;
   /** Answers that count towards a quorum, by kind, ballot and slot. */
-  readonly votes: Map<string, Entry[]>;
+  readonly votes: Map<string, ViewEntry[]>;
 }
 
 export interface CausesOptions {
   readonly nameOf: NameOf;
   readonly faults: Faults;
   /** The moment of each entry so far. */
-  readonly moments: ReadonlyMap<Entry, number>;
+  readonly moments: ReadonlyMap<ViewEntry, number>;
 }
 
 /**
@@ -45,14 +45,14 @@ export interface CausesOptions {
 export class Causes {
   readonly #options: CausesOptions;
   readonly #memories = new Map<string, Memory>();
-  #lastActive: Entry | undefined;
+  #lastActive: ViewEntry | undefined;
 
   constructor(options: CausesOptions) {
     this.#options = options;
   }
 
   /** Takes each entry in order, with the departure of the message that arrives there. */
-  of(entry: Entry, source: Departure | undefined): readonly Cause[] {
+  of(entry: ViewEntry, source: Departure | undefined): readonly Cause[] {
     const { line, payload } = entry;
     const sent = source === undefined ? [] : this.#ofMessage(source);
     if (line.type === "event" && payload === undefined) return this.#ofEvent(entry, line);
@@ -75,7 +75,7 @@ export class Causes {
   }
 
   /** The arrival of the request that a reply answers. */
-  requestOf({ who, payload, arrival }: Entry): Entry | undefined {
+  requestOf({ who, payload, arrival }: ViewEntry): ViewEntry | undefined {
     const isReply = payload?.["kind"] === "reply" && arrival === undefined;
     return isReply ? this.#memory(who).requests.get(callOf(payload)) : undefined;
   }
@@ -86,7 +86,7 @@ export class Causes {
     return [...this.#cause(made, `sent the ${kind}`), ...this.#cause(disk, `released the ${kind}`)];
   }
 
-  #ofInput(entry: Entry, step: StepLine): readonly Cause[] {
+  #ofInput(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const { received, requests, rose, timedOut, fault, decided } = this.#memory(entry.who);
     const asked = this.#cause(inIterationOf(entry, received), "asked for it");
     switch (step.input["kind"]) {
@@ -119,11 +119,11 @@ export class Causes {
   }
 
   /** A capture has a forwarded request only at the node that the client asked. */
-  #requestElsewhere(id: string): Entry | undefined {
+  #requestElsewhere(id: string): ViewEntry | undefined {
     return [...this.#memories.values()].find(({ requests }) => requests.has(id))?.requests.get(id);
   }
 
-  #ofTick(entry: Entry, step: StepLine): readonly Cause[] {
+  #ofTick(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const { who } = entry;
     const { heard, rose, started, steppedDown, fault } = this.#memory(who);
     if (hasNotice(step, "slow-disk")) return this.#cause(fault, "likely: its last fault");
@@ -143,7 +143,7 @@ export class Causes {
     ];
   }
 
-  #handOver(entry: Entry, step: StepLine): readonly Cause[] {
+  #handOver(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const memory = this.#memory(entry.who);
     if (hasNotice(step, "became-leader")) memory.yielded = undefined;
     if (step.input["kind"] === "hand-over" || hasNotice(step, "slow-disk")) memory.yielded = entry;
@@ -165,7 +165,7 @@ export class Causes {
     return [...voters].flatMap((vote) => this.#cause(vote, "counted towards the quorum"));
   }
 
-  #remember(entry: Entry, step: StepLine): void {
+  #remember(entry: ViewEntry, step: StepLine): void {
     const memory = this.#memory(entry.who);
     const { input, effects, view } = step;
     if (input["kind"] === "received" && input["from"] === view["leader"]) {
@@ -182,7 +182,7 @@ export class Causes {
     for (const subject of votesIn(part(input, "message"))) append(memory.votes, subject, entry);
   }
 
-  #ofPayload(entry: Entry, payload: JsonObject): readonly Cause[] {
+  #ofPayload(entry: ViewEntry, payload: JsonObject): readonly Cause[] {
     const memory = this.#memory(entry.who);
     const ids = texts(payload, "requests");
     if (entry.arrival !== undefined) {
@@ -205,7 +205,7 @@ export class Causes {
     ];
   }
 
-  #ofEvent(entry: Entry, event: EventLine): readonly Cause[] {
+  #ofEvent(entry: ViewEntry, event: EventLine): readonly Cause[] {
     if (event.kind === "violation") return this.#cause(this.#lastActive, "came last before the check");
     const memory = this.#memory(entry.who);
     const { fault } = memory;
@@ -218,7 +218,7 @@ export class Causes {
     return statusAfter(event) === "down" ? this.#cause(inIterationOf(entry, fault), "ended the process") : [];
   }
 
-  #faults(node: string, peer: string | undefined, since: Entry): readonly Cause[] {
+  #faults(node: string, peer: string | undefined, since: ViewEntry): readonly Cause[] {
     const { faults, moments } = this.#options;
     // A pause ends just before the step that notices it.
     const found = faults.between(node, peer, (moments.get(since) ?? 0) - (peer === undefined ? 2 : 0));
@@ -226,7 +226,7 @@ export class Causes {
     return found.slice(0, FAULTS_MAX).map((moment) => ({ moment, reason }));
   }
 
-  #cause(entry: Entry | undefined, reason: string): readonly Cause[] {
+  #cause(entry: ViewEntry | undefined, reason: string): readonly Cause[] {
     const moment = entry && this.#options.moments.get(entry);
     return moment === undefined ? [] : [{ moment, reason }];
   }
@@ -241,7 +241,7 @@ export function hasNotice({ effects }: StepLine, kind: string): boolean {
 }
 
 /** Whether the node's election time-out passed at this entry. */
-export function isTimeOut({ line, departures }: Entry): boolean {
+export function isTimeOut({ line, departures }: ViewEntry): boolean {
   return (
     line.type === "step" &&
     line.input["kind"] === "tick" &&
@@ -250,7 +250,7 @@ export function isTimeOut({ line, departures }: Entry): boolean {
 }
 
 /** Returns `earlier` if it belongs to the same iteration of a simulated process, during which time stands still. */
-function inIterationOf(entry: Entry, earlier: Entry | undefined): Entry | undefined {
+function inIterationOf(entry: ViewEntry, earlier: ViewEntry | undefined): ViewEntry | undefined {
   return earlier?.at === entry.at ? earlier : undefined;
 }
 

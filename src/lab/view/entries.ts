@@ -4,7 +4,7 @@ import { messageText } from "../report/message-text.ts";
 import { fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
 
 /** A step or an event, with the messages that arrive and leave there. */
-export interface Entry {
+export interface ViewEntry {
   /** Rises when the clocks of real nodes are aligned. */
   at: number;
   readonly who: string;
@@ -15,7 +15,7 @@ export interface Entry {
   readonly arrival?: string | undefined;
   readonly departures: Departure[];
   /** The steps whose writes this step reports as durable, oldest first. */
-  readonly written: Entry[];
+  readonly written: ViewEntry[];
 }
 
 /** One message to one recipient. */
@@ -25,21 +25,21 @@ export interface Departure {
   /** Undefined for a payload, whose event does not name the recipient. */
   readonly to: string | undefined;
   readonly message: JsonObject;
-  readonly made: Entry;
+  readonly made: ViewEntry;
   /** Later than `made` if the message waited for the disk. */
-  readonly left: Entry;
+  readonly left: ViewEntry;
 }
 
 export type NameOf = (id: string) => string;
 
 interface OpenWrite {
   readonly sequence: number;
-  readonly entry: Entry;
+  readonly entry: ViewEntry;
   readonly waiting: Omit<Departure, "left">[];
 }
 
 /** Makes an entry of each line. A message whose write never became durable has no departure. */
-export function entriesOf(lines: readonly (StepLine | EventLine)[], nameOf: NameOf): readonly Entry[] {
+export function entriesOf(lines: readonly (StepLine | EventLine)[], nameOf: NameOf): readonly ViewEntry[] {
   const openWrites = new Map<string, OpenWrite[]>();
   return lines.map((line) => {
     if (line.type === "event") {
@@ -52,8 +52,8 @@ export function entriesOf(lines: readonly (StepLine | EventLine)[], nameOf: Name
   });
 }
 
-export function eventEntry(line: EventLine): Entry {
-  const bare: Entry = { at: line.at, who: line.who, line, departures: [], written: [] };
+export function eventEntry(line: EventLine): ViewEntry {
+  const bare: ViewEntry = { at: line.at, who: line.who, line, departures: [], written: [] };
   const payload = PAYLOAD_EVENTS.has(line.kind) ? eventFields(line) : undefined;
   if (payload === undefined) return bare;
   const signature = fieldText(payload, "crc32");
@@ -63,13 +63,13 @@ export function eventEntry(line: EventLine): Entry {
   return entry;
 }
 
-function stepEntry(line: StepLine, open: OpenWrite[], nameOf: NameOf): Entry {
+function stepEntry(line: StepLine, open: OpenWrite[], nameOf: NameOf): ViewEntry {
   const { at, node: who, input, effects } = line;
   const isReceived = input["kind"] === "received";
   const arrival = isReceived
     ? signatureOf(nameOf(fieldText(input, "from")), who, part(input, "message"))
     : undefined;
-  const entry: Entry = { at, who, line, arrival, departures: [], written: [] };
+  const entry: ViewEntry = { at, who, line, arrival, departures: [], written: [] };
   const messagesIn = (field: string): OpenWrite["waiting"] =>
     items(effects, field).flatMap((envelope) => {
       const message = part(envelope, "message");

@@ -1,6 +1,6 @@
 import type { EventLine } from "../../node/recorder/trace-line.ts";
 import type { NodeState } from "../debugger/execution.ts";
-import type { Entry } from "./entries.ts";
+import type { ViewEntry } from "./entries.ts";
 
 const STATUSES = new Map<string, NodeState["status"]>([
   ["started", "running"],
@@ -47,7 +47,7 @@ export class Faults {
   #open: Fault[] = [];
 
   /** Takes each entry in order. Returns the moments of the faults that it ends. */
-  add(entry: Entry, moment: number): readonly number[] {
+  add(entry: ViewEntry, moment: number): readonly number[] {
     const ended = this.#open.filter(({ event }) => ends(entry, event));
     for (const fault of ended) fault.until = moment;
     this.#open = this.#open.filter(({ until }) => until > moment);
@@ -70,7 +70,7 @@ export class Faults {
   }
 }
 
-function ends({ who, line }: Entry, fault: EventLine): boolean {
+function ends({ who, line }: ViewEntry, fault: EventLine): boolean {
   if (fault.kind === "silent" || fault.kind === "killed") return who === fault.who;
   if (line.type === "step") return false;
   if (who === "lab" && line.kind === "heal") return statusAfter(fault) !== "down";

@@ -7,7 +7,7 @@ import { messageText } from "../report/message-text.ts";
 import { fieldText, part, texts } from "../report/record-fields.ts";
 import { CHATTER, StepText } from "../report/step-text.ts";
 import { Causes, hasNotice, isTimeOut } from "./causes.ts";
-import type { Departure, Entry, NameOf } from "./entries.ts";
+import type { Departure, NameOf, ViewEntry } from "./entries.ts";
 import { Faults, isFault } from "./faults.ts";
 import { NodeStates } from "./node-states.ts";
 import { Subjects } from "./subjects.ts";
@@ -17,7 +17,7 @@ const UNDER_WAY_MS = 1000;
 
 interface Deliveries {
   /** For each arrival, its departure if that was recorded. */
-  readonly sources: ReadonlyMap<Entry, Departure>;
+  readonly sources: ReadonlyMap<ViewEntry, Departure>;
   /** The messages that never arrived. */
   readonly lost: ReadonlySet<Departure>;
 }
@@ -34,7 +34,7 @@ export interface MomentsOptions {
 
 /** Makes a moment of each entry, and one of each lost message right after its departure. */
 export function momentsOf(
-  entries: readonly Entry[],
+  entries: readonly ViewEntry[],
   options: MomentsOptions,
 ): Pick<Execution, "moments" | "states"> {
   const { sources, lost } = deliveriesOf(entries);
@@ -56,7 +56,7 @@ export function momentsOf(
 class Moments {
   readonly #options: MomentsOptions;
   readonly #drafts: Draft[] = [];
-  readonly #indexes = new Map<Entry, number>();
+  readonly #indexes = new Map<ViewEntry, number>();
   readonly #stepTexts = new Map<string, StepText>();
   /** The ballots that had a leader. After a change of members a leader prepares its ballot again. */
   readonly #elected = new Set<string>();
@@ -72,7 +72,7 @@ class Moments {
     this.#causes = new Causes({ nameOf, faults: this.#faults, moments: this.#indexes });
   }
 
-  add(entry: Entry, source: Departure | undefined): void {
+  add(entry: ViewEntry, source: Departure | undefined): void {
     const lane = this.#laneOf(entry.who);
     this.#indexes.set(entry, this.#drafts.length);
     const ended = this.#faults.add(entry, this.#drafts.length);
@@ -119,14 +119,14 @@ class Moments {
     return { moments, states: this.#states.all };
   }
 
-  #contentOf(entry: Entry, source: Departure | undefined): Content {
+  #contentOf(entry: ViewEntry, source: Departure | undefined): Content {
     const { line, payload } = entry;
     if (line.type === "step") return this.#stepContent(entry, line);
     if (LIFE_EVENTS.has(line.kind)) this.#stepTexts.delete(line.who);
     return payload === undefined ? eventContent(line) : this.#payloadContent(entry, payload, source);
   }
 
-  #stepContent(entry: Entry, step: StepLine): Content {
+  #stepContent(entry: ViewEntry, step: StepLine): Content {
     const { input, effects } = step;
     const text = this.#stepTexts.get(step.node) ?? new StepText(this.#options.nameOf);
     this.#stepTexts.set(step.node, text);
@@ -154,7 +154,7 @@ class Moments {
     };
   }
 
-  #payloadContent(entry: Entry, payload: JsonObject, source: Departure | undefined): Content {
+  #payloadContent(entry: ViewEntry, payload: JsonObject, source: Departure | undefined): Content {
     const kind = fieldText(payload, "kind");
     const direction = entry.arrival === undefined ? "sends" : `← ${source?.left.who ?? "?"}`;
     // A reply is about the keys of its request.
@@ -172,7 +172,7 @@ class Moments {
     return this.#options.lanes.findIndex(({ name, kind }) => name === who || kind === "world");
   }
 
-  #indexOf(entry: Entry): number {
+  #indexOf(entry: ViewEntry): number {
     return present(this.#indexes.get(entry), "a message leaves before it arrives");
   }
 
@@ -193,12 +193,12 @@ function eventContent(event: EventLine): Content {
  * Pairs arrivals with departures. If equal messages left more often than they arrived, the earlier ones count
  * as lost; if they arrived more often, they share a departure.
  */
-function deliveriesOf(entries: readonly Entry[]): Deliveries {
-  const sources = new Map<Entry, Departure>();
+function deliveriesOf(entries: readonly ViewEntry[]): Deliveries {
+  const sources = new Map<ViewEntry, Departure>();
   const lost = new Set<Departure>();
   const endMs = entries.at(-1)?.at ?? 0;
   /** Arrivals without a departure of their own so far, the latest first. */
-  const waiting = new Map<string, Entry[]>();
+  const waiting = new Map<string, ViewEntry[]>();
   const pathsUsedLater = new Set<string>();
   for (const entry of entries.toReversed()) {
     for (const departure of entry.departures.toReversed()) {

@@ -1,7 +1,7 @@
 import type { StepLine } from "../../node/recorder/trace-line.ts";
 import type { NodeState, ReplicaState } from "../debugger/execution.ts";
 import { fieldNumber, fieldText } from "../report/record-fields.ts";
-import type { Entry, NameOf } from "./entries.ts";
+import type { NameOf, ViewEntry } from "./entries.ts";
 import { statusAfter } from "./faults.ts";
 
 /** A smaller difference is rounding or drift, not a renewal of the leader's lease. */
@@ -18,7 +18,7 @@ export class NodeStates {
   }
 
   /** Takes each entry of a node in order. Returns the index of the new state, if the entry changed it. */
-  add(entry: Entry): number | undefined {
+  add(entry: ViewEntry): number | undefined {
     const latest = this.#latest.get(entry.who);
     const state = this.#after(entry, latest?.state);
     const text = JSON.stringify(state);
@@ -27,7 +27,7 @@ export class NodeStates {
     return this.all.push(state) - 1;
   }
 
-  #after(entry: Entry, before: NodeState | undefined): NodeState | undefined {
+  #after(entry: ViewEntry, before: NodeState | undefined): NodeState | undefined {
     const { line } = entry;
     if (line.type === "step")
       return { status: "running", replica: this.#replica(entry, line, before?.replica) };
@@ -37,7 +37,7 @@ export class NodeStates {
   }
 
   #replica(
-    { at, written }: Entry,
+    { at, written }: ViewEntry,
     { input, effects, view }: StepLine,
     before: ReplicaState | undefined,
   ): ReplicaState {

@@ -3,7 +3,7 @@ import type { Execution, Lane } from "../debugger/execution.ts";
 import { TOLD_BY_STEPS } from "../report/event-text.ts";
 import { fieldText } from "../report/record-fields.ts";
 import { aligned } from "./aligned.ts";
-import { type Departure, type Entry, entriesOf, type NameOf } from "./entries.ts";
+import { type Departure, entriesOf, type NameOf, type ViewEntry } from "./entries.ts";
 import { momentsOf } from "./moments.ts";
 import { withSilences } from "./silences.ts";
 
@@ -70,7 +70,7 @@ export class Recording {
 }
 
 /** All nodes that have recorded something, or have sent or been sent a message. */
-function namesIn(entries: readonly Entry[], nameOf: NameOf): ReadonlySet<string | undefined> {
+function namesIn(entries: readonly ViewEntry[], nameOf: NameOf): ReadonlySet<string | undefined> {
   const names = new Set<string | undefined>();
   for (const { who, line, departures } of entries) {
     names.add(who);
@@ -80,7 +80,7 @@ function namesIn(entries: readonly Entry[], nameOf: NameOf): ReadonlySet<string 
   return names;
 }
 
-function lanesOf(nodes: ReadonlySet<string>, entries: readonly Entry[]): readonly Lane[] {
+function lanesOf(nodes: ReadonlySet<string>, entries: readonly ViewEntry[]): readonly Lane[] {
   const clients = new Set(
     entries.flatMap(({ who, payload }) => (payload === undefined || nodes.has(who) ? [] : [who])),
   );

@@ -1,4 +1,4 @@
-import { type Entry, eventEntry } from "./entries.ts";
+import { eventEntry, type ViewEntry } from "./entries.ts";
 import { statusAfter } from "./faults.ts";
 
 /** A leader records a heartbeat every 50 ms. */
@@ -10,7 +10,7 @@ const SILENCE_MS = 3000;
  * Adds a `silent` event wherever a real node stops recording for too long. A process cannot record that it is
  * paused or killed, so the gap is the only evidence.
  */
-export function withSilences(entries: readonly Entry[]): readonly Entry[] {
+export function withSilences(entries: readonly ViewEntry[]): readonly ViewEntry[] {
   const endMs = entries.at(-1)?.at ?? 0;
   const successors = successorsOf(entries);
   /** Only for nodes that run and talk to others: an idle cluster of one records nothing. */
@@ -37,9 +37,9 @@ export function withSilences(entries: readonly Entry[]): readonly Entry[] {
 }
 
 /** For each entry, the next one of the same node. */
-function successorsOf(entries: readonly Entry[]): ReadonlyMap<Entry, Entry> {
-  const successors = new Map<Entry, Entry>();
-  const latest = new Map<string, Entry>();
+function successorsOf(entries: readonly ViewEntry[]): ReadonlyMap<ViewEntry, ViewEntry> {
+  const successors = new Map<ViewEntry, ViewEntry>();
+  const latest = new Map<string, ViewEntry>();
   for (const entry of entries) {
     const before = latest.get(entry.who);
     if (before !== undefined) successors.set(before, entry);

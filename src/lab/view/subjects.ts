@@ -2,7 +2,7 @@ import { commandFields, commandsIn } from "../../node/recorder/command-fields.ts
 import type { JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
 import type { Moment } from "../debugger/execution.ts";
 import { contentOf, fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
-import type { Entry } from "./entries.ts";
+import type { ViewEntry } from "./entries.ts";
 
 type Subject = Pick<Moment, "slots" | "keys">;
 
@@ -13,7 +13,7 @@ export class Subjects {
   readonly #keysBySlot = new Map<string, readonly string[]>();
 
   /** Takes each step in order. */
-  ofStep({ who, written }: Entry, step: StepLine): Subject {
+  ofStep({ who, written }: ViewEntry, step: StepLine): Subject {
     const { input, effects } = step;
     if (input["keys"] !== undefined)
       this.#keysByChecksum.set(fieldText(part(input, "bytes"), "crc32"), texts(input, "keys"));

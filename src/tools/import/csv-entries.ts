@@ -1,5 +1,5 @@
 import { usageError } from "../../core/base/program-error.ts";
-import type { Entry } from "./entry.ts";
+import type { ImportEntry } from "./entry.ts";
 import { entryOfFields } from "./entry-lines.ts";
 import type { Warn } from "./foreign-fields.ts";
 
@@ -34,7 +34,7 @@ interface NumberedRow {
 }
 
 /** Reads a table with a key column and a value column. The header is optional. */
-export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly Entry[]> {
+export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly ImportEntry[]> {
   const named = SEPARATOR_LINE.exec(saved);
   const text = named === null ? saved : saved.slice(named[0].length);
   const firstLine = named === null ? 1 : 2;

@@ -1,6 +1,6 @@
 import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
-import type { Entry } from "./entry.ts";
+import type { ImportEntry } from "./entry.ts";
 import { entryOfFields, entryOfJson } from "./entry-lines.ts";
 import type { RecordSource } from "./foreign-fields.ts";
 
@@ -22,7 +22,7 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
  * Reads a JSON document: an array of entries, an object around one, a single entry, or a map of keys to
  * values.
  */
-export function entriesOfDocument(text: string, source: RecordSource): readonly Entry[] {
+export function entriesOfDocument(text: string, source: RecordSource): readonly ImportEntry[] {
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
     throw usageError(
@@ -69,7 +69,7 @@ function isFromEtcd({ members }: JsonObject): boolean {
 }
 
 /** `etcdctl get --prefix '' -w json` */
-function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly Entry[] {
+function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly ImportEntry[] {
   const list = document.members.get("kvs")?.value ?? { kind: "array", items: [] };
   if (list.kind !== "array") throw usageError("kvs is not an array");
   const hasHeader = document.members.get("header")?.value.kind === "object";

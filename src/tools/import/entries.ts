@@ -4,7 +4,7 @@ import { byteLines, utf8Pieces } from "../../system/files/byte-lines.ts";
 import { joinedUpTo, textIn } from "../../system/files/text-file.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
 import { entriesOfDocument } from "./document-entries.ts";
-import type { Entry } from "./entry.ts";
+import type { ImportEntry } from "./entry.ts";
 import { entryOfLine } from "./entry-lines.ts";
 import type { Warn } from "./foreign-fields.ts";
 import { formatOf, type Head, type ImportFormat, LINE_BYTES_MAX } from "./format.ts";
@@ -19,7 +19,7 @@ const HEAD_BYTES = 64 * 1024;
 
 /** An entry and its position in the input. */
 export interface FoundEntry {
-  readonly entry: Entry;
+  readonly entry: ImportEntry;
   /** `line 3`, or `entry 3` of a document. */
   readonly where: string;
 }
@@ -113,7 +113,7 @@ async function wholeEntries(
   format: Exclude<ImportFormat, "jsonl">,
   text: string,
   warn: Warn,
-): Promise<readonly Entry[]> {
+): Promise<readonly ImportEntry[]> {
   if (fieldCount(text, format === "csv" || format === "env" ? ",;|\t\n" : ",") > DOCUMENT_FIELDS_MAX)
     throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
   switch (format) {

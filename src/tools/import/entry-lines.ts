@@ -5,7 +5,7 @@ import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { ByteLine } from "../../system/files/byte-lines.ts";
 import { lineText } from "../../system/files/byte-lines.ts";
-import type { Entry } from "./entry.ts";
+import type { ImportEntry } from "./entry.ts";
 import { ownFields, type RecordSource, type Warn } from "./foreign-fields.ts";
 
 /** A lone surrogate cannot be encoded as UTF-8. */
@@ -36,7 +36,7 @@ const FIELDS = [
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
 
 /** The entry of one line, undefined for an empty one. Throws a usage error that names the line. */
-export function entryOfLine(line: ByteLine, warn: Warn): Entry | undefined {
+export function entryOfLine(line: ByteLine, warn: Warn): ImportEntry | undefined {
   const { number } = line;
   const text = withoutInvisibleEnds(lineText(line));
   if (text === "") return undefined;
@@ -50,13 +50,13 @@ export function entryOfLine(line: ByteLine, warn: Warn): Entry | undefined {
 }
 
 /** Reads a record of any supported program. Throws a usage error that starts with `where`. */
-export function entryOfJson(json: Json, where: string, source: RecordSource): Entry {
+export function entryOfJson(json: Json, where: string, source: RecordSource): ImportEntry {
   if (json.kind !== "object") throw usageError(`${where} is not a JSON object`);
   return entryOfFields(ownFields(json, where, source), where);
 }
 
 /** Reads an entry from the fields that `export` writes. */
-export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: string): Entry {
+export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: string): ImportEntry {
   const read = ENTRY.safeParse(fields);
   if (!read.success) throw usageError(`${where} ${flawIn(fields)}`);
   const entry = read.data;

@@ -5,7 +5,7 @@ import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { hinted, ProgramError, reasonOf } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { jsonBytes, showKey } from "../../system/text/key-text.ts";
-import type { Entry } from "./entry.ts";
+import type { ImportEntry } from "./entry.ts";
 import type { Warn } from "./foreign-fields.ts";
 
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
@@ -69,7 +69,7 @@ export class Importer {
    * Starts an entry once few enough are under way. `where` is its position, such as `line 3`. Throws the error of an
    * earlier entry that failed.
    */
-  async add(entry: Entry, where: string): Promise<void> {
+  async add(entry: ImportEntry, where: string): Promise<void> {
     refuseInvalid(entry, where);
     const [key, value, { leaseId }] = entry;
     if (leaseId !== undefined) {
@@ -98,7 +98,7 @@ export class Importer {
     this.#last.set(name, work);
   }
 
-  async #takeAfter(before: Promise<void> | undefined, entry: Entry): Promise<void> {
+  async #takeAfter(before: Promise<void> | undefined, entry: ImportEntry): Promise<void> {
     await before;
     await this.#take(entry);
   }
@@ -115,7 +115,7 @@ export class Importer {
     return { put: this.#put, kept: this.#kept, leased: this.#leased };
   }
 
-  async #take([key, value, lifetime]: Entry): Promise<void> {
+  async #take([key, value, lifetime]: ImportEntry): Promise<void> {
     const { mode, isDryRun } = this.#options;
     const isPut = isDryRun
       ? await this.#pretendPut([key, value, lifetime])
@@ -140,7 +140,7 @@ export class Importer {
   }
 
   /** Whether the put would be made. Fails where it would fail. */
-  async #pretendPut([key, value, { ttlMs }]: Entry): Promise<boolean> {
+  async #pretendPut([key, value, { ttlMs }]: ImportEntry): Promise<boolean> {
     const { mode, change, warn } = this.#options;
     // A put whose condition cannot hold changes nothing, and is refused like any other. The get checks the key's prefix.
     if (!this.#isRightChecked || change.fence !== undefined) {
@@ -160,7 +160,7 @@ export class Importer {
     return true;
   }
 
-  async #demandSame([key, value, { ttlMs }]: Entry): Promise<void> {
+  async #demandSame([key, value, { ttlMs }]: ImportEntry): Promise<void> {
     const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
     if (held?.digest !== digestOf(value)) {
       const message = "already exists with another value";
@@ -178,7 +178,7 @@ export class Importer {
 }
 
 /** Throws what the cluster would answer to a key or a value beyond its limits. */
-export function refuseInvalid([key, value, { leaseId }]: Entry, where: string): void {
+export function refuseInvalid([key, value, { leaseId }]: ImportEntry, where: string): void {
   const reason = invalidKeyReason(key) ?? invalidValueReason(value);
   if (reason !== undefined && leaseId === undefined) throw located(new KvdError(reason), key, where);
 }

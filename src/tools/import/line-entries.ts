@@ -1,5 +1,5 @@
 import { usageError } from "../../core/base/program-error.ts";
-import type { Entry } from "./entry.ts";
+import type { ImportEntry } from "./entry.ts";
 import { entryOfFields } from "./entry-lines.ts";
 import type { Warn } from "./foreign-fields.ts";
 
@@ -14,8 +14,8 @@ const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
  * The entries of an environment file, as both the shell and dotenv read it. Where they differ, the value is dotenv's,
  * with a warning; where they differ about its end, this throws a usage error.
  */
-export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
-  const entries = new Map<string, Entry>();
+export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
+  const entries = new Map<string, ImportEntry>();
   for (let at = 0, line = 1; at < text.length; line++) {
     const where = `line ${line}`;
     const setting = matchAt(COMMENT, text, at) === undefined ? matchAt(SETTING, text, at) : [""];
@@ -76,7 +76,7 @@ const FIELD = /\s*(?!\s)(?:"([^"\\]*(?:\\.[^"\\]*)*)"\s*|([^",]*))(?:,|$)/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", a: "\x07", b: "\b" };
 
 /** Reads alternating names and values from `redis-cli --csv`, with one or more pairs on each line. */
-export function entriesOfRedis(text: string): readonly Entry[] {
+export function entriesOfRedis(text: string): readonly ImportEntry[] {
   return text.split("\n").flatMap((line, index) => {
     const where = `line ${index + 1}`;
     const fields = redisFields(line.trim(), where);

@@ -1,6 +1,6 @@
 import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import { slot } from "../../../src/core/base/ids.ts";
-import type { Entry } from "../../../src/core/kv/arguments/operation-parts.ts";
+import type { PutEntry } from "../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
 import {
@@ -141,7 +141,7 @@ export class SimulatedCalls {
   }
 
   /** The last entry comes one revision after the others. */
-  #split(entries: readonly Entry[]): void {
+  #split(entries: readonly PutEntry[]): void {
     const key = keyText(entries.at(-1)?.key ?? new Uint8Array(0));
     this.#store = new ReferenceStore(this.#store, this.#store.revision + 1);
     const record = this.#store.records.get(key);

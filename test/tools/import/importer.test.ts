@@ -1,7 +1,7 @@
 import t from "tap";
 import type { GetReply, PutReply } from "../../../src/client/replies.ts";
 import { conditionFailed, failure, KvdError } from "../../../src/core/base/errors.ts";
-import type { Entry } from "../../../src/tools/import/entry.ts";
+import type { ImportEntry } from "../../../src/tools/import/entry.ts";
 import { Importer, type ImportMode } from "../../../src/tools/import/importer.ts";
 
 const ANSWERED = { revision: 1, servedBy: "n1" };
@@ -43,13 +43,18 @@ class FakeStore {
   };
 }
 
-const entry = (key: string, value: string, lifetime: Entry[2] = {}): Entry => [
+const entry = (key: string, value: string, lifetime: ImportEntry[2] = {}): ImportEntry => [
   Buffer.from(key),
   Buffer.from(value),
   lifetime,
 ];
 
-async function imported(store: FakeStore, entries: readonly Entry[], mode: ImportMode, isDryRun = false) {
+async function imported(
+  store: FakeStore,
+  entries: readonly ImportEntry[],
+  mode: ImportMode,
+  isDryRun = false,
+) {
   const importer = new Importer(store, { mode, isDryRun, change: {}, warn: () => {} });
   for (const [index, one] of entries.entries()) await importer.add(one, `line ${index + 1}`);
   return importer.finish();

@@ -1,7 +1,12 @@
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { type Past, reachText } from "../../../tools/kube/past/history.ts";
 import { selectorOf } from "../../../tools/kube/past/registry.ts";
-import { type Entry, summaryOf, type TimedChange, visitTimeline } from "../../../tools/kube/past/timeline.ts";
+import {
+  summaryOf,
+  type TimedChange,
+  type TimelineEntry,
+  visitTimeline,
+} from "../../../tools/kube/past/timeline.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
@@ -63,7 +68,7 @@ async function printTimeline(run: KubeRun, past: Past, sinceMs: number) {
   });
 }
 
-function resultOf(run: Run, entry: Entry): Result {
+function resultOf(run: Run, entry: TimelineEntry): Result {
   const { time, revision, author, restore, consequences } = entry;
   const summary = summaryOf(entry);
   const text = (): string => {

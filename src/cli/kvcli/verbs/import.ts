@@ -3,7 +3,7 @@ import { usageError } from "../../../core/base/program-error.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { shortened } from "../../../system/text/shortened.ts";
-import type { Entry } from "../../../tools/import/entry.ts";
+import type { ImportEntry } from "../../../tools/import/entry.ts";
 import { IMPORT_FORMATS, type ImportFormat } from "../../../tools/import/format.ts";
 import type { ImportMode, Tally } from "../../../tools/import/importer.ts";
 import { Importer, refuseInvalid } from "../../../tools/import/importer.ts";
@@ -56,7 +56,7 @@ async function importKeys(run: Run): Promise<Result> {
   const change = fencedOptionsOf(run.args);
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
-  const first: Entry[] = [];
+  const first: ImportEntry[] = [];
   const { entriesIn } = await import("../../../tools/import/entries.ts");
   const warn = warningsOf(run);
   const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
@@ -98,7 +98,7 @@ function modeOf({ args }: Run): ImportMode {
 interface Imported extends Tally {
   readonly format: ImportFormat;
   /** The first entries, in a dry run only. */
-  readonly first: readonly Entry[] | undefined;
+  readonly first: readonly ImportEntry[] | undefined;
 }
 
 function resultOf({ put, kept, leased, format, first }: Imported): Result {

@@ -2,7 +2,7 @@ import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
-import type { Entry } from "../../../tools/import/entry.ts";
+import type { ImportEntry } from "../../../tools/import/entry.ts";
 import { FOREIGN_LEASE } from "../../../tools/import/foreign-fields.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -120,7 +120,7 @@ async function mput(run: Run): Promise<Result> {
   };
 }
 
-async function entriesOf(run: Run): Promise<readonly Entry[]> {
+async function entriesOf(run: Run): Promise<readonly ImportEntry[]> {
   const typed = run.args.texts("entries");
   const file = run.args.optionalText("file");
   if (file !== undefined && typed.length > 0) throw usageError("entries and --file exclude each other");
@@ -132,8 +132,8 @@ async function entriesOf(run: Run): Promise<readonly Entry[]> {
   return entries;
 }
 
-async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> {
-  const found: Entry[] = [];
+async function entriesOfFile(run: Run, file: string): Promise<readonly ImportEntry[]> {
+  const found: ImportEntry[] = [];
   const { entriesIn } = await import("../../../tools/import/entries.ts");
   const { entries } = await entriesIn(
     file === "-" ? run.terminal.input() : filePieces(file),
@@ -156,7 +156,7 @@ async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> 
   return found;
 }
 
-async function typedEntry(run: Run, entry: string): Promise<Entry> {
+async function typedEntry(run: Run, entry: string): Promise<ImportEntry> {
   const end = entry.indexOf("=");
   if (end === -1) throw usageError(`'${entry}' is not KEY=VALUE`);
   return [keyOf(run.args, entry.slice(0, end)), await readValue(run, entry.slice(end + 1)), {}];

@@ -13,10 +13,10 @@ import type {
   Change,
   Compare,
   Condition,
-  Entry,
   Extent,
   Fence,
   Lifetime,
+  PutEntry,
   StepAnswer,
   TxnStep,
 } from "./operation-parts.ts";
@@ -46,7 +46,7 @@ export interface FieldTypes {
   readonly lifetime: Lifetime;
   readonly fence: Fence;
   readonly extent: Extent;
-  readonly entries: readonly Entry[];
+  readonly entries: readonly PutEntry[];
   readonly change: Change;
   readonly compares: readonly Compare[];
   readonly steps: readonly TxnStep[];

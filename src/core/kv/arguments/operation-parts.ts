@@ -34,7 +34,7 @@ export type Extent =
   /** The whole range if it holds exactly this many keys, and otherwise nothing. */
   | { readonly kind: "exactly"; readonly keys: number };
 
-export interface Entry {
+export interface PutEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly lifetime?: Lifetime;

@@ -9,7 +9,7 @@ import {
   invalidValueReason,
   tooLarge,
 } from "../arguments/invalid-reasons.ts";
-import type { Entry } from "../arguments/operation-parts.ts";
+import type { PutEntry } from "../arguments/operation-parts.ts";
 import { keyText } from "../key-text.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
@@ -42,7 +42,7 @@ export const putAll = operation({
   },
 });
 
-function invalidEntriesReason(entries: readonly Entry[]): Failure | undefined {
+function invalidEntriesReason(entries: readonly PutEntry[]): Failure | undefined {
   if (entries.length === 0) return badRequest("there is nothing to put: name at least one key");
   if (entries.length > SLOT_KEYS_MAX)
     return badRequest(`${entries.length} keys are too many for one request; the limit is ${SLOT_KEYS_MAX}`);

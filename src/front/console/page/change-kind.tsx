@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import type { Change } from "../api.ts";
+import type { ShownChange } from "../api.ts";
 
 const TONES = {
   created: "good",
@@ -12,7 +12,7 @@ const TONES = {
 
 export type Kind = keyof typeof TONES;
 
-export function kindOf({ value, isCreation }: Change): Kind {
+export function kindOf({ value, isCreation }: ShownChange): Kind {
   if (value === undefined) return "deleted";
   return isCreation ? "created" : "changed";
 }

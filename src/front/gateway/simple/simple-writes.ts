@@ -241,7 +241,7 @@ async function planDelete(input: Input): Promise<Plan> {
   };
 }
 
-type Entry = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];
+type PutArguments = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];
 
 async function planSetMulti(input: Input): Promise<Plan> {
   refuseWeakChange(input.query);
@@ -263,7 +263,7 @@ async function planSetMulti(input: Input): Promise<Plan> {
   };
 }
 
-async function entriesOf({ body }: Input): Promise<readonly Entry[]> {
+async function entriesOf({ body }: Input): Promise<readonly PutArguments[]> {
   if (await body.isForm()) return formEntries(await body.form());
   const document = await body.list(SLOT_KEYS_MAX);
   if (document.kind === "array") return document.items.map((item, index) => itemEntry(item, `[${index}]`));
@@ -281,7 +281,7 @@ async function entriesOf({ body }: Input): Promise<readonly Entry[]> {
   });
 }
 
-function formEntries(form: string): readonly Entry[] {
+function formEntries(form: string): readonly PutArguments[] {
   if (NOT_A_FORM.test(form))
     throw badRequest(
       "the body looks like an environment file or quoted text, not a form; send JSON or NAME=VALUE&NAME=VALUE; kvcli import reads environment files",
@@ -305,12 +305,12 @@ function isItem(given: readonly string[]): boolean {
   return has("key") && has("value") && names.every(isItemName);
 }
 
-function itemEntry(item: Json, where: string): Entry {
+function itemEntry(item: Json, where: string): PutArguments {
   const fields = new JsonFields(item, ["key", "value", "ttl", "lease", "keep_ttl"], where);
   const key = fields.need(fields.bytes("key"), "key");
   return entry(key, fields.need(fields.bytes("value"), "value"), lifetimeField(fields));
 }
 
-function entry(key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions): Entry {
+function entry(key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions): PutArguments {
   return [checkedKey(key, ""), checkedValue(value), lifetime];
 }

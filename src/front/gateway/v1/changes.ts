@@ -25,7 +25,7 @@ export const CHANGE = object({
   "lease?": orNull(COUNT),
 });
 
-type Change = Exclude<WatchEvent, { readonly kind: "progress" }>;
+type ChangeEvent = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
   const { kind, key, revision, previousRevision } = change;
@@ -49,7 +49,7 @@ export function stampFields({
 }
 
 /** Adds the record that was there before, if it was asked for. */
-export function watchedFields(change: Change, withPrevious: boolean): Readonly<Record<string, unknown>> {
+export function watchedFields(change: ChangeEvent, withPrevious: boolean): Readonly<Record<string, unknown>> {
   if (!withPrevious) return changeFields(change);
   return { ...changeFields(change), previous: previousOf(change.key, change.previous) };
 }

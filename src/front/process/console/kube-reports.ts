@@ -21,7 +21,7 @@ import {
 } from "../../../tools/kube/past/object-restore.ts";
 import { type Cluster, keyOf, recordOf, selectorOf } from "../../../tools/kube/past/registry.ts";
 import { scopeOf } from "../../../tools/kube/past/scope.ts";
-import { type Entry, summaryOf, visitTimeline } from "../../../tools/kube/past/timeline.ts";
+import { summaryOf, type TimelineEntry, visitTimeline } from "../../../tools/kube/past/timeline.ts";
 import type {
   ObjectPlanReport,
   RestoreRequest,
@@ -54,7 +54,7 @@ export async function timelineReport(cluster: Cluster, request: TimelineRequest)
   const isInBackup = end !== undefined && end.last < first;
   const sinceMs = Math.max(wantedMs, isInBackup ? end.untilMs - PAGE_MS : firstMs);
   const query = { ...(await selectorOf(cluster, request)), ...end, sinceMs, isAll, showsSecrets: false };
-  let entries: readonly Entry[] = [];
+  let entries: readonly TimelineEntry[] = [];
   const reach = reachText(past);
   try {
     await visitTimeline(cluster, past, query, async (page) => {
@@ -81,7 +81,7 @@ export async function timelineReport(cluster: Cluster, request: TimelineRequest)
   return { rows, next, reach, needsIdentity: false };
 }
 
-async function rowOf(cluster: Cluster, entry: Entry, past: Past): Promise<TimelineRow> {
+async function rowOf(cluster: Cluster, entry: TimelineEntry, past: Past): Promise<TimelineRow> {
   const { name, what, revision, time, manager, author, restore, fields, flaw } = entry;
   const principal = author?.kind === "principal" ? author.id : undefined;
   return {
@@ -100,7 +100,11 @@ async function rowOf(cluster: Cluster, entry: Entry, past: Past): Promise<Timeli
 }
 
 /** What a button can do about an entry now. */
-async function remedyOf(cluster: Cluster, entry: Entry, { first }: Past): Promise<TimelineRow["remedy"]> {
+async function remedyOf(
+  cluster: Cluster,
+  entry: TimelineEntry,
+  { first }: Past,
+): Promise<TimelineRow["remedy"]> {
   const { name, what, previous, restore } = entry;
   const after = await recordOf(cluster, name);
   const rollsBack = what === "changed" || restore !== undefined;

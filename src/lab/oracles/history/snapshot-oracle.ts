@@ -77,14 +77,14 @@ export class SnapshotOracle {
   }
 }
 
-interface Change {
+interface AcknowledgedChange {
   readonly revision: number;
   readonly isDelete: boolean;
 }
 
 /** The last acknowledged change at or below `revision`. */
-function lastChange(operations: readonly Operation[], revision: number): Change | undefined {
-  let last: Change | undefined;
+function lastChange(operations: readonly Operation[], revision: number): AcknowledgedChange | undefined {
+  let last: AcknowledgedChange | undefined;
   for (const { outcome } of operations) {
     if (outcome.kind !== "put" && !(outcome.kind === "deleted" && outcome.deleted)) continue;
     if (outcome.revision > revision || (last !== undefined && outcome.revision < last.revision)) continue;
@@ -93,6 +93,6 @@ function lastChange(operations: readonly Operation[], revision: number): Change 
   return last;
 }
 
-function describe({ client, key, record, revision }: Observation, last: Change): string {
+function describe({ client, key, record, revision }: Observation, last: AcknowledgedChange): string {
   return `${client} read ${key} at revision ${revision} as of ${record?.modRevision ?? "absent"}, but it was changed at ${last.revision}`;
 }

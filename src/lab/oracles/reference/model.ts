@@ -57,7 +57,7 @@ export interface Ended {
   readonly keys: readonly string[];
 }
 
-export interface Change {
+export interface ModelChange {
   readonly slot: Slot;
   readonly revision: number;
   /** Undefined: deleted. */
@@ -74,7 +74,7 @@ export interface Change {
 /** One item in the order of all changes. */
 export interface LoggedChange {
   readonly key: string;
-  readonly change: Change;
+  readonly change: ModelChange;
 }
 
 /** The content of an item from a slot on; undefined if that slot removed it. */
@@ -100,7 +100,7 @@ export class Model {
   #leaderMs = 0;
   /** Of the last slot. */
   #ended: Ended[] = [];
-  readonly #changes = new Map<string, Change[]>();
+  readonly #changes = new Map<string, ModelChange[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
   readonly #ends = new Map<string, Standing<Expiry>[]>();
   readonly #principals = new Map<string, Standing<Principal>[]>();
@@ -185,13 +185,13 @@ export class Model {
   }
 
   /** The change of the key that took this revision. */
-  changeOf(key: string, revision: number): Change | undefined {
+  changeOf(key: string, revision: number): ModelChange | undefined {
     const found = this.lastChangeOf(key, revision);
     return found?.revision === revision ? found : undefined;
   }
 
   /** The key's last change at or below a revision. */
-  lastChangeOf(key: string, revision: number): Change | undefined {
+  lastChangeOf(key: string, revision: number): ModelChange | undefined {
     return lastOf(this.#changes.get(key), (change) => change.revision <= revision);
   }
 
@@ -417,7 +417,11 @@ function standingAt<Key, Content>(
 }
 
 /** Whether a change has the time and the author that the model gives it. */
-export function isSignedLike(right: Change, wallMs: number | undefined, author: Author | undefined): boolean {
+export function isSignedLike(
+  right: ModelChange,
+  wallMs: number | undefined,
+  author: Author | undefined,
+): boolean {
   return wallMs === right.wallMs && equalData(author, right.author);
 }
 

@@ -1,6 +1,6 @@
 import type { Clearing } from "../../../core/kv/clearings.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import type { Change, Model } from "./model.ts";
+import type { Model, ModelChange } from "./model.ts";
 import { isDoomed } from "./reference-clearing.ts";
 
 /** The model's past as readers must see it: a range delete takes all of its keys at its own revision, whenever they are removed. */
@@ -15,7 +15,7 @@ export class ShownPast {
   }
 
   /** The key's last change that has taken effect at a revision. */
-  lastChangeOf(key: string, revision: number): Change | undefined {
+  lastChangeOf(key: string, revision: number): ModelChange | undefined {
     const stored = this.#model.lastChangeOf(key, revision);
     if (stored === undefined) return undefined;
     const put = stored.record ? stored : this.#model.lastChangeOf(key, stored.revision - 1);
@@ -55,7 +55,7 @@ export class ShownPast {
     return [...this.#clearings.values()].filter(({ revision }) => revision <= upTo);
   }
 
-  #changeAfter(key: string, revision: number): Change | undefined {
+  #changeAfter(key: string, revision: number): ModelChange | undefined {
     for (let place = this.#model.placeOf(revision + 1); ; place++) {
       const logged = this.#model.changeAt(place);
       if (logged === undefined || logged.key === key) return logged?.change;

@@ -22,11 +22,11 @@ export interface GroupState {
   /** Whether a node with this state answers a read of the key. */
   readonly serves: boolean;
   readonly log: readonly Batch[];
-  readonly next: Map<Entry, Applied>;
+  readonly next: Map<SlotContent, Applied>;
 }
 
 /** The content of a slot: one command, or a later cluster time. */
-export type Entry = Command | number;
+export type SlotContent = Command | number;
 
 export interface Applied {
   readonly state: GroupState;
@@ -48,12 +48,12 @@ export class GroupStates {
     return this.#stateOf(new LoneReplica(group, this.#crypto), []);
   }
 
-  apply(state: GroupState, entry: Entry): Applied {
+  apply(state: GroupState, entry: SlotContent): Applied {
     return getOrSet(state.next, entry, () => this.#compute(state, entry));
   }
 
   /** One replica has run since the first slot, and another has crashed just before this one. They must agree. */
-  #compute(before: GroupState, entry: Entry): Applied {
+  #compute(before: GroupState, entry: SlotContent): Applied {
     const { machine, rows } = before.replica;
     const content =
       typeof entry === "number"

@@ -6,7 +6,7 @@ import type { CommandOutcome } from "../../../core/kv/outcome.ts";
 import { demandRule, ruleBrokenBy } from "../../explore/broken-rule.ts";
 import type { ModelScenario } from "../../model/model.ts";
 import type { Story, StoryStep, Variables } from "../../model/story.ts";
-import { type Entry, type GroupState, GroupStates } from "./group-states.ts";
+import { type GroupState, GroupStates, type SlotContent } from "./group-states.ts";
 import { type MoverState, MoverStates, stepCommand } from "./mover-states.ts";
 import { firstLog, KEY, LATE_MS, MOVES, type MoveScenario } from "./scenarios.ts";
 
@@ -223,7 +223,7 @@ export class MoveModel implements ModelScenario<World, Event> {
   }
 
   /** Appends an entry to a group's log. */
-  #choose(world: World, group: GroupId, entry: Entry): CommandOutcome | undefined {
+  #choose(world: World, group: GroupId, entry: SlotContent): CommandOutcome | undefined {
     const before = groupOf(world, group);
     const { state, outcome } = this.#groups.apply(before, entry);
     world.groups = world.groups.with(group - 1, state);

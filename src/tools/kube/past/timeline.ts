@@ -38,7 +38,7 @@ export interface TimedChange extends ObjectChange, Pick<Write, "revision" | "tim
   readonly restore: number | undefined;
 }
 
-export interface Entry extends Omit<TimedChange, "what"> {
+export interface TimelineEntry extends Omit<TimedChange, "what"> {
   /** A deletion that has ended is `deleted`, with the time at which it began. */
   what: TimedChange["what"];
   /** The value that it replaced. */
@@ -54,7 +54,7 @@ export async function visitTimeline(
   cluster: Cluster,
   past: Past,
   query: TimelineQuery,
-  take: (entries: readonly Entry[]) => Promise<void>,
+  take: (entries: readonly TimelineEntry[]) => Promise<void>,
 ): Promise<number> {
   const { folder, namespace, isAll } = query;
   const folding = new Folding(query);
@@ -66,7 +66,7 @@ export async function visitTimeline(
   };
   let mark: { readonly revision: number; readonly restore: number | undefined } | undefined;
   await visitWrites(cluster, past, { ...query, wants }, async (writes) => {
-    const closed: Entry[] = [];
+    const closed: TimelineEntry[] = [];
     for (const write of writes) {
       const { key, revision, time, author, value, previous } = write;
       const name = nameOf(cluster, key);
@@ -92,13 +92,13 @@ class Folding {
   hidden = 0;
   readonly #query: TimelineQuery;
   /** Oldest first, each with the uids that lead to it. */
-  readonly #open = new Map<Entry, string[]>();
-  readonly #byUid = new Map<string, Entry>();
+  readonly #open = new Map<TimelineEntry, string[]>();
+  readonly #byUid = new Map<string, TimelineEntry>();
   /** By path, the entries of objects that are terminating. */
-  readonly #deleting = new Map<string, Entry>();
+  readonly #deleting = new Map<string, TimelineEntry>();
   /** By object and manager, least recent first. */
   readonly #repeats = new Map<string, { readonly count: number; readonly lastMs: number }>();
-  #newest: Entry | undefined;
+  #newest: TimelineEntry | undefined;
   #bytes = 0;
 
   constructor(query: TimelineQuery) {
@@ -126,7 +126,7 @@ class Folding {
     } else this.#begin(change, previous);
   }
 
-  *closedAt(nowMs: number): Generator<Entry> {
+  *closedAt(nowMs: number): Generator<TimelineEntry> {
     for (const [entry, uids] of this.#open) {
       const path = pathOf(entry.name);
       const isDeleting = this.#deleting.get(path) === entry;
@@ -168,7 +168,7 @@ class Folding {
     if (change.what === "terminating") this.#deleting.set(pathOf(change.name), entry);
   }
 
-  #causeOf({ name, what, restore, ownerUids, isRoutine }: TimedChange): Entry | undefined {
+  #causeOf({ name, what, restore, ownerUids, isRoutine }: TimedChange): TimelineEntry | undefined {
     const owner = ownerUids.map((uid) => this.#byUid.get(uid)).find(Boolean);
     const homes = homesOf(name);
     if (restore !== undefined) {
@@ -183,7 +183,7 @@ class Folding {
       : undefined;
   }
 
-  #fold(change: TimedChange, cause: Entry): void {
+  #fold(change: TimedChange, cause: TimelineEntry): void {
     const { what, kind = change.name.folder } = change;
     if (change.name.folder !== "pods") this.#link(change, cause);
     if (what === "changed" || what === "terminating") return;
@@ -192,7 +192,7 @@ class Folding {
   }
 
   /** From now on, the object's dependants lead to this entry. So do the contents of a restored namespace or definition. */
-  #link({ uid, name, restore }: TimedChange, entry: Entry): void {
+  #link({ uid, name, restore }: TimedChange, entry: TimelineEntry): void {
     const isHome = restore !== undefined && hasContents(name);
     for (const link of [...(uid ? [uid] : []), ...(isHome ? [pathOf(name)] : [])]) {
       // The contents of a large namespace would fill the memory, and their paths lead to its entry anyway.
@@ -206,7 +206,7 @@ class Folding {
 }
 
 /** Whether the same command has made this change and that of the entry. */
-function continues(entry: Entry, change: TimedChange): boolean {
+function continues(entry: TimelineEntry, change: TimedChange): boolean {
   if (entry.others.length === OTHERS_MAX || entry.what !== change.what || change.fields.length > 0)
     return false;
   if (change.restore !== undefined) return entry.restore === change.restore;
@@ -216,7 +216,7 @@ function continues(entry: Entry, change: TimedChange): boolean {
 }
 
 /** `scaled web from 3 to 5; 2 Pods created`. Undefined if there is nothing to add to the entry's fields. */
-export function summaryOf({ name, what, fields, others, consequences }: Entry): string | undefined {
+export function summaryOf({ name, what, fields, others, consequences }: TimelineEntry): string | undefined {
   const scale = fields.find(({ path }) => path.join(".") === "spec.replicas");
   const labels = others
     .slice(0, NAMED_OTHERS_MAX)

@@ -31,7 +31,7 @@ export interface Before {
 }
 
 /** A put, or a delete if it has no version. */
-type Change = Pick<KeyValue, "key"> & Partial<KeyValue>;
+type LoggedChange = Pick<KeyValue, "key"> & Partial<KeyValue>;
 
 /** The fields of `InternalRaftRequest`. */
 const FIELD = {
@@ -129,7 +129,7 @@ class Replay {
     const changes =
       revoked === undefined ? this.#changesOf(steps) : this.#keysOf(revoked).map(({ key }) => ({ key }));
     if (changes.length > 0) {
-      const leased = changes.flatMap(({ lease = NO_LEASE }: Change) => this.#keysOf(lease));
+      const leased = changes.flatMap(({ lease = NO_LEASE }: LoggedChange) => this.#keysOf(lease));
       const touched = [...rangesIn(operation), ...[...changes, ...leased].map(one)];
       const isAllowed = permits(auth, rawMessage(parts.get(FIELD.header)), changes.map(one), touched);
       if (isAllowed === false) return true;
@@ -154,9 +154,9 @@ class Replay {
   }
 
   /** None if one of the steps fails. */
-  #changesOf(steps: readonly RequestOp[]): readonly Change[] {
+  #changesOf(steps: readonly RequestOp[]): readonly LoggedChange[] {
     const modRevision = this.#revision + 1;
-    const changes: Change[] = [];
+    const changes: LoggedChange[] = [];
     for (const { requestPut: put, requestDeleteRange: range } of steps) {
       const deleted = new Set(range && changes.map(({ key }) => keyText(key)));
       for (const { key } of range ? this.#within(range) : [])
@@ -177,7 +177,7 @@ class Replay {
     return changes;
   }
 
-  #commit(changes: readonly Change[]): void {
+  #commit(changes: readonly LoggedChange[]): void {
     this.#revision++;
     for (const [place, change] of changes.entries()) {
       const [value, isDelete] = [encode("KeyValue", change), change.version === undefined];

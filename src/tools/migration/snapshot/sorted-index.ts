@@ -11,7 +11,7 @@ const ENTRY_BYTES = 192;
 const PAGE_ENTRIES = 1000;
 
 /** The key is as `keyText` gives it. */
-type Entry<Value> = readonly [key: string, value: Value];
+type IndexEntry<Value> = readonly [key: string, value: Value];
 
 interface Block {
   readonly offset: number;
@@ -20,9 +20,9 @@ interface Block {
 
 /** The next entry of a run. */
 interface Head<Value> {
-  readonly entry: Entry<Value>;
+  readonly entry: IndexEntry<Value>;
   readonly run: number;
-  readonly remainder: Iterator<Entry<Value>>;
+  readonly remainder: Iterator<IndexEntry<Value>>;
 }
 
 /** A map from byte strings to a few numbers, too large for memory. It is filled, and then read in order by an external merge sort. */
@@ -31,7 +31,7 @@ export class SortedIndex<Value extends readonly (number | string | undefined)[]>
   readonly #signal: AbortSignal;
   readonly #runs: (readonly Block[])[] = [];
   /** Deleted keys have null, which JSON can store. */
-  #recent: Entry<Value | null>[] = [];
+  #recent: IndexEntry<Value | null>[] = [];
   #recentBytes = 0;
 
   constructor(scratch: ScratchFile, signal: AbortSignal) {
@@ -51,15 +51,15 @@ export class SortedIndex<Value extends readonly (number | string | undefined)[]>
   }
 
   /** Each key with its last value, ascending. */
-  async *pages(): AsyncGenerator<readonly Entry<Value>[]> {
+  async *pages(): AsyncGenerator<readonly IndexEntry<Value>[]> {
     await this.#writeRun();
     const heads = new Heap<Head<Value | null>>(comesBefore);
-    const advance = (run: number, remainder: Iterator<Entry<Value | null>>): void => {
+    const advance = (run: number, remainder: Iterator<IndexEntry<Value | null>>): void => {
       const next = remainder.next();
       if (!next.done) heads.push({ entry: next.value, run, remainder });
     };
     for (const [run, blocks] of this.#runs.entries()) advance(run, this.#readRun(blocks));
-    const page: Entry<Value>[] = [];
+    const page: IndexEntry<Value>[] = [];
     let last: string | undefined;
     for (let head = heads.pop(), count = 1; head !== undefined; head = heads.pop(), count++) {
       const [key, value] = head.entry;
@@ -90,9 +90,9 @@ export class SortedIndex<Value extends readonly (number | string | undefined)[]>
     this.#runs.push(blocks);
   }
 
-  *#readRun(blocks: readonly Block[]): Generator<Entry<Value | null>> {
+  *#readRun(blocks: readonly Block[]): Generator<IndexEntry<Value | null>> {
     for (const { offset, length } of blocks)
-      yield* JSON.parse(this.#scratch.read(offset, length).toString("latin1")) as Entry<Value | null>[];
+      yield* JSON.parse(this.#scratch.read(offset, length).toString("latin1")) as IndexEntry<Value | null>[];
   }
 }
 

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useContext, useMemo, useState } from "preact/hooks";
 import { isSecret, objectIn } from "../../../../tools/kube/objects/stored-object.ts";
-import type { Change, Stored } from "../../api.ts";
+import type { ShownChange, Stored } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { counted, figure } from "../../figures.ts";
 import { valueExcerpt } from "../../value-excerpt.ts";
@@ -129,7 +129,7 @@ function Step({
   change,
   earlier,
   seen,
-}: Seen & { readonly change: Change; readonly earlier: Change | undefined }): VNode {
+}: Seen & { readonly change: ShownChange; readonly earlier: ShownChange | undefined }): VNode {
   const { begin } = useContext(EditingContext);
   const { key, value, revision, isCreation } = change;
   return (
