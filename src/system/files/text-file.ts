@@ -15,6 +15,8 @@ export interface InputKind {
 
 /** Files that people write by hand: settings, clusters and contexts. */
 export const HAND_WRITTEN_BYTES_MAX = 256 * 1024;
+/** With smaller pieces, the reader of a snapshot would copy each chunk several times. */
+const PIECE_BYTES = 2 ** 20;
 
 /** Streams a file. Throws a program error that names the file, why it cannot be read, and `advice`. */
 export async function* filePieces(
@@ -22,7 +24,7 @@ export async function* filePieces(
   advice = "name a readable file",
 ): AsyncGenerator<Uint8Array, void, undefined> {
   try {
-    yield* createReadStream(path);
+    yield* createReadStream(path, { highWaterMark: PIECE_BYTES });
   } catch (cause) {
     const message = `cannot read '${path}': ${(cause as NodeJS.ErrnoException).code ?? "unreadable"}; ${advice}`;
     throw localError("file", message, cause);

@@ -22,7 +22,7 @@ export const SYSTEM_BACKUP_DISK: BackupDisk = {
   ...SYSTEM_FILES,
   size: (path) => statSync(path).size,
   async *pieces(path) {
-    if (statSync(path).size > SMALL_BYTES) yield* createReadStream(path);
+    if (statSync(path).size > SMALL_BYTES) yield* createReadStream(path, { highWaterMark: SMALL_BYTES });
     else yield await setImmediate(readFileSync(path));
   },
   append: (path, bytes) => appendFile(path, bytes, { flag: constants.O_WRONLY | constants.O_APPEND }),

@@ -10,13 +10,16 @@ import { isIntact, openRecord, RECORD_TYPE, type RowOperation } from "../format/
 import {
   DATA_FILE,
   IDENTITY_KEY,
+  ROW_TABLES,
   STATE_DIRECTORY_PATTERN,
   STATE_TABLES,
   stateDirectoryName,
 } from "../format/schema.ts";
+import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
 import { commitNew } from "../lmdb/failed-commits.ts";
 import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
+import { TableEnd } from "../lmdb/table-end.ts";
 import { metaOperation } from "../log/log-directory.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
@@ -28,6 +31,8 @@ import { rollBack } from "./undo-rows.ts";
 
 /** A file that marks a state directory as found damaged while it was in use. */
 export const CONDEMNED_FILE = "condemned";
+/** A page of a new state's rows has about a chunk's bytes. Each commit waits for the disk twice. */
+const PAGES_PER_COMMIT = 16;
 
 /** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
 export class StateDirectory {
@@ -180,13 +185,35 @@ export async function createStateDirectory(
   disk.makeDirectory(path);
   const environment = await disk.createEnvironment(path, STATE_TABLES);
   try {
-    for await (const rows of founding.rows()) await commitNew(environment, path, rows);
+    await writeRows(environment, path, founding);
     refuseMiscounted(environment, founding.mark);
     await commitNew(environment, path, markOperations({ crypto, identity }, founding.mark));
   } finally {
     await environment.close();
   }
   for (const made of [join(path, DATA_FILE), path, dataDirectory]) await disk.syncInBackground(made);
+}
+
+/** LMDB's thread commits some pages of rows while the next ones are read. */
+async function writeRows(environment: Environment, path: string, founding: FoundingState): Promise<void> {
+  const ends = new Map(ROW_TABLES.map((table) => [table, new TableEnd(environment, table)]));
+  const pages: (readonly StoredRow[])[] = [];
+  let committing: Promise<void> | undefined;
+  const commit = async (): Promise<void> => {
+    await committing;
+    const rows = pages.splice(0).flat();
+    const appended = rows.map((row) => (row.value && ends.get(row.table)?.put(row.key, row.value)) ?? row);
+    committing = commitNew(environment, path, appended);
+    // The next `await` reports a failure.
+    committing.catch(() => undefined);
+  };
+  try {
+    for await (const rows of founding.rows())
+      if (rows.length > 0 && pages.push(rows) === PAGES_PER_COMMIT) await commit();
+    if (pages.length > 0) await commit();
+  } finally {
+    await committing;
+  }
 }
 
 /** The last rows of a new state. */

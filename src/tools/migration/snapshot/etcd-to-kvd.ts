@@ -18,17 +18,13 @@ import {
   type StateRow,
 } from "../../../core/kv/state.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
-import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
+import { CHUNK_BYTES, type StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../node/storage/format/state-operation.ts";
 import type { FoundingState } from "../../../node/storage/state/founding-state.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { sizeProblem } from "../census.ts";
 import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
 import { type EtcdStore, founderConflict } from "./etcd-store.ts";
-
-/** The rows of one commit. */
-const BATCH_BYTES = 4 * 2 ** 20;
-const BATCH_ROWS = 10_000;
 
 /**
  * The state of a new cluster that continues an etcd at its revision. It depends only on the file, so all members get the same.
@@ -144,7 +140,7 @@ async function* batches(
     const { key, value } = stateOperation(crypto, HOME_GROUP, row);
     batch.push({ table: row.table, key, value });
     bytes += key.length + (value?.length ?? 0);
-    if (bytes < BATCH_BYTES && batch.length < BATCH_ROWS) continue;
+    if (bytes < CHUNK_BYTES) continue;
     yield batch.splice(0);
     bytes = 0;
   }
