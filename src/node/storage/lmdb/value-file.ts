@@ -26,7 +26,9 @@ export class ValueFile {
   /** Fills `target` from an offset in the table's value number `index`, and returns it. What the file lacks becomes zeros. */
   read(index: number, from: number, target: Uint8Array): Uint8Array {
     const offset = this.#offsets[index];
-    return target.fill(0, offset ? readSync(this.#handle.fd, target, 0, target.length, offset + from) : 0);
+    const bytes =
+      offset === undefined ? 0 : readSync(this.#handle.fd, target, 0, target.length, offset + from);
+    return bytes < target.length ? target.fill(0, bytes) : target;
   }
 
   /** In the background, because the last one to close a deleted file waits until its space is free. */

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { newBytes } from "../../../core/base/new-bytes.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { SYSTEM_FILES } from "../directory/files.ts";
 import { RECORD_HEADER_BYTES } from "../format/record.ts";
@@ -13,8 +12,8 @@ import { damaged } from "../snapshots/snapshot-file.ts";
 /** The contents of a snapshot's chunks, one after the other. */
 export interface StoredStream {
   readonly manifest: SnapshotManifest;
-  /** The range lies within `manifest.bytes`. Throws SnapshotFileError. */
-  read(offset: number, length: number): Uint8Array;
+  /** Fills `target`, and returns it. The range lies within `manifest.bytes`. Throws SnapshotFileError. */
+  read(offset: number, target: Uint8Array): Uint8Array;
 }
 
 /** A snapshot in the directory of a running node. It stays readable until it is closed, even if the node deletes it. */
@@ -22,6 +21,7 @@ export class NodeSnapshot implements StoredStream {
   readonly manifest: SnapshotManifest;
   readonly #chunks: ValueFile;
   readonly #crypto: Crypto;
+  readonly #chunk = new Uint8Array(RECORD_HEADER_BYTES + CHUNK_BYTES);
   #verifiedChunks = 0;
 
   private constructor(manifest: SnapshotManifest, chunks: ValueFile, crypto: Crypto) {
@@ -46,16 +46,15 @@ export class NodeSnapshot implements StoredStream {
     return undefined;
   }
 
-  read(offset: number, length: number): Uint8Array {
-    const bytes = newBytes(length);
-    for (let done = 0; done < length; ) {
+  read(offset: number, target: Uint8Array): Uint8Array {
+    for (let done = 0; done < target.length; ) {
       const [index, from] = [Math.floor((offset + done) / CHUNK_BYTES), (offset + done) % CHUNK_BYTES];
       this.#verifyUpTo(index);
-      const part = bytes.subarray(done, done + CHUNK_BYTES - from);
+      const part = target.subarray(done, done + CHUNK_BYTES - from);
       this.#chunks.read(index, RECORD_HEADER_BYTES + from, part);
       done += part.length;
     }
-    return bytes;
+    return target;
   }
 
   close(): Promise<void> {
@@ -66,7 +65,7 @@ export class NodeSnapshot implements StoredStream {
     for (; this.#verifiedChunks <= last; this.#verifiedChunks++) {
       const index = this.#verifiedChunks;
       const contentBytes = Math.min(CHUNK_BYTES, this.manifest.bytes - index * CHUNK_BYTES);
-      const chunk = this.#chunks.read(index, 0, newBytes(RECORD_HEADER_BYTES + contentBytes));
+      const chunk = this.#chunks.read(index, 0, this.#chunk.subarray(0, RECORD_HEADER_BYTES + contentBytes));
       if (openChunk(this.#crypto, index, chunk) === undefined)
         throw damaged(`chunk ${index} fails its check`);
     }
@@ -75,7 +74,7 @@ export class NodeSnapshot implements StoredStream {
 
 async function chunksOf(path: string, { encoded }: SnapshotManifest): Promise<ValueFile | undefined> {
   const meta = await ValueFile.open(path, "meta");
-  const stored = meta.read(0, RECORD_HEADER_BYTES, newBytes(encoded.length));
+  const stored = meta.read(0, RECORD_HEADER_BYTES, new Uint8Array(encoded.length));
   await meta.close();
   return equalBytes(stored, encoded) ? ValueFile.open(path, "chunks") : undefined;
 }

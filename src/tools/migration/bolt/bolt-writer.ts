@@ -51,7 +51,11 @@ type Content =
   | { readonly kind: "leaf"; readonly rows: readonly NewRow[]; readonly hasBuckets?: true }
   | { readonly kind: "branch"; readonly rows: readonly Child[] };
 
-type TreeNode = Content & { readonly id: number; readonly pages: number };
+interface TreeNode {
+  readonly content: Content;
+  readonly id: number;
+  readonly pages: number;
+}
 
 export function newRow(key: Uint8Array, value: Uint8Array): NewRow {
   return { key, valueBytes: value.length, writeValue: (target, offset) => target.set(value, offset) };
@@ -122,7 +126,7 @@ class Placement {
     for (const row of content.rows) bytes += rowBytes(row);
     const pages = Math.ceil(bytes / PAGE_BYTES);
     this.#nextId += pages;
-    this.#placed.push({ ...content, id, pages });
+    this.#placed.push({ content, id, pages });
     const orphans = this.#orphans[level] ?? [];
     this.#orphans[level] = orphans;
     orphans.push({ key: content.rows[0]?.key ?? EMPTY_BYTES, id });
@@ -148,15 +152,15 @@ function rowBytes(row: NewRow | Child): number {
 function encodeNodes(nodes: readonly TreeNode[]): Buffer {
   const bytes = Buffer.alloc(nodes.reduce((sum, { pages }) => sum + pages * PAGE_BYTES, 0));
   let end = 0;
-  for (const node of nodes) {
+  for (const { content, id, pages } of nodes) {
     const start = end;
-    end += node.pages * PAGE_BYTES;
-    writeNode(withHeader(bytes.subarray(start, end), node.id, node.kind), node);
+    end += pages * PAGE_BYTES;
+    writeNode(withHeader(bytes.subarray(start, end), id, content.kind), content);
   }
   return bytes;
 }
 
-function writeNode(bytes: Buffer, node: TreeNode): void {
+function writeNode(bytes: Buffer, node: Content): void {
   const fields = node.kind === "leaf" ? LEAF : BRANCH;
   bytes.writeUInt16LE(node.rows.length, HEADER.count);
   let keyAt = HEADER.bytes + node.rows.length * ELEMENT_BYTES;

@@ -21,7 +21,7 @@ export async function openEtcdFile(path: string): Promise<EtcdFile> {
   const { size, mtimeMs } = await handle.stat();
   return {
     bytes: size,
-    read: (offset, length) => readAt(handle, offset, length),
+    read: (offset, length) => readAt(handle, offset, Buffer.allocUnsafe(length)),
     async demandUnchanged() {
       if ((await handle.stat()).mtimeMs === mtimeMs) return;
       throw new SnapshotFileError(

@@ -3,35 +3,22 @@ import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type ChangeRecord, replacesRecord } from "../../../core/kv/history/change-record.ts";
 import { decodeEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
-import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import type { EventRow, KeyRow, ReplacedRow } from "../../../core/kv/state.ts";
 import { visibleCompacted } from "../../../node/storage/format/visible-row.ts";
 import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
 import { type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { revisionKey } from "./buckets.ts";
-import { keyValueRow, type LazyRecord } from "./key-value-row.ts";
+import { KeyValueRow, NO_RECORD, type Placed, placed, withLease } from "./key-value-row.ts";
 import { type RowPage, rowPages } from "./row-pages.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { SortedIndex } from "./sorted-index.ts";
-
-/** A record, with the place of its value in the stream. */
-type Placed = readonly [
-  modRevision: number,
-  createRevision: number,
-  version: number,
-  valueAt: number,
-  valueBytes: number,
-  leaseId: number,
-  wideLeaseId?: string,
-];
 
 /** What an entry says about a record from before the history. `needed` means that a change of the history has replaced it. */
 const FACT = { needed: "0", known: "1", current: "2" } as const;
 type Fact = (typeof FACT)[keyof typeof FACT];
 /** An entry's key is the revision in this many digits of base 36, the fact, and the user's key. */
 const FACT_AT = 11;
-const NOWHERE: Placed = [0, 0, 0, 0, 0, 0];
 
 /**
  * Makes the rows of etcd's bucket `key`, which is ordered by revision, from a snapshot that it can read at any offset. The values stay
@@ -90,12 +77,11 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
     this.compacted = Math.max(this.compacted, this.#lastLate);
     for await (const entries of this.#byKey.pages()) {
       for (const [key, record] of entries) {
-        const [revision, created, version, valueAt, valueBytes, leaseId] = record;
+        const [revision, , , , , leaseId] = record;
         const lease = newLeaseOf(key, leaseId);
-        if (revision < this.#historyFrom) {
-          const leased: Placed = lease ? [revision, created, version, valueAt, valueBytes, lease] : record;
-          this.#note(revision, FACT.current, key, leased);
-        } else if (lease !== undefined) this.#newLeases.set(key, [revision, lease]);
+        if (revision < this.#historyFrom)
+          this.#note(revision, FACT.current, key, lease === undefined ? record : withLease(record, lease));
+        else if (lease !== undefined) this.#newLeases.set(key, [revision, lease]);
       }
       await this.#older.spill();
     }
@@ -115,7 +101,7 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
       const { key, revision, previousRevision } = change;
       if (change.effectiveRevision !== undefined) this.#lastLate = Math.max(this.#lastLate, revision);
       if (revision > this.compacted && previousRevision < this.#historyFrom && replacesRecord(change))
-        this.#note(previousRevision, FACT.needed, keyText(key), NOWHERE);
+        this.#note(previousRevision, FACT.needed, keyText(key), NO_RECORD);
       if (revision < this.#historyFrom) this.#addOlder(change, page);
       else this.#addToHistory(revision, page);
     }
@@ -150,10 +136,7 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
         // A node may lack a replaced record. etcd would then answer a read of the past wrongly.
         if (record === undefined)
           this.compacted = Math.max(this.compacted, this.#stream.manifest.machine.revision);
-        else
-          rows.push(
-            keyValueRow(revisionKey(revision, subRevision++), Buffer.from(key, "latin1"), this.#at(record)),
-          );
+        else rows.push(new KeyValueRow(revisionKey(revision, subRevision++), key, record, this.#stream));
       }
       records.clear();
     };
@@ -175,54 +158,32 @@ export class KeyBucket implements AsyncIterable<readonly NewRow[]> {
 
   async *#historyRows(): AsyncGenerator<readonly NewRow[]> {
     let [last, subRevision] = [0, 0];
-    for (const { start, end } of this.#history)
-      for (const page of rowPages(this.#stream, start, end)) {
-        const rows: NewRow[] = [];
-        for (const { table, value } of page.rows) {
-          if (table !== "events" || value === undefined) continue;
-          for (const { key, revision, record } of decodeEvents(value.subarray(ROW_HEADER_BYTES))) {
-            if (revision < this.#historyFrom) continue;
-            subRevision = revision === last ? subRevision + 1 : 0;
-            last = revision;
-            const rowKey = revisionKey(revision, subRevision, record === undefined);
-            rows.push(keyValueRow(rowKey, key, record && this.#changed(key, record)));
-          }
+    for (const page of rowPages(this.#stream, this.#history)) {
+      const rows: NewRow[] = [];
+      for (const { table, value } of page.rows) {
+        if (table !== "events" || value === undefined) continue;
+        for (const change of decodeEvents(value.subarray(ROW_HEADER_BYTES))) {
+          if (change.revision < this.#historyFrom) continue;
+          subRevision = change.revision === last ? subRevision + 1 : 0;
+          last = change.revision;
+          rows.push(this.#rowOf(change, subRevision, page));
         }
-        yield rows;
-        await setImmediate(undefined, { signal: this.#signal });
       }
+      yield rows;
+      await setImmediate(undefined, { signal: this.#signal });
+    }
   }
 
-  #changed(key: Uint8Array, record: KeyRecord): LazyRecord {
-    const { createRevision, modRevision, version, value, leaseId, wideLeaseId } = record;
-    const given = this.#newLeases.size === 0 ? undefined : this.#newLeases.get(keyText(key));
-    const isNew = given?.[0] === modRevision;
-    return {
-      createRevision,
-      modRevision,
-      version,
-      leaseId: isNew ? given[1] : leaseId,
-      wideLeaseId: isNew ? undefined : wideLeaseId,
-      valueBytes: value.length,
-      value: () => value,
-    };
+  #rowOf({ key, revision, record }: ChangeRecord, subRevision: number, page: RowPage): NewRow {
+    const text = keyText(key);
+    const own = record === undefined ? NO_RECORD : placed(record, page);
+    const given = this.#newLeases.size === 0 ? undefined : this.#newLeases.get(text);
+    const leased = given?.[0] === revision ? withLease(own, given[1]) : own;
+    return new KeyValueRow(
+      revisionKey(revision, subRevision, record === undefined),
+      text,
+      leased,
+      this.#stream,
+    );
   }
-
-  #at([modRevision, createRevision, version, valueAt, valueBytes, leaseId, wideLeaseId]: Placed): LazyRecord {
-    const value = (): Uint8Array => this.#stream.read(valueAt, valueBytes);
-    return { createRevision, modRevision, version, leaseId, wideLeaseId, valueBytes, value };
-  }
-}
-
-function placed(record: KeyRecord, page: RowPage): Placed {
-  const { modRevision, createRevision, version, value, leaseId, wideLeaseId } = record;
-  const numbers = [
-    modRevision,
-    createRevision,
-    version,
-    page.offsetOf(value),
-    value.length,
-    leaseId,
-  ] as const;
-  return wideLeaseId === undefined ? numbers : [...numbers, wideLeaseId];
 }

@@ -1,43 +1,85 @@
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { etcdLeaseId } from "../../../core/kv/lease-id.ts";
+import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
 import type { NewRow } from "../bolt/bolt-writer.ts";
+import type { RowPage } from "./row-pages.ts";
 
 /** The tags of a `KeyValue` in etcd.proto. */
 const TAG = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
+const NO_LEASE: readonly number[] = [];
 
-/** A record whose value is read only when it is written. */
-export interface LazyRecord extends Omit<KeyRecord, "value" | "wideLeaseId"> {
-  readonly wideLeaseId: string | undefined;
-  readonly valueBytes: number;
-  readonly value: () => Uint8Array;
+/** A record, with the place of its value in a stream. It is an array, so that an index stores it in few bytes. */
+export type Placed = readonly [
+  modRevision: number,
+  createRevision: number,
+  version: number,
+  valueAt: number,
+  valueBytes: number,
+  leaseId: number,
+  wideLeaseId?: string,
+];
+
+/** The `KeyValue` of a delete has only its key. */
+export const NO_RECORD: Placed = [0, 0, 0, 0, 0, 0];
+
+export function placed(record: KeyRecord, page: RowPage): Placed {
+  const { modRevision, createRevision, version, value, leaseId, wideLeaseId } = record;
+  const numbers = [
+    modRevision,
+    createRevision,
+    version,
+    page.offsetOf(value),
+    value.length,
+    leaseId,
+  ] as const;
+  return wideLeaseId === undefined ? numbers : [...numbers, wideLeaseId];
+}
+
+export function withLease(
+  [modRevision, createRevision, version, at, bytes]: Placed,
+  leaseId: number,
+): Placed {
+  return [modRevision, createRevision, version, at, bytes, leaseId];
 }
 
 /**
- * A row of the bucket `key`. Without a record it stands for a delete. The general codec would have to encode each `KeyValue` to
- * learn its length, and would copy the value twice.
+ * A row of the bucket `key`, whose value goes from the stream straight into its page. The general codec would have to read the
+ * value to learn the row's length, and would copy it twice.
  */
-export function keyValueRow(rowKey: Uint8Array, key: Uint8Array, record: LazyRecord | undefined): NewRow {
-  const lease = record === undefined || record.leaseId === 0 ? NO_LEASE : leaseField(etcdLeaseId(record));
-  const { createRevision = 0, modRevision = 0, version = 0, valueBytes = 0 } = record ?? {};
-  const numberBytes = fieldBytes(createRevision) + fieldBytes(modRevision) + fieldBytes(version);
-  return {
-    key: rowKey,
-    valueBytes:
-      fieldBytes(key.length) + key.length + numberBytes + fieldBytes(valueBytes) + valueBytes + lease.length,
-    writeValue(target, start) {
-      let at = putField(target, start, TAG.key, key.length);
-      target.set(key, at);
-      at = putField(target, at + key.length, TAG.create, createRevision);
-      at = putField(target, at, TAG.mod, modRevision);
-      at = putField(target, at, TAG.version, version);
-      at = putField(target, at, TAG.value, valueBytes);
-      if (record !== undefined) target.set(record.value(), at);
-      if (lease.length > 0) target.set(lease, at + valueBytes);
-    },
-  };
-}
+export class KeyValueRow implements NewRow {
+  readonly key: Uint8Array;
+  readonly valueBytes: number;
+  readonly #userKey: string;
+  readonly #record: Placed;
+  readonly #lease: readonly number[];
+  readonly #stream: StoredStream;
 
-const NO_LEASE: readonly number[] = [];
+  /** `userKey` is as `keyText` gives it. */
+  constructor(key: Uint8Array, userKey: string, record: Placed, stream: StoredStream) {
+    const [modRevision, createRevision, version, , valueBytes, leaseId, wideLeaseId] = record;
+    this.key = key;
+    this.#userKey = userKey;
+    this.#record = record;
+    this.#lease = leaseId === 0 ? NO_LEASE : leaseField(etcdLeaseId({ leaseId, wideLeaseId }));
+    this.#stream = stream;
+    const numbers = fieldBytes(createRevision) + fieldBytes(modRevision) + fieldBytes(version);
+    const arrays = fieldBytes(userKey.length) + userKey.length + fieldBytes(valueBytes) + valueBytes;
+    this.valueBytes = numbers + arrays + this.#lease.length;
+  }
+
+  writeValue(target: Uint8Array, start: number): void {
+    const [modRevision, createRevision, version, valueAt, valueBytes] = this.#record;
+    const key = this.#userKey;
+    let at = putField(target, start, TAG.key, key.length);
+    for (let index = 0; index < key.length; index++) target[at++] = key.charCodeAt(index);
+    at = putField(target, at, TAG.create, createRevision);
+    at = putField(target, at, TAG.mod, modRevision);
+    at = putField(target, at, TAG.version, version);
+    at = putField(target, at, TAG.value, valueBytes);
+    at += this.#stream.read(valueAt, target.subarray(at, at + valueBytes)).length;
+    for (const byte of this.#lease) target[at++] = byte;
+  }
+}
 
 function leaseField(id: bigint): number[] {
   const bytes = [TAG.lease];

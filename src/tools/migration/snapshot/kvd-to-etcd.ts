@@ -66,7 +66,7 @@ export async function etcdBuckets(stream: StoredStream, scratch: ScratchFile, jo
   const withdrawn = new Set<string>();
   const stage = new Stage(job, "indexed", bytes);
   try {
-    for (const page of rowPages(stream, 0, bytes)) {
+    for (const page of rowPages(stream, [{ start: 0, end: bytes }])) {
       for (const row of rowsOf(page, machine)) {
         if (row.table === "principals") principals.set(row.id, row.principal);
         else if (row.table === "audit") withdrawn.add(withdrawnIn(row) ?? "");

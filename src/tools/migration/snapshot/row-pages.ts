@@ -13,26 +13,34 @@ import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import type { SnapshotStream } from "../../backup/snapshot/snapshot-job.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
-/** Consecutive rows of a stream, from the byte `start` to `end`. */
-export interface RowPage {
-  readonly rows: readonly StoredRow[];
+/** The bytes of consecutive rows. */
+export interface StreamPart {
   readonly start: number;
   readonly end: number;
+}
+
+export interface RowPage extends StreamPart {
+  readonly rows: readonly StoredRow[];
   /** Where a view into one of the rows begins in the stream. */
   offsetOf(view: Uint8Array): number;
 }
 
-/** The rows between two offsets. The caller verifies them. Throws SnapshotFileError and LayoutError. */
-export function* rowPages(stream: StoredStream, from: number, to: number): Generator<RowPage> {
-  for (let next = from, bytes = CHUNK_BYTES; next < to; ) {
-    const start = next;
-    const piece = stream.read(start, Math.min(bytes, to - start));
-    const { rows, rest } = splitRows(piece);
-    if (rows.length === 0 && start + piece.length === to) throw damaged("its last row is cut off");
-    bytes = rows.length === 0 ? 2 * bytes : CHUNK_BYTES;
-    next += piece.length - rest.length;
-    yield { rows, start, end: next, offsetOf: (view) => start + view.byteOffset - piece.byteOffset };
-  }
+/**
+ * The rows in these parts of a stream. The caller verifies them. Each page overwrites the memory of the one before, because new
+ * buffers would keep the garbage collector busy. Throws SnapshotFileError and LayoutError.
+ */
+export function* rowPages(stream: StoredStream, parts: readonly StreamPart[]): Generator<RowPage> {
+  let memory = new Uint8Array(CHUNK_BYTES);
+  for (const part of parts)
+    for (let next = part.start; next < part.end; ) {
+      const start = next;
+      const piece = stream.read(start, memory.subarray(0, part.end - start));
+      const { rows, rest } = splitRows(piece);
+      if (rows.length === 0 && start + piece.length === part.end) throw damaged("its last row is cut off");
+      if (rows.length === 0) memory = new Uint8Array(2 * memory.length);
+      next += piece.length - rest.length;
+      yield { rows, start, end: next, offsetOf: (view) => start + view.byteOffset };
+    }
 }
 
 /** Verifies a snapshot that arrives from elsewhere, and stores it at the end of the scratch file. Rejects with SnapshotFileError. */
@@ -55,5 +63,5 @@ export async function receivedStream(
   }
   if (!equalBytes(chain.hash, manifest.chain)) throw damaged("its hash does not match its content");
   await scratch.flush();
-  return { manifest, read: (offset, length) => scratch.read(start + offset, length) };
+  return { manifest, read: (offset, target) => scratch.readInto(start + offset, target) };
 }

@@ -53,7 +53,11 @@ export class ScratchFile implements ReadableFile {
   }
 
   read(offset: number, length: number): Buffer {
-    return readAt(this.#handle, offset, length);
+    return this.readInto(offset, Buffer.allocUnsafe(length));
+  }
+
+  readInto<Target extends Uint8Array>(offset: number, target: Target): Target {
+    return readAt(this.#handle, offset, target);
   }
 
   close(): Promise<void> {
@@ -62,8 +66,12 @@ export class ScratchFile implements ReadableFile {
 }
 
 /** Synchronous, because most reads are one small value in the page cache, and a thread would cost more than the read. */
-export function readAt({ fd }: FileHandle, offset: number, length: number): Buffer {
-  const bytes = Buffer.allocUnsafe(length);
-  if (readSync(fd, bytes, 0, length, offset) < length) throw damaged("it shrank while it was read");
-  return bytes;
+export function readAt<Target extends Uint8Array>(
+  { fd }: FileHandle,
+  offset: number,
+  target: Target,
+): Target {
+  if (readSync(fd, target, 0, target.length, offset) < target.length)
+    throw damaged("it shrank while it was read");
+  return target;
 }

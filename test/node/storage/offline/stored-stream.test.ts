@@ -54,8 +54,8 @@ t.test("any range of a node's snapshot can be read, also after the node has dele
     const { path, stream, open } = await snapshotWith(t, keys, valueBytes);
     const snapshot = await open();
     rmSync(join(path, "snapshot-1"), { recursive: true });
-    t.ok(stream.subarray(-20).equals(snapshot.read(stream.length - 20, 20)));
-    t.ok(stream.subarray(3).equals(snapshot.read(3, stream.length - 3)));
+    t.ok(stream.subarray(-20).equals(snapshot.read(stream.length - 20, Buffer.alloc(20))));
+    t.ok(stream.subarray(3).equals(snapshot.read(3, Buffer.alloc(stream.length - 3))));
   }
 });
 
@@ -74,5 +74,5 @@ t.test("a damaged chunk is refused", async (t) => {
   const at = bytes.indexOf(stream.subarray(0, 100));
   writeFileSync(file, bytes.fill(0xff, at, at + 1), { flag: "r+" });
   const snapshot = await open();
-  t.throws(() => snapshot.read(50, 1), /chunk 0 fails its check/);
+  t.throws(() => snapshot.read(50, Buffer.alloc(1)), /chunk 0 fails its check/);
 });

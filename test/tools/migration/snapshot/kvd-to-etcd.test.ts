@@ -58,7 +58,10 @@ function converted(
     ),
   );
   const manifest = { machine: { ...FRESH_META, ...meta }, bytes: bytes.length } as SnapshotManifest;
-  const read = (offset: number, length: number) => bytes.slice(offset, offset + length);
+  const read = (offset: number, target: Uint8Array) => {
+    target.set(bytes.subarray(offset, offset + target.length));
+    return target;
+  };
   return ScratchFile.during(tmpdir(), async (scratch) => {
     const file = readerOf(await snapshotOf(await etcdBuckets({ manifest, read }, scratch, job)));
     const rows = Array.from(file.bucket("key") ?? [], ({ key, value }) => ({
