@@ -54,8 +54,15 @@ async function latency(run: Run): Promise<Result | ExitCode> {
         const key = concatBytes([prefix, Buffer.from(`kvcli-latency/${randomBytes(8).toString("hex")}`)]);
         const value = randomBytes(VALUE_BYTES);
         const put = async (): Promise<void> => {
-          await client.put(key, value, { ttlMs: TTL_MS });
-          written = key;
+          try {
+            await client.put(key, value, { ttlMs: TTL_MS });
+            written = key;
+          } catch (error) {
+            if (!(error instanceof KvdError && error.failure.outcome === "unknown")) throw error;
+            written = key;
+            // Nobody needs this put repeated, so the error leaves out its request id.
+            throw run.session?.interrupt.aborted ? interrupted(error) : new KvdError(error.failure);
+          }
         };
         // A user who may not write learns that at once.
         questions.unshift(["put", put]);

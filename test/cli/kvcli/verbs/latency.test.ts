@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
@@ -49,4 +50,16 @@ t.test("latency removes its key after Ctrl-C", async (t) => {
   child.kill("SIGINT");
   t.strictSame(await ended, [130, null]);
   t.strictSame(await keysUnder("stopped/"), []);
+});
+
+t.test("Ctrl-C at the prompt ends latency without advice to repeat its put", async (t) => {
+  const [clients, interrupt] = [new SharedClients(), new AbortController()];
+  const terminal = new FakeTerminal(environment);
+  const words = ["latency", "--writes", "--count", "100000", "--prefix", "prompt/"];
+  const status = runProgram(KVCLI, words, terminal, { clients, interrupt: interrupt.signal });
+  while (terminal.stderr === "" && (await keysUnder("prompt/")).length === 0) await sleep(5);
+  interrupt.abort();
+  clients.close();
+  t.equal(await status, 130);
+  t.equal(terminal.stderr, "kvcli: interrupted\n");
 });
