@@ -330,6 +330,7 @@ export function drawSizes(random: SeededRandom): Sizes {
     stepRows: random.pick([2, 16, SIZES.stepRows]),
     trimRowsMin: random.pick([2, SIZES.trimRowsMin]),
     chunkBytes: random.pick([8192, 32_768, SIZES.chunkBytes]),
+    buildChunks: 2,
   };
 }
 

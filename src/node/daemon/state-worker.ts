@@ -1,4 +1,4 @@
-import { parentPort, workerData } from "node:worker_threads";
+import { MessageChannel, parentPort, workerData } from "node:worker_threads";
 import { present } from "../../core/base/assert.ts";
 import { expectOwnVersion } from "../../core/base/version.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
@@ -19,6 +19,9 @@ const { busy } = workerData as { readonly busy: Int32Array };
 const states = new Map<string, JobFiles>();
 const hasReadDisk = watchDiskReads();
 const clock = new SystemClock();
+/** A buffer that is transferred to a closed port is freed at once. */
+const drain = new MessageChannel().port1;
+drain.close();
 
 port.on("message", async (order: StateOrder) => {
   const answer = await perform(order).catch((error: unknown): StateAnswer => {
@@ -47,6 +50,7 @@ async function perform<Kind extends JobKind>({ job, options }: StateOrder<Kind>)
     await files.environment.close();
   }
   if (typeof job === "string") return { output: undefined, buffers: [] };
-  const { output, moved } = await STATE_JOBS[job.kind](files, job.input);
+  const { output, moved, spent = [] } = await STATE_JOBS[job.kind](files, job.input);
+  drain.postMessage(undefined, ownBuffers(spent));
   return { output, buffers: ownBuffers(moved) };
 }

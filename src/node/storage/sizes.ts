@@ -1,3 +1,5 @@
+import { PAGE_HEADER_BYTES } from "./disk.ts";
+import { RECORD_HEADER_BYTES } from "./format/record.ts";
 import { CHUNK_BYTES } from "./format/snapshot-chunks.ts";
 import { RING_SECTORS } from "./log/journal-layout.ts";
 
@@ -17,8 +19,10 @@ export const SIZES = {
   stepRows: 256,
   /** A flush may remove this many rows of compacted changes, or as many pages, even if it adds nothing. */
   trimRowsMin: 1024,
-  /** Of the chunks that this node writes. At most CHUNK_BYTES. */
-  chunkBytes: CHUNK_BYTES,
+  /** Of the chunks that this node writes. At most CHUNK_BYTES. With their headers they fill whole pages. */
+  chunkBytes: CHUNK_BYTES - RECORD_HEADER_BYTES - PAGE_HEADER_BYTES,
+  /** A large state is built in commits of this many chunks. Each also rewrites about ten pages, 1 % of that. */
+  buildChunks: 16,
 };
 
 export type Sizes = Readonly<typeof SIZES>;

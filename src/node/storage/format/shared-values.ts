@@ -5,8 +5,11 @@ import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
 import { EMPTY_ROW_BYTES, readEvent } from "../../../core/kv/history/event-layout.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { StateMark } from "../snapshot.ts";
-import { userKey } from "./schema.ts";
+import { addChecksum } from "./record.ts";
+import { encodeReference } from "./reference-rows.ts";
+import { readChunk, readRevision, userKey } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import { stateOperation } from "./state-operation.ts";
 import { isSoundRow } from "./stored-row.ts";
@@ -35,22 +38,43 @@ export function firstChange(row: Uint8Array): ChangeRecord {
   return readEvent(new FieldReader(row).seek(EMPTY_ROW_BYTES));
 }
 
+/** Throws LayoutError. */
+export function verifyRows(crypto: Crypto, rows: readonly StoredRow[]): void {
+  for (const row of rows)
+    if (!isSoundRow(crypto, row)) throw new LayoutError(`a record of its ${row.table} fails its checks`);
+}
+
 /** Verifies the rows of a snapshot, and adds the keys that they hold. Throws LayoutError. */
 export function wholeRows(crypto: Crypto, rows: readonly StoredRow[]): StoredRow[] {
+  verifyRows(crypto, rows);
   const whole: StoredRow[] = [];
   for (const row of rows) {
-    if (!isSoundRow(crypto, row)) throw new LayoutError(`a record of its ${row.table} fails its checks`);
     const { table, key, value, holdsKey } = row;
     whole.push({ table, key, value });
-    if (holdsKey === true) whole.push(keyRowOf(crypto, row));
+    if (holdsKey === true) whole.push(wholeKeyRow(crypto, row));
   }
   return whole;
 }
 
-function keyRowOf(crypto: Crypto, { table, value }: StoredRow): StoredRow {
-  const change = table === "events" && value !== undefined ? firstChange(value) : undefined;
-  if (change?.record === undefined) throw new LayoutError("a row lacks the key that it should hold");
-  const { key, record } = change;
+/** The row of the key that a sound row holds, with the whole record. Throws LayoutError. */
+export function wholeKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
+  const { key, record } = heldKey(row);
   const sealed = stateOperation(crypto, HOME_GROUP, { table: "keys", key, record }).value;
   return { table: "keys", key: userKey(HOME_GROUP, key), value: sealed };
+}
+
+/** The same with a reference to the row, as a state stores it. */
+export function referringKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
+  const held = heldKey(row);
+  const key = userKey(HOME_GROUP, held.key);
+  const place = { revision: readRevision(row.key), part: readChunk(row.key), offset: EMPTY_ROW_BYTES };
+  const value = encodeReference(held.record, place);
+  addChecksum(crypto, key, value);
+  return { table: "keys", key, value };
+}
+
+function heldKey({ table, value }: StoredRow): { readonly key: Uint8Array; readonly record: KeyRecord } {
+  const change = table === "events" && value !== undefined ? firstChange(value) : undefined;
+  if (change?.record === undefined) throw new LayoutError("a row lacks the key that it should hold");
+  return { key: change.key, record: change.record };
 }

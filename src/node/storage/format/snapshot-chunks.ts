@@ -1,10 +1,10 @@
-import { assert } from "../../../core/base/assert.ts";
+import { assert, present } from "../../../core/base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { HOME_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { getU32, LayoutError, putU32 } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { RowOperation } from "./record.ts";
-import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
+import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE, sealRecord } from "./record.ts";
 import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";
 
 /**
@@ -134,20 +134,32 @@ export interface CutChunks {
 export function cutChunks(crypto: Crypto, parts: StreamParts): CutChunks {
   const { progress, streams, isEnd, chunkBytes = CHUNK_BYTES } = parts;
   const chain = new ChunkChain(crypto, progress.chain);
-  const stream = concatBytes([progress.rest, ...streams]);
-  const end = stream.length - (isEnd ? 0 : stream.length % chunkBytes);
+  const uncut = [progress.rest, ...streams];
+  const length = uncut.reduce((sum, part) => sum + part.length, 0);
+  const end = length - (isEnd ? 0 : length % chunkBytes);
   const sealed: SealedChunk[] = [];
   for (let at = 0; at < end; at += chunkBytes) {
     const index = progress.chunks + sealed.length;
-    const content = stream.subarray(at, at + chunkBytes);
-    chain.add(content);
-    sealed.push({ index, chunk: sealChunk(crypto, index, content) });
+    const chunk = new Uint8Array(RECORD_HEADER_BYTES + Math.min(chunkBytes, end - at));
+    chain.add(moveBytes(uncut, chunk.subarray(RECORD_HEADER_BYTES)));
+    sealRecord(crypto, RECORD_TYPE.snapshotChunk, chunkKey(index), chunk);
+    sealed.push({ index, chunk });
   }
   const chunks = progress.chunks + sealed.length;
-  return {
-    sealed,
-    progress: { chunks, bytes: progress.bytes + end, chain: chain.hash, rest: stream.slice(end) },
-  };
+  const rest = concatBytes(uncut);
+  return { sealed, progress: { chunks, bytes: progress.bytes + end, chain: chain.hash, rest } };
+}
+
+/** Fills `target` with the first bytes of these parts, and takes those from the list. */
+function moveBytes(parts: Uint8Array[], target: Uint8Array): Uint8Array {
+  for (let at = 0; at < target.length; ) {
+    const part = present(parts.shift(), "the parts have the bytes that are taken");
+    const taken = part.subarray(0, target.length - at);
+    target.set(taken, at);
+    at += taken.length;
+    if (taken.length < part.length) parts.unshift(part.subarray(taken.length));
+  }
+  return target;
 }
 
 /** The whole rows at the beginning of a stream as views, and a copy of the rest. Throws LayoutError. */

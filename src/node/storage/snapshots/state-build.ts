@@ -1,7 +1,7 @@
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
-import { wholeRows } from "../format/shared-values.ts";
+import { verifyRows } from "../format/shared-values.ts";
 import {
   ChunkChain,
   openChunk,
@@ -33,7 +33,8 @@ export function joinChunks(
   try {
     const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
     const next = { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest };
-    return { rows: wholeRows(crypto, rows), progress: next };
+    verifyRows(crypto, rows);
+    return { rows, progress: next };
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;
@@ -44,7 +45,7 @@ export function joinChunks(
 export interface NewState {
   readonly number: number;
   remove(): Promise<void>;
-  /** The number of chunks that the next step should have. */
+  /** The number of chunks that the next step waits for, unless the snapshot ends before. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a later callback. */
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
@@ -110,8 +111,11 @@ export class StateBuild {
     if (progress === undefined) return onEnd(false);
     const { manifest, readyChunks } = snapshot;
     if (manifest !== undefined && progress.chunks >= manifest.chunks) return this.#end(progress, manifest);
-    const length = Math.min(state.stepChunks(), readyChunks - progress.chunks);
-    if (length === 0) {
+    const length = Math.min(
+      state.stepChunks(),
+      (manifest?.chunks ?? Number.POSITIVE_INFINITY) - progress.chunks,
+    );
+    if (readyChunks < progress.chunks + length) {
       this.#waitingAt = progress;
       return;
     }

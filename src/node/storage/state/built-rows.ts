@@ -1,9 +1,12 @@
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
 import { receiptOperation } from "../format/receipt.ts";
 import type { RowOperation } from "../format/record.ts";
+import { isReference } from "../format/reference-rows.ts";
 import { ROW_TABLES, readChunk, readRevision, userKey } from "../format/schema.ts";
+import { referringKeyRow, wholeKeyRow } from "../format/shared-values.ts";
 import type { StoredRow, StreamProgress } from "../format/snapshot-chunks.ts";
 import { stateOperation } from "../format/state-operation.ts";
 import { TableEnd } from "../lmdb/table-end.ts";
@@ -15,11 +18,11 @@ import { ValueReferences } from "./value-references.ts";
 /**
  * Writes the rows of a snapshot's chunks into a new state. Undefined when a chunk is damaged.
  *
- * A snapshot has whole records. A key whose change is in the new state already becomes a reference to it, so the keys of a
- * step are committed after its other rows. A later row may remove that change. The value then moves back to its key, as
- * in a trim, so every reference is sound after each step.
+ * A snapshot has whole records. A key whose change is in the new state becomes a reference to it. A later row may remove
+ * that change. The value then moves back to its key, as in a trim, so every reference is sound after each step.
  *
- * The receipt is part of the step's last commit. After a crash between the two, the step is simply written again.
+ * A step is one commit, unless its keys have to be searched for among its own changes. The receipt is part of the last
+ * one. After a crash between the two, the step is simply written again.
  */
 export async function writeChunks(
   files: StateFiles,
@@ -28,18 +31,39 @@ export async function writeChunks(
 ): Promise<StreamProgress | undefined> {
   const joined = joinChunks(files.crypto, step);
   if (joined === undefined) return undefined;
-  const keys = joined.rows.filter(({ table }) => table === "keys");
-  const others = joined.rows.filter(({ table }) => table !== "keys");
   const receipt = step.manifest ? [receiptOperation(files.crypto, step.manifest, joined.progress)] : [];
   try {
-    const first = [...rescuedKeys(files, others), ...others, ...(keys.length === 0 ? receipt : [])];
-    if (first.length > 0) await commit(appended(files, first));
-    if (keys.length > 0) await commit([...appended(files, referring(files, keys)), ...receipt]);
+    const keys = keysOf(files, joined.rows);
+    const others = joined.rows.filter(({ table }) => table !== "keys");
+    const rows = [...rescuedKeys(files, others), ...others];
+    if (rows.length > 0 && keys.some(isWhole)) await commit(appended(files, rows.splice(0)));
+    await commit(appended(files, rows.concat(referring(files, keys))).concat(receipt));
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;
   }
   return joined.progress;
+}
+
+/** The rows of keys, with those that rows of changes hold. These refer to their change, unless the step also removes it. */
+function keysOf({ crypto }: StateFiles, rows: readonly StoredRow[]): StoredRow[] {
+  const removed = new Set(rows.filter(removesChanges).map(({ key }) => keyText(key)));
+  const keys: StoredRow[] = [];
+  for (const row of rows) {
+    if (row.table === "keys") keys.push(row);
+    if (row.holdsKey !== true) continue;
+    const isRemoved = removed.size > 0 && removed.has(keyText(row.key));
+    keys.push(isRemoved ? wholeKeyRow(crypto, row) : referringKeyRow(crypto, row));
+  }
+  return keys;
+}
+
+function removesChanges({ table, value }: StoredRow): boolean {
+  return table === "events" && value === undefined;
+}
+
+function isWhole(row: StoredRow): row is StoredRow & { readonly value: Uint8Array } {
+  return row.value !== undefined && !isReference(row.value);
 }
 
 /** The whole rows of the keys that refer to a change which these rows remove. */
@@ -51,8 +75,8 @@ export function rescuedKeys({ crypto, environment }: StateFiles, rows: readonly 
       throw new LayoutError(reason);
     },
   );
-  return rows.flatMap(({ table, key: rowKey, value }) => {
-    const removed = table === "events" && value === undefined ? environment.get(table, rowKey) : undefined;
+  return rows.filter(removesChanges).flatMap(({ key: rowKey }) => {
+    const removed = environment.get("events", rowKey);
     if (removed === undefined) return [];
     const row = { revision: readRevision(rowKey), part: readChunk(rowKey) };
     return placedEvents(removed.subarray(ROW_HEADER_BYTES))
@@ -73,10 +97,10 @@ function referring({ crypto, environment }: StateFiles, keys: readonly StoredRow
       (bounds) => environment.range("events", bounds, latest),
       oldest - 1,
     );
-    return keys.map((row) => ({
-      ...row,
-      value: row.value && (search.referenceFor(row.key, row.value) ?? row.value),
-    }));
+    return keys.map((row) => {
+      const value = isWhole(row) ? search.referenceFor(row.key, row.value) : undefined;
+      return value === undefined ? row : { table: row.table, key: row.key, value };
+    });
   } finally {
     environment.unpin(latest);
   }

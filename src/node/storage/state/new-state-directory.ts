@@ -15,8 +15,6 @@ import { writeChunks } from "./built-rows.ts";
 import { LazyThread } from "./lazy-thread.ts";
 import { markOperations } from "./state-directory.ts";
 
-/** The main thread reads this many chunks in about two milliseconds. The other thread commits them with one sync. */
-const THREAD_STEP_CHUNKS = 8;
 /** A state's pages take up to twice the size of its rows. */
 const BUILT_FACTOR = 2;
 
@@ -41,7 +39,7 @@ export class NewStateDirectory implements NewState {
   }
 
   stepChunks(): number {
-    return this.#thread?.opened === undefined ? 1 : THREAD_STEP_CHUNKS;
+    return this.#thread?.opened === undefined ? 1 : this.#deps.disk.sizes.buildChunks;
   }
 
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {

@@ -124,7 +124,8 @@ export class PinnedState implements AppliedState {
       }
       const row = references.whole({ table, key, value });
       if (!isSoundRow(this.#crypto, row)) this.#damaged("a record fails its checks");
-      yield sharesValues && table === "events" ? { ...row, holdsKey: references.holdsKey(key, value) } : row;
+      const holdsKey = sharesValues && table === "events" && references.holdsKey(key, value);
+      yield holdsKey ? { table, key, value, holdsKey } : row;
     }
   }
 

@@ -84,14 +84,18 @@ export interface JobFiles extends StateFiles {
     | undefined;
 }
 
-/**
- * Returns the output, and the arrays that move to the main thread. Those of the input go back too, because the thread
- * collects garbage too rarely to free them.
- */
+interface JobResult<Output> {
+  readonly output: Output;
+  /** The arrays of the output that move to the main thread. */
+  readonly moved: readonly Uint8Array[];
+  /** The arrays that nothing needs any more. The thread collects garbage too rarely, so it frees them itself. */
+  readonly spent?: readonly Uint8Array[];
+}
+
 type Job<Kind extends JobKind> = (
   files: JobFiles,
   input: StateJobs[Kind]["input"],
-) => Promise<{ readonly output: StateJobs[Kind]["output"]; readonly moved: readonly Uint8Array[] }>;
+) => Promise<JobResult<StateJobs[Kind]["output"]>>;
 
 /** These block their thread, also while they wait for the disk. */
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
@@ -121,7 +125,8 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     const { blocks } = batch.changes;
     return {
       output: { ...piece, end: { mark: commit.mark, paths: commit.paths, redo, blocks } },
-      moved: [redo, ...blocks, ...batch.rows],
+      moved: [redo, ...blocks],
+      spent: batch.rows,
     };
   },
   async walk(files, { mark, start }) {
@@ -137,12 +142,13 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     const output = cutChunks(crypto, parts);
     return {
       output,
-      moved: [output.progress.rest, ...output.sealed.map(({ chunk }) => chunk), ...parts.streams],
+      moved: [output.progress.rest, ...output.sealed.map(({ chunk }) => chunk)],
+      spent: parts.streams,
     };
   },
   async build(files, step) {
     const output = await writeChunks(files, step, (operations) => files.environment.commitNow(operations));
-    return { output, moved: step.chunks };
+    return { output, moved: [], spent: step.chunks };
   },
 };
 

@@ -52,6 +52,33 @@ t.test("a key refers to its change, and gets its value back when a later row rem
   t.same(stored(), Buffer.from(whole.value ?? []));
 });
 
+t.test("a change that holds its key takes one commit, unless the step also removes it", async (t) => {
+  const [key, made] = [bytesOf("key"), { ...record(pattern(3000)), createRevision: 5, modRevision: 5 }];
+  const events = [{ key, revision: 5, previousRevision: 0, record: made }];
+  const change = stateOperation(crypto, HOME_GROUP, { table: "events", revision: 5, part: 0, events });
+  const whole = stateOperation(crypto, HOME_GROUP, keyRow(key, made));
+  const build = async (...rows: RowOperation[]) => {
+    const environment = await memoryDisk().createEnvironment("/state", STATE_TABLES);
+    const streams = [streamOf([{ ...change, holdsKey: true }, ...rows])];
+    const chunks = cutChunks(crypto, { progress: STREAM_START, streams, isEnd: true }).sealed;
+    const step = { progress: STREAM_START, chunks: chunks.map(({ chunk }) => chunk) };
+    let commits = 0;
+    await writeChunks({ crypto, environment }, step, (operations) => {
+      commits++;
+      environment.commitNow(operations);
+    });
+    const value = present(environment.get("keys", whole.key), "the key is there");
+    const references = new ValueReferences(crypto, (table, at) => environment.get(table, at), broken);
+    t.same(
+      comparable(references.whole({ table: "keys", key: whole.key, value }).value),
+      comparable(whole.value),
+    );
+    return { commits, isReference: isReference(value) };
+  };
+  t.same(await build(), { commits: 1, isReference: true });
+  t.same(await build({ ...change, value: undefined }), { commits: 2, isReference: false });
+});
+
 t.test("a step that was cut short is written again, also in other portions", async (t) => {
   const random = new SeededRandom(7);
   const rows: RowOperation[] = [];

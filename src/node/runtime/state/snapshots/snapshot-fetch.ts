@@ -2,6 +2,7 @@ import { assert, present, unreachable } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import { SIZES } from "../../../storage/sizes.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
@@ -12,13 +13,12 @@ const ANSWER_MS = 1000;
 const ASK_AGAIN_MS = 300;
 /** A member that is making a snapshot is asked this often how far it has come. */
 const POLL_MS = 50;
-/** Bounds of the window: the chunks that are asked for and not yet in the new state. The upper one fits the memory of a link. */
+/** Bounds of the window: the chunks that are asked for and have not come. The upper one fits the memory of a link. */
 export const WINDOW_CHUNKS_MIN = 4;
 export const WINDOW_CHUNKS_MAX = 24;
-/**
- * The window grows while a chunk arrives within this time, so a slow path gets no long queue. The disk does not count:
- * with a smaller window, it would only sync more often.
- */
+/** With the chunks that wait in memory: one step of the build is written while the next one arrives. */
+export const UNBUILT_CHUNKS_MAX = WINDOW_CHUNKS_MAX + 2 * SIZES.buildChunks;
+/** The window grows while a chunk arrives within this time, so a slow path gets no long queue. */
 const CHUNK_MS_MAX = 300;
 /** When no chunk has come for this long, the sender is gone, or the path is slower than was thought. */
 const SILENCE_MS_MIN = 3000;
@@ -208,10 +208,13 @@ export class SnapshotFetch {
     if (content === undefined) return state.source === from ? this.#askNext(nowMs) : undefined;
     this.#silenceMs = withinSilence(SILENCE_FACTOR * (nowMs - state.heardMs));
     state.heardMs = nowMs;
-    if (state.receiver.add(index, content, () => this.#onDisk(state, nowMs - askedMs))) {
+    if (state.receiver.add(index, content, () => this.#onDisk(state))) {
       state.asked.delete(index);
       state.writing++;
       state.receivedBytes += content.length;
+      const wanted = state.window + (nowMs - askedMs < CHUNK_MS_MAX ? 1 : -1);
+      state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
+      this.#askChunks(state, nowMs);
     } else if (++state.wrong >= WRONG_CHUNKS_MAX) {
       state.receiver.abandon();
       this.#askNext(nowMs);
@@ -302,14 +305,11 @@ export class SnapshotFetch {
     this.#askChunks(state, nowMs);
   }
 
-  #onDisk(state: Receiving, travelMs: number): void {
+  #onDisk(state: Receiving): void {
     if (this.#state !== state) return;
-    const nowMs = this.#context.clock.nowMs();
-    const wanted = state.window + (travelMs < CHUNK_MS_MAX ? 1 : -1);
-    state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
     assert(state.writing > 0, "a chunk reaches the disk once, after it has come");
     state.writing--;
-    this.#askChunks(state, nowMs);
+    this.#askChunks(state, this.#context.clock.nowMs());
   }
 
   #onBuilt(state: Receiving, built: BuiltState): void {
@@ -417,7 +417,7 @@ export class SnapshotFetch {
       const percent = Math.min(100, Math.floor(100 * part || 0));
       this.#notices.add({ kind: "snapshot-fetching", source, bytes, percent });
     }
-    while (asked.size + state.writing < state.window) {
+    while (asked.size < Math.min(state.window, UNBUILT_CHUNKS_MAX - state.writing)) {
       const index = receiver.nextMissing(state.next);
       if (index >= chunks) return;
       if (asked.size === 0) state.heardMs = nowMs;

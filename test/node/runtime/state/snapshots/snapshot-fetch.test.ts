@@ -4,6 +4,7 @@ import type { SnapshotMessage } from "../../../../../src/core/wire/members/snaps
 import {
   type FetchNotice,
   SnapshotFetch,
+  UNBUILT_CHUNKS_MAX,
   WINDOW_CHUNKS_MAX,
   WINDOW_CHUNKS_MIN,
 } from "../../../../../src/node/runtime/state/snapshots/snapshot-fetch.ts";
@@ -65,6 +66,14 @@ class Bench {
 
   answer(from: NodeId, answer: "making" | "none"): void {
     this.fetch.onOffer(from, { kind: "snapshot-offer", answer }, this.nowMs);
+  }
+
+  /** Answers the chunks that were asked for, and returns their number. None reaches the disk. */
+  deliver(manifest: SnapshotManifest): number {
+    const asked = this.take().flatMap(({ message }) => (message.kind === "chunk-ask" ? [message] : []));
+    for (const { hash, index } of asked)
+      this.fetch.onChunk(N2, { kind: "chunk", hash, index, content: chunkOf(manifest, index) }, this.nowMs);
+    return asked.length;
   }
 
   /** Answers the chunks that were asked for; the disk is fast. */
@@ -153,15 +162,14 @@ t.test("outstanding chunks are bounded, including those still being written", as
   const manifest = manifestAt(20, 100);
   bench.offer(N2, manifest);
   bench.run(100);
-  const asked = bench.take();
-  t.equal(asked.length, WINDOW_CHUNKS_MIN);
-  const hash = manifest.hash;
-  bench.fetch.onChunk(N2, { kind: "chunk", hash, index: 0, content: chunkOf(manifest, 0) }, bench.nowMs);
+  t.equal(bench.sent.length, WINDOW_CHUNKS_MIN);
+  let arrived = 0;
+  for (let round = 0; round < 20; round++) arrived += bench.deliver(manifest);
+  t.equal(arrived, UNBUILT_CHUNKS_MAX);
   bench.run(100);
-  t.same(bench.take(), [], "it is not on disk yet");
+  t.same(bench.take(), [], "none is on disk yet");
   bench.snapshots.receiver?.finish();
-  bench.run(100);
-  t.equal(bench.take().length, 2, "it came quickly, so the window has grown");
+  t.equal(bench.take().length, WINDOW_CHUNKS_MAX);
 });
 
 t.test("the window grows on a fast path, and shrinks on a slow one", async (t) => {
@@ -183,15 +191,13 @@ t.test("a slow disk does not shrink the window", async (t) => {
   bench.run(10);
   const manifest = manifestAt(20, 250);
   bench.offer(N2, manifest);
-  const windows = Array.from({ length: 4 }, () => {
-    const asked = bench.take().flatMap(({ message }) => (message.kind === "chunk-ask" ? [message] : []));
-    for (const { hash, index } of asked)
-      bench.fetch.onChunk(N2, { kind: "chunk", hash, index, content: chunkOf(manifest, index) }, bench.nowMs);
+  const windows = Array.from({ length: 3 }, () => {
+    while (bench.deliver(manifest) > 0);
     bench.run(500);
     bench.snapshots.receiver?.finish();
-    return asked.length;
+    return bench.sent.length;
   });
-  t.same(windows, [WINDOW_CHUNKS_MIN, 8, 16, WINDOW_CHUNKS_MAX]);
+  t.same(windows, [WINDOW_CHUNKS_MAX, WINDOW_CHUNKS_MAX, WINDOW_CHUNKS_MAX]);
 });
 
 t.test("a draft is fetched as it grows, and is ready only with its manifest", async (t) => {
