@@ -71,10 +71,9 @@ export interface TableBytes {
   readonly large: number;
 }
 
-/** The rows of a table below a key, as far as they lie in `pagesMax` pages. */
-export interface FirstRows {
+/** The first rows of a range, as far as they lie in `pagesMax` pages. */
+export interface FirstRows extends RangeBounds {
   readonly table: string;
-  readonly end: Uint8Array;
   readonly pagesMax: number;
 }
 
@@ -128,7 +127,7 @@ export interface Environment {
   commitNow(operations: Iterable<RowOperation>): void;
   /** A hint that the caller will read these rows in this order. */
   prefetch?(table: string, keys: readonly Uint8Array[]): void;
-  /** A hint of the same for the first rows of a table. It blocks the thread, and nothing may commit meanwhile. */
+  /** A hint of the same for the first rows of a range. It blocks the thread, and nothing may commit meanwhile. */
   readAhead?(rows: FirstRows): void;
   /** The bytes of a table's pages, by their kind. */
   tableBytes(table: string): TableBytes;

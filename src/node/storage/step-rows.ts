@@ -1,7 +1,8 @@
 import type { RowOperation } from "./format/record.ts";
 import { SIZES } from "./sizes.ts";
 
-const BYTES_PER_ROW = 1024;
+/** A step ends early when its rows are longer than this on average. */
+export const BYTES_PER_ROW = 1024;
 
 /** Takes the rows for one step of long work, and fewer if they are large. The iterator stays open for the next step. */
 export function takeStep<Row extends RowOperation>(

@@ -101,7 +101,7 @@ export function findTreeDamage(
 export function readFirstPages(file: TreeFile, main: TreeRecord, rows: FirstRows): number {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, rows.table);
-  return tree === undefined ? 0 : walk.readFirstPages(tree, keyText(rows.end), rows.pagesMax);
+  return tree === undefined ? 0 : walk.readFirstPages(tree, rows);
 }
 
 /** Whether a table that fits on one page has this key. Throws on damage. */
@@ -196,19 +196,24 @@ class TreeWalk {
     return offsets.flat();
   }
 
-  readFirstPages(tree: TreeRecord, end: string, pagesMax: number): number {
+  readFirstPages(tree: TreeRecord, { pagesMax, ...rows }: FirstRows): number {
+    const [start, end] = [keyText(rows.start), keyText(rows.end)];
     let level = rootOf(tree);
     for (let depth = tree.depth; depth > 1; depth--) {
       const { pages, bounds } = this.#visitBranches(level, nothingFound(false));
       const wanted = Math.ceil(pagesMax / FANOUT_MIN ** (depth - 2));
-      level = { pages: pages.filter((_, at) => at < wanted && (bounds[at] as string) < end), bounds };
+      const first = bounds.findLastIndex((bound) => bound <= start);
+      // Little of the first page may lie at or above `start`.
+      const kept = bounds.slice(first, first + wanted + 1).filter((bound) => bound < end);
+      level = { pages: pages.slice(first, first + kept.length), bounds: kept };
     }
     let count = 0;
-    // Reads in small steps, because a leaf with large values may lead to thousands of pages.
-    for (let at = 0; at < level.pages.length && count < pagesMax; at += LEAVES_PER_STEP) {
-      const leaves = level.pages.slice(at, at + Math.min(LEAVES_PER_STEP, pagesMax - count));
+    // Begins with small steps, because a leaf with large values may lead to thousands of pages.
+    for (let at = 0; at < level.pages.length && count < pagesMax; ) {
+      const leaves = level.pages.slice(at, at + Math.min(at + 1, LEAVES_PER_STEP, pagesMax - count));
+      at += leaves.length;
       const overflows = new Array<number[]>(leaves.length);
-      for (const page of this.#read(leaves, LEAF)) overflows[page.index] = overflowsBelow(page, end);
+      for (const page of this.#read(leaves, LEAF)) overflows[page.index] = overflowsWithin(page, start, end);
       count += leaves.length;
       for (const _ of readPages(this.#file, overflows.flat().slice(0, pagesMax - count))) count++;
     }
@@ -335,11 +340,13 @@ function dataOf({ view }: Page, node: number): number {
 }
 
 /** The pages of a leaf's large values whose keys are below `end`. */
-function overflowsBelow(page: Page, end: string): number[] {
+function overflowsWithin(page: Page, start: string, end: string): number[] {
   const { view, bytes } = page;
   const numbers: number[] = [];
   for (const node of nodesOf(page, false, 0)) {
-    if (view.getUint16(node + NODE_FLAGS, true) !== NODE_IS_LARGE || boundOf(page, node) >= end) continue;
+    if (view.getUint16(node + NODE_FLAGS, true) !== NODE_IS_LARGE) continue;
+    const key = boundOf(page, node);
+    if (key < start || key >= end) continue;
     const first = readNumber(view, dataOf(page, node));
     const count = Math.ceil((PAGE_HEADER_BYTES + view.getUint32(node, true)) / bytes.length);
     for (let next = 0; next < count; next++) numbers.push(first + next);

@@ -70,8 +70,8 @@ export class HistoryTrim {
 
   /** The rows that the steps will read, roughly. */
   get wanted(): FirstRows {
-    const { end } = forgottenRows(undefined, this.#batch.compacted);
-    return { table: "events", end, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
+    const bounds = forgottenRows(undefined, this.#batch.compacted);
+    return { table: "events", ...bounds, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
   /** Removes a bounded number of rows. True when there may be more to remove. */

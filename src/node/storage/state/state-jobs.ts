@@ -1,6 +1,7 @@
 import { present } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { Clock } from "../../../core/base/seams.ts";
+import { PAGE_BYTES } from "../disk.ts";
 import {
   type CutChunks,
   cutChunks,
@@ -17,11 +18,12 @@ import {
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
 import type { BuildStep } from "../snapshots/state-build.ts";
+import { BYTES_PER_ROW } from "../step-rows.ts";
 import { writeChunks } from "./built-rows.ts";
 import { FlushCommit } from "./flush-commit.ts";
 import type { PackedBatch } from "./packed-batch.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
-import { PinnedState, type StateFiles } from "./pinned-state.ts";
+import { PinnedState, rowsAfter, type StateFiles } from "./pinned-state.ts";
 
 /** A step in a thread holds up only the commits of states, so it may be longer than one in the main thread. */
 const THREAD_STEPS = 16;
@@ -130,9 +132,13 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     };
   },
   async walk(files, { mark, start }) {
+    const rowsMax = THREAD_STEPS * files.sizes.stepRows;
+    const pagesMax = Math.ceil((rowsMax * BYTES_PER_ROW) / PAGE_BYTES);
+    if (files.hasReadDisk())
+      files.environment.readAhead?.({ table: start.table, ...rowsAfter(start.after), pagesMax });
     const state = new PinnedState(files, mark, throwDamage);
     try {
-      const output = walkStep(state.snapshotRows(start), THREAD_STEPS * files.sizes.stepRows);
+      const output = walkStep(state.snapshotRows(start), rowsMax);
       return { output, moved: [output.stream] };
     } finally {
       state.release();

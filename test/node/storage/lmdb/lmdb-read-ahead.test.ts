@@ -8,7 +8,7 @@ import { scratch } from "../scratch.ts";
 
 const keyAt = (revision: number) => eventKey(HOME_GROUP, revision, 0);
 
-t.test("reading ahead takes the pages of the first rows, up to a key and to a bound", async (t) => {
+t.test("reading ahead takes the pages of the first rows of a range, up to a bound", async (t) => {
   const path = join(scratch(t), "state");
   const environment = await createEnvironment(path, ["empty", "large", "small"]);
   t.teardown(() => environment.close());
@@ -20,12 +20,17 @@ t.test("reading ahead takes the pages of the first rows, up to a key and to a bo
       isLast: true,
     }));
   await environment.commit([...rows("small", 2000, 1900), ...rows("large", 50, 10_000)]);
-  const pages = (table: string, end: number, pagesMax = 5000) =>
-    readAhead(path, { table, end: keyAt(end), pagesMax });
+  const pages = (table: string, end: number, pagesMax = 5000, start = 0) =>
+    readAhead(path, { table, start: keyAt(start), end: keyAt(end), pagesMax });
   t.equal(pages("small", 1200), 600, "two rows share a page");
   t.equal(pages("small", 1200, 400), 400);
   t.equal(pages("large", 10), 1 + 10 * 3, "one leaf, and three pages for each value");
   t.equal(pages("large", 10, 8), 8);
+  t.equal(pages("small", 1200, 5000, 1001), 100, "from the page of row 1000 on");
+  t.equal(pages("large", 10, 5000, 6), 1 + 4 * 3);
   t.equal(pages("empty", 10), 0);
-  t.equal(readAhead(join(path, "missing"), { table: "small", end: keyAt(9), pagesMax: 9 }), 0);
+  t.equal(
+    readAhead(join(path, "missing"), { table: "small", start: keyAt(0), end: keyAt(9), pagesMax: 9 }),
+    0,
+  );
 });
