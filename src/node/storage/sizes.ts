@@ -1,7 +1,6 @@
-import { PAGE_HEADER_BYTES } from "./disk.ts";
-import { RECORD_HEADER_BYTES } from "./format/record.ts";
 import { CHUNK_BYTES } from "./format/snapshot-chunks.ts";
 import { RING_SECTORS } from "./log/journal-layout.ts";
+import { BUILD_CHUNKS } from "./snapshot.ts";
 
 /** The sizes that decide which path the storage takes. The lab scales them down, so that a short run takes every path. */
 export const SIZES = {
@@ -19,10 +18,10 @@ export const SIZES = {
   stepRows: 256,
   /** A flush may remove this many rows of compacted changes, or as many pages, even if it adds nothing. */
   trimRowsMin: 1024,
-  /** Of the chunks that this node writes. At most CHUNK_BYTES. With their headers they fill whole pages. */
-  chunkBytes: CHUNK_BYTES - RECORD_HEADER_BYTES - PAGE_HEADER_BYTES,
-  /** A large state is built in commits of this many chunks. Each also rewrites about ten pages, 1 % of that. */
-  buildChunks: 16,
+  /** Of the chunks that this node writes. Less than CHUNK_BYTES, so that their headers take no further page. */
+  chunkBytes: CHUNK_BYTES - 64,
+  /** At most BUILD_CHUNKS. */
+  buildChunks: BUILD_CHUNKS,
 };
 
 export type Sizes = Readonly<typeof SIZES>;

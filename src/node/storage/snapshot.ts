@@ -2,6 +2,9 @@ import type { Slot } from "../../core/base/ids.ts";
 import type { MachineMeta } from "../../core/kv/state.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 
+/** A large state is built in commits of this many chunks. Each commit also rewrites about ten pages, which adds 1 %. */
+export const BUILD_CHUNKS = 16;
+
 /** Numbers of rows on disk, including those of compacted changes. */
 export interface ChangeCounts {
   readonly eventRows: number;
@@ -106,6 +109,7 @@ export interface SnapshotReceiver {
   /**
    * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`
    * runs in a later callback once the state has the rows of this chunk and of all before it. Until then the chunk is in memory.
+   * The build may wait until it has BUILD_CHUNKS chunks.
    */
   add(index: number, chunk: Uint8Array, done: () => void): boolean;
   /**

@@ -2,8 +2,12 @@ import { assert, present, unreachable } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
-import { SIZES } from "../../../storage/sizes.ts";
-import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../../storage/snapshot.ts";
+import {
+  BUILD_CHUNKS,
+  type BuiltState,
+  type SnapshotManifest,
+  type SnapshotReceiver,
+} from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
 
@@ -17,7 +21,7 @@ const POLL_MS = 50;
 export const WINDOW_CHUNKS_MIN = 4;
 export const WINDOW_CHUNKS_MAX = 24;
 /** With the chunks that wait in memory: one step of the build is written while the next one arrives. */
-export const UNBUILT_CHUNKS_MAX = WINDOW_CHUNKS_MAX + 2 * SIZES.buildChunks;
+export const UNBUILT_CHUNKS_MAX = WINDOW_CHUNKS_MAX + 2 * BUILD_CHUNKS;
 /** The window grows while a chunk arrives within this time, so a slow path gets no long queue. */
 const CHUNK_MS_MAX = 300;
 /** When no chunk has come for this long, the sender is gone, or the path is slower than was thought. */
