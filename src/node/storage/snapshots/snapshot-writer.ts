@@ -1,6 +1,7 @@
 import { assert } from "../../../core/base/assert.ts";
 import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
 import type { Slot } from "../../../core/base/ids.ts";
+import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
 import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
 import { mayShareValues } from "../format/shared-values.ts";
@@ -16,6 +17,7 @@ import {
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { takeStep } from "../step-rows.ts";
+import { bitOfRow, type HoldingRows, newHoldingRows, noteNotHolding } from "./holding-rows.ts";
 
 /**
  * Keys follow the changes, so that a receiver can turn them into references as they arrive. The added tables stay last,
@@ -41,10 +43,12 @@ export interface WalkStart {
   readonly after: Uint8Array | undefined;
   /** See `shared-values.ts`. It is the same for all steps of a walk. */
   readonly sharesValues: boolean;
+  /** Only for the keys. */
+  readonly holding?: HoldingRows | undefined;
 }
 
 export interface WalkedRow extends StoredRow {
-  /** A row of changes holds this key. Of its value, only the length counts. */
+  /** A row of changes holds this key. */
   readonly isOmitted?: true;
 }
 
@@ -53,8 +57,10 @@ export interface WalkStep {
   readonly stream: Uint8Array<ArrayBuffer>;
   /** The key of the last row; undefined at the end of the table. */
   readonly last: Uint8Array | undefined;
-  /** Of the values that were read, and that the stream has already. */
-  readonly omittedBytes: number;
+  /** The number of keys that the stream has already. */
+  readonly omitted: number;
+  /** The bits of the rows of changes that hold no key (`holding-rows.ts`). */
+  readonly notHolding: readonly number[];
 }
 
 /** Takes up to `rowsMax` rows, and closes the generator. */
@@ -62,9 +68,16 @@ export function walkStep(rows: Generator<WalkedRow>, rowsMax: number): WalkStep 
   const { taken, hasEnded } = takeStep(rows, rowsMax);
   rows.return(undefined);
   const last = hasEnded ? undefined : taken.at(-1)?.key;
-  const omittedBytes = taken.reduce((sum, row) => sum + (row.isOmitted ? (row.value?.length ?? 0) : 0), 0);
-  const stream = streamOf(taken.filter(({ isOmitted }) => !isOmitted));
-  return { stream, last: last && copyBytes(last), omittedBytes };
+  const kept = taken.filter(({ isOmitted }) => !isOmitted);
+  const notHolding = kept
+    .filter((row) => row.table === "events" && !row.holdsKey)
+    .map(({ key }) => bitOfRow(key));
+  return {
+    stream: streamOf(kept),
+    last: last && copyBytes(last),
+    omitted: taken.length - kept.length,
+    notHolding,
+  };
 }
 
 /** The state that is walked. */
@@ -96,7 +109,7 @@ export interface SnapshotWriterParts {
 /** The position of the walk. The stream holds the present version of all rows up to here. */
 type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
 
-export interface Walking extends Omit<WalkStart, "table"> {
+export interface Walking extends Omit<WalkStart, "table" | "holding"> {
   readonly kind: "walking";
   readonly table: number;
 }
@@ -112,6 +125,7 @@ export class SnapshotWriter {
   /** The chunks that are on disk. */
   writtenChunks = 0;
   readonly #parts: SnapshotWriterParts;
+  readonly #holding: HoldingRows;
   #progress = STREAM_START;
   /** Parts of the stream that wait to be cut. */
   readonly #streams: Uint8Array[] = [];
@@ -130,6 +144,7 @@ export class SnapshotWriter {
 
   constructor(parts: SnapshotWriterParts) {
     this.#parts = parts;
+    this.#holding = newHoldingRows(parts.state.mark.machine.revision);
     const sharesValues = mayShareValues(parts.state.mark);
     this.#position = { kind: "walking", table: 0, after: undefined, sharesValues };
     this.#continue();
@@ -237,11 +252,14 @@ export class SnapshotWriter {
     const isForOld = holdFlushes === undefined && state.mark.machine.clusterVersion === undefined;
     if (table === undefined || (ADDED_TABLES.has(table) && isForOld)) return this.#endWalk();
     this.#isStepping = true;
-    state.walk({ ...position, table }, ({ stream, last, omittedBytes }) => {
+    const holding = table === "keys" ? this.#holding : undefined;
+    state.walk({ ...position, table, holding }, ({ stream, last, omitted, notHolding }) => {
       this.#isStepping = false;
       if (this.#isDropped) return;
       this.#add(stream);
-      this.#owedBytes -= stream.length + omittedBytes;
+      noteNotHolding(this.#holding, notHolding);
+      // A flush needs at least this many bytes to add such a key.
+      this.#owedBytes -= stream.length + omitted * EVENT_ROW_BYTES_MAX;
       this.#position = { ...position, table: position.table + (last === undefined ? 1 : 0), after: last };
       this.#endStep();
     });

@@ -13,36 +13,60 @@ import { TableEnd } from "../lmdb/table-end.ts";
 import { type BuildStep, joinChunks } from "../snapshots/state-build.ts";
 import { ChangeSearch } from "./change-search.ts";
 import { ALL_ROWS, MARK_KEY, type StateFiles } from "./pinned-state.ts";
+import { mayStageMore, stagingOf, unstagingCommits } from "./staged-keys.ts";
 import { ValueReferences } from "./value-references.ts";
 
+/** Each commit must be durable before the next is taken. The result is undefined when a chunk is damaged. */
+export type BuildCommits = Generator<readonly RowOperation[], StreamProgress | undefined>;
+
 /**
- * Writes the rows of a snapshot's chunks into a new state. Undefined when a chunk is damaged.
+ * The commits that write the rows of a snapshot's chunks into a new state.
  *
  * A snapshot has whole records. A key whose change is in the new state becomes a reference to it. A later row may remove
  * that change. The value then moves back to its key, as in a trim, so every reference is sound after each step.
  *
- * A step is one commit, unless its keys have to be searched for among its own changes. The receipt is part of the last
- * one. After a crash between the two, the step is simply written again.
+ * A step that only adds changes stages the keys that they hold (`staged-keys.ts`). Any other step needs all keys in their
+ * table, and so does one without chunks, which ends the build.
+ *
+ * The receipt is part of a step's last commit. After a crash before that, the step is simply written again.
  */
-export async function writeChunks(
-  files: StateFiles,
-  step: BuildStep,
-  commit: (operations: readonly RowOperation[]) => unknown,
-): Promise<StreamProgress | undefined> {
+export function* buildCommits(files: StateFiles, step: BuildStep): BuildCommits {
+  const isEnd = step.chunks.length === 0;
   const joined = joinChunks(files.crypto, step);
   if (joined === undefined) return undefined;
   const receipt = step.manifest ? [receiptOperation(files.crypto, step.manifest, joined.progress)] : [];
   try {
     const keys = keysOf(files, joined.rows);
     const others = joined.rows.filter(({ table }) => table !== "keys");
-    const rows = [...rescuedKeys(files, others), ...others];
-    if (rows.length > 0 && keys.some(isWhole)) await commit(appended(files, rows.splice(0)));
-    await commit(appended(files, rows.concat(referring(files, keys))).concat(receipt));
+    const stages = !isEnd && others.length === joined.rows.length && !others.some(removesChanges);
+    if (!stages || !mayStageMore(files))
+      for (const rows of unstagingCommits(files)) yield appended(files, rows);
+    if (stages)
+      yield [...appended(files, others), ...stagingOf(files, step.progress.chunks, keys), ...receipt];
+    else if (!isEnd) {
+      const rows = [...rescuedKeys(files, others), ...others];
+      // The search for a key's change reads only what is committed.
+      if (rows.length > 0 && keys.some(isWhole)) yield appended(files, rows.splice(0));
+      yield [...appended(files, rows.concat(referring(files, keys))), ...receipt];
+    }
   } catch (error) {
     if (error instanceof LayoutError) return undefined;
     throw error;
   }
   return joined.progress;
+}
+
+/** Makes all commits of a step. */
+export async function writeChunks(
+  files: StateFiles,
+  step: BuildStep,
+  commit: (operations: readonly RowOperation[]) => unknown,
+): Promise<StreamProgress | undefined> {
+  const commits = buildCommits(files, step);
+  for (let next = commits.next(); ; next = commits.next()) {
+    if (next.done === true) return next.value;
+    await commit(next.value);
+  }
 }
 
 /** The rows of keys, with those that rows of changes hold. These refer to their change, unless the step also removes it. */

@@ -1,11 +1,12 @@
 import { join } from "node:path";
+import { present } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { GroupDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
 import { decodeReceipt, RECEIPT_REMOVAL, type Receipt } from "../format/receipt.ts";
 import { isIntact } from "../format/record.ts";
 import { RECEIPT_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
-import type { StreamProgress } from "../format/snapshot-chunks.ts";
+import { STREAM_START, type StreamProgress } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-mark.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import { SideEnvironment } from "../snapshots/side-environment.ts";
@@ -43,21 +44,36 @@ export class NewStateDirectory implements NewState {
   }
 
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {
-    const { crypto, disk, openStateThread, onPath } = this.#deps;
-    if (!this.files.fits(step.chunks.reduce((sum, { length }) => sum + BUILT_FACTOR * length, 0))) return;
-    this.files.run(async (environment) => {
-      this.#thread ??= new LazyThread(environment.options, openStateThread);
-      const thread = await this.#thread.open(
-        step.chunks.some(({ length }) => length >= disk.sizes.chunkBytes),
-      );
-      if (thread === undefined)
-        return writeChunks({ crypto, environment }, step, (operations) => environment.commit(operations));
-      onPath?.("build-in-thread");
-      return thread.run("build", step, step.chunks);
-    }, done);
+    if (this.files.fits(step.chunks.reduce((sum, { length }) => sum + BUILT_FACTOR * length, 0)))
+      this.#build(step, done);
   }
 
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void {
+    this.#build({ progress: STREAM_START, chunks: [] }, (progress) =>
+      progress === undefined ? done(false) : this.#writeMark(manifest, done),
+    );
+  }
+
+  /** Each commit in the thread is a job of its own. Flushes can then come between them, and a slow disk does not seem to hang. */
+  #build(step: BuildStep | undefined, done: (progress: StreamProgress | undefined) => void): void {
+    const { crypto, disk, openStateThread, onPath } = this.#deps;
+    const chunks = step?.chunks ?? [];
+    this.files.run(
+      async (environment) => {
+        this.#thread ??= new LazyThread(environment.options, openStateThread);
+        const thread = await this.#thread.open(chunks.some(({ length }) => length >= disk.sizes.chunkBytes));
+        if (thread === undefined) {
+          const whole = present(step, "only a thread takes a step in parts");
+          return writeChunks({ crypto, environment }, whole, (operations) => environment.commit(operations));
+        }
+        onPath?.("build-in-thread");
+        return thread.run("build", step, chunks);
+      },
+      (result) => (result === "more" ? this.#build(undefined, done) : done(result)),
+    );
+  }
+
+  #writeMark(manifest: SnapshotManifest, done: (isSound: boolean) => void): void {
     const { files } = this;
     files.finish(
       async (environment) => {

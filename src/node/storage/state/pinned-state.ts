@@ -114,12 +114,11 @@ export class PinnedState implements AppliedState {
   }
 
   /** The rows as a snapshot has them. */
-  *snapshotRows({ table, after, sharesValues }: WalkStart): Generator<WalkedRow> {
+  *snapshotRows({ table, after, sharesValues, holding }: WalkStart): Generator<WalkedRow> {
     const { references } = this;
     for (const { key, value } of this.#rows(table, rowsAfter(after))) {
-      const shared = sharesValues && table === "keys" ? references.sharedValue(key, value) : undefined;
-      if (shared !== undefined) {
-        yield { table, key, value: shared, isOmitted: true };
+      if (sharesValues && table === "keys" && references.isHeld(key, value, holding)) {
+        yield { table, key, value: undefined, isOmitted: true };
         continue;
       }
       const row = references.whole({ table, key, value });

@@ -19,7 +19,7 @@ import {
 } from "../snapshots/snapshot-writer.ts";
 import type { BuildStep } from "../snapshots/state-build.ts";
 import { BYTES_PER_ROW } from "../step-rows.ts";
-import { writeChunks } from "./built-rows.ts";
+import { type BuildCommits, buildCommits } from "./built-rows.ts";
 import { FlushCommit } from "./flush-commit.ts";
 import type { PackedBatch } from "./packed-batch.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
@@ -65,7 +65,11 @@ export interface StateJobs {
     readonly output: WalkStep;
   };
   readonly cut: { readonly input: StreamParts; readonly output: CutChunks };
-  readonly build: { readonly input: BuildStep; readonly output: StreamProgress | undefined };
+  /** Makes the next commit of a build's step, and returns "more" if there was one. Only the first job gets the step. */
+  readonly build: {
+    readonly input: BuildStep | undefined;
+    readonly output: StreamProgress | "more" | undefined;
+  };
 }
 
 export type JobKind = keyof StateJobs;
@@ -76,6 +80,8 @@ export interface JobFiles extends StateFiles {
   readonly clock: Pick<Clock, "nowMs">;
   /** Whether the process has had to read from the disk since the last call. */
   hasReadDisk(): boolean;
+  /** The step of a build that is under way. */
+  building?: BuildCommits | undefined;
   /** The flush that is under way. */
   flushing?:
     | (StateJobs["flush"]["input"] & {
@@ -153,8 +159,11 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     };
   },
   async build(files, step) {
-    const output = await writeChunks(files, step, (operations) => files.environment.commitNow(operations));
-    return { output, moved: [], spent: step.chunks };
+    if (step !== undefined) files.building = buildCommits(files, step);
+    const next = present(files.building, "a step is begun before it goes on").next();
+    if (next.done === true) files.building = undefined;
+    else files.environment.commitNow(next.value);
+    return { output: next.done === true ? next.value : "more", moved: [], spent: step?.chunks ?? [] };
   },
 };
 

@@ -19,6 +19,7 @@ import { eventKey, type RowTable, readChunk, readRevision, readUserKey, userKey 
 import { firstChange, isShared } from "../format/shared-values.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
+import { type HoldingRows, surelyHolds } from "../snapshots/holding-rows.ts";
 
 /**
  * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The flush or
@@ -85,11 +86,13 @@ export class ValueReferences {
     return isShared(change, place.offset) && this.refers(userKey(HOME_GROUP, change.key), place);
   }
 
-  /** The value of a key that such a row holds; else undefined. The next read may overwrite it. */
-  sharedValue(key: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
-    if (!isReference(sealed) || this.#reference(key, sealed).offset !== EMPTY_ROW_BYTES) return undefined;
-    const record = this.#record(key, sealed);
-    return isShared({ key: readUserKey(key), record }, EMPTY_ROW_BYTES) ? record.value : undefined;
+  /** Whether such a row holds this key. */
+  isHeld(key: Uint8Array, sealed: Uint8Array, holding: HoldingRows | undefined): boolean {
+    if (!isReference(sealed)) return false;
+    const { revision, part, offset } = this.#reference(key, sealed);
+    if (offset !== EMPTY_ROW_BYTES) return false;
+    if (holding !== undefined && surelyHolds(holding, revision, part)) return true;
+    return isShared({ key: readUserKey(key), record: this.#record(key, sealed) }, offset);
   }
 
   /** The next read may overwrite its value. */

@@ -7,6 +7,7 @@ import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { decodeStoredRow } from "../../../../src/node/storage/format/stored-row.ts";
+import { LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
 import { SnapshotFileWriter } from "../../../../src/node/storage/snapshots/snapshot-file.ts";
 import { openSnapshotSource } from "../../../../src/node/storage/snapshots/snapshot-source.ts";
@@ -51,6 +52,17 @@ t.test("a snapshot has a large value once, unless a member of 0.4.0 may have to 
     deepStrictEqual(await savedKeys(storage, manifest), keysOf(model));
     await storage.close();
   }
+});
+
+t.test("the walk of the keys reads no large value a second time", async (t) => {
+  const { storage, model, write } = await setUp(t, async () => undefined, CLUSTER_0_5);
+  await write(...Array.from({ length: 100 }, (_, key) => put(key, 3000)), put(100, 1000));
+  const reads = t.capture(LmdbEnvironment.prototype, "peek", LmdbEnvironment.prototype.peek);
+  const manifest = await snapshotOf(storage);
+  const changes = reads().filter(({ args }) => args[0] === "events");
+  t.equal(changes.length, 1, "only the change of the small value");
+  deepStrictEqual(await savedKeys(storage, manifest), keysOf(model));
+  await storage.close();
 });
 
 t.test("members and files get the right keys, wherever a write falls into the walk", async (t) => {

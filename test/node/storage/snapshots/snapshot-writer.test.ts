@@ -28,7 +28,8 @@ t.test("a walk overtakes flushes that leave no gap, and that each add more than 
             done({
               stream: new Uint8Array(hasRows ? STEP_BYTES : 0),
               last: hasRows ? EMPTY_BYTES : undefined,
-              omittedBytes: 0,
+              omitted: 0,
+              notHolding: [],
             });
           }),
       },

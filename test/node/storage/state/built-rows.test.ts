@@ -10,11 +10,17 @@ import { decodeReceipt } from "../../../../src/node/storage/format/receipt.ts";
 import type { RowOperation } from "../../../../src/node/storage/format/record.ts";
 import { isReference } from "../../../../src/node/storage/format/reference-rows.ts";
 import { RECEIPT_KEY, STATE_TABLES } from "../../../../src/node/storage/format/schema.ts";
-import { cutChunks, STREAM_START, streamOf } from "../../../../src/node/storage/format/snapshot-chunks.ts";
+import {
+  cutChunks,
+  STREAM_START,
+  type StreamRow,
+  streamOf,
+} from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { SYSTEM_DISK } from "../../../../src/node/storage/lmdb/system-disk.ts";
 import { writeChunks } from "../../../../src/node/storage/state/built-rows.ts";
+import { COMMIT_KEYS_MAX } from "../../../../src/node/storage/state/staged-keys.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
 import {
   bytesOf,
@@ -52,31 +58,72 @@ t.test("a key refers to its change, and gets its value back when a later row rem
   t.same(stored(), Buffer.from(whole.value ?? []));
 });
 
-t.test("a change that holds its key takes one commit, unless the step also removes it", async (t) => {
-  const [key, made] = [bytesOf("key"), { ...record(pattern(3000)), createRevision: 5, modRevision: 5 }];
-  const events = [{ key, revision: 5, previousRevision: 0, record: made }];
-  const change = stateOperation(crypto, HOME_GROUP, { table: "events", revision: 5, part: 0, events });
-  const whole = stateOperation(crypto, HOME_GROUP, keyRow(key, made));
-  const build = async (...rows: RowOperation[]) => {
-    const environment = await memoryDisk().createEnvironment("/state", STATE_TABLES);
-    const streams = [streamOf([{ ...change, holdsKey: true }, ...rows])];
-    const chunks = cutChunks(crypto, { progress: STREAM_START, streams, isEnd: true }).sealed;
-    const step = { progress: STREAM_START, chunks: chunks.map(({ chunk }) => chunk) };
-    let commits = 0;
-    await writeChunks({ crypto, environment }, step, (operations) => {
-      commits++;
+/** A new state that takes one step at a time. */
+async function newState() {
+  const environment = await memoryDisk().createEnvironment("/state", STATE_TABLES);
+  const references = new ValueReferences(crypto, (table, key) => environment.get(table, key), broken);
+  let [cut, built] = [STREAM_START, STREAM_START];
+  /** Returns the number of keys that each commit has written. Without rows, it ends the build. */
+  const write = async (rows: readonly StreamRow[]): Promise<number[]> => {
+    const { progress, sealed } = cutChunks(crypto, { progress: cut, streams: [streamOf(rows)], isEnd: true });
+    const keys: number[] = [];
+    const step = { progress: built, chunks: sealed.map(({ chunk }) => chunk) };
+    const next = await writeChunks({ crypto, environment }, step, (operations) => {
+      keys.push(operations.filter(({ table }) => table === "keys").length);
       environment.commitNow(operations);
     });
-    const value = present(environment.get("keys", whole.key), "the key is there");
-    const references = new ValueReferences(crypto, (table, at) => environment.get(table, at), broken);
-    t.same(
-      comparable(references.whole({ table: "keys", key: whole.key, value }).value),
-      comparable(whole.value),
-    );
-    return { commits, isReference: isReference(value) };
+    [cut, built] = [progress, present(next, "the chunks are sound")];
+    return keys;
   };
-  t.same(await build(), { commits: 1, isReference: true });
-  t.same(await build({ ...change, value: undefined }), { commits: 2, isReference: false });
+  const stored = ({ key }: RowOperation) => {
+    const value = environment.get("keys", key);
+    const whole = references.whole({ table: "keys", key, value }).value;
+    return value && { isReference: isReference(value), whole: comparable(whole) };
+  };
+  return { environment, write, stored };
+}
+
+/** A large put as a snapshot has it, and the whole row of its key. */
+function heldPut(name: string, revision: number) {
+  const key = bytesOf(name);
+  const made = { ...record(pattern(2000, revision)), createRevision: revision, modRevision: revision };
+  const events = [{ key, revision, previousRevision: 0, record: made }];
+  const row = stateOperation(crypto, HOME_GROUP, { table: "events", revision, part: 0, events });
+  return { change: { ...row, holdsKey: true }, whole: stateOperation(crypto, HOME_GROUP, keyRow(key, made)) };
+}
+
+t.test("the keys of large values reach their table together, and the last row of each counts", async (t) => {
+  const { environment, write, stored } = await newState();
+  const puts = Array.from({ length: COMMIT_KEYS_MAX + 10 }, (_, at) =>
+    heldPut(`key${(at * 7) % 2000}`, at + 1),
+  );
+  const changes = puts.map(({ change }) => change);
+  t.same(await write(changes.slice(0, 1000)), [0]);
+  t.same(await write(changes.slice(1000)), [0]);
+  t.same(await write([]), [COMMIT_KEYS_MAX, 10]);
+  t.equal(environment.rows("meta"), 0, "nothing stays staged");
+  t.equal(environment.rows("keys"), 2000);
+  const last = puts.slice(-2000).map(({ whole }) => whole);
+  t.strictSame(
+    last.map(stored),
+    last.map(({ value }) => ({ isReference: true, whole: comparable(value) })),
+  );
+});
+
+t.test("a later row may remove such a key or its change, in the same step or in another", async (t) => {
+  const { change, whole } = heldPut("key", 5);
+  const rescued = { isReference: false, whole: comparable(whole.value) };
+  for (const [{ table, key }, expected] of [
+    [whole, undefined],
+    [change, rescued],
+  ] as const) {
+    const removal = { table, key, value: undefined };
+    for (const steps of [[[change, removal]], [[change], [removal]]]) {
+      const { write, stored } = await newState();
+      for (const rows of [...steps, []]) await write(rows);
+      t.strictSame(stored(whole), expected, `${table}, in ${steps.length} steps`);
+    }
+  }
 });
 
 t.test("a step that was cut short is written again, also in other portions", async (t) => {

@@ -1,0 +1,39 @@
+import { readChunk, readRevision } from "../format/schema.ts";
+
+// The walk omits a key that a row of changes holds. To find that out from the row, it would read every large value a
+// second time, in no order, and from the disk if the state is large. So it remembers the rows that held no key, in a
+// filter of fixed size. A row that the filter lacks has surely held its key. Any other is read again.
+
+const FILTER_BITS = 2 ** 23;
+/** An odd number that spreads consecutive revisions. */
+const SPREAD = 0x9e3779b1;
+
+/** It can be sent to another thread. */
+export interface HoldingRows {
+  /** The rows below this revision existed when the walk began. */
+  readonly below: number;
+  readonly filter: Uint8Array;
+}
+
+export function newHoldingRows(below: number): HoldingRows {
+  return { below, filter: new Uint8Array(FILTER_BITS / 8) };
+}
+
+/** The filter's bit for the row of changes with this key. */
+export function bitOfRow(key: Uint8Array): number {
+  return bitOf(readRevision(key), readChunk(key));
+}
+
+export function noteNotHolding({ filter }: HoldingRows, bits: readonly number[]): void {
+  for (const bit of bits) filter[bit >> 3] = (filter[bit >> 3] as number) | (1 << (bit & 7));
+}
+
+/** Call once the walk has passed all changes. False may also mean that it is not known. */
+export function surelyHolds({ below, filter }: HoldingRows, revision: number, part: number): boolean {
+  const bit = bitOf(revision, part);
+  return revision < below && ((filter[bit >> 3] as number) & (1 << (bit & 7))) === 0;
+}
+
+function bitOf(revision: number, part: number): number {
+  return (Math.imul(revision, SPREAD) + part) & (FILTER_BITS - 1);
+}
