@@ -16,7 +16,7 @@ export interface InputKind {
 /** Files that people write by hand: settings, clusters and contexts. */
 export const HAND_WRITTEN_BYTES_MAX = 256 * 1024;
 /** With smaller pieces, the reader of a snapshot would copy each chunk several times. */
-const PIECE_BYTES = 2 ** 20;
+const PIECE_BYTES = 256 * 1024;
 
 /** Streams a file. Throws a program error that names the file, why it cannot be read, and `advice`. */
 export async function* filePieces(

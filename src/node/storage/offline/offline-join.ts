@@ -5,6 +5,7 @@ import {
   cutChunks,
   STREAM_START,
   type StoredRow,
+  type StreamProgress,
   streamOf,
 } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
@@ -13,8 +14,8 @@ import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { stateRows, tableRows } from "./offline-base.ts";
 
 /**
- * Joins rows of several snapshots in a temporary state, and makes one snapshot of them. They have to pass through a
- * state because a snapshot may have several rows for a key, and a manifest needs exact counts.
+ * A temporary state, in which the last row of each key counts. Rows from several sources have to pass through one,
+ * because a snapshot may have several rows for a key, and a manifest needs exact counts.
  */
 export class JoinedRows {
   readonly #environment: LmdbEnvironment;
@@ -50,19 +51,19 @@ export class JoinedRows {
 
   /** Counts the keys and hashes all rows. The other fields come from `base`. Awaits `onChunk` after each chunk. */
   async manifest(base: SnapshotManifest, onChunk: () => Promise<void>): Promise<SnapshotManifest> {
-    const rows = (table: string): number => this.#environment.rows(table);
-    const mark = {
-      ...base,
-      machine: { ...base.machine, keyCount: rows("keys"), expiryCount: rows("expiries") },
-      counts: { eventRows: rows("events"), tombstones: rows("tombstones") },
-    };
     let progress = STREAM_START;
-    for (const cut of this.#cuts(mark)) {
+    for (const cut of this.#cuts(this.manifestOf(base, progress))) {
       progress = cut.progress;
       for (const _ of cut.sealed) await onChunk();
     }
-    const { chunks, bytes, chain } = progress;
-    return makeManifest(this.#crypto, { ...mark, chunks, bytes, chain });
+    return this.manifestOf(base, progress);
+  }
+
+  /** The manifest of a stream that leads to as many rows as these. The other fields come from `base`. */
+  manifestOf(base: SnapshotManifest, { chunks, bytes, chain }: StreamProgress): SnapshotManifest {
+    const machine = { ...base.machine, keyCount: this.count("keys"), expiryCount: this.count("expiries") };
+    const counts = { eventRows: this.count("events"), tombstones: this.count("tombstones") };
+    return makeManifest(this.#crypto, { ...base, machine, counts, chunks, bytes, chain });
   }
 
   /** The sealed chunks of that manifest. */

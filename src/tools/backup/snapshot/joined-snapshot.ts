@@ -1,16 +1,21 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { present } from "../../../core/base/assert.ts";
-import { toHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
 import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ALL_HOME, groupOf } from "../../../core/kv/shards/map.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import { targetGroups } from "../../../core/kv/shards/plans.ts";
 import type { MachineMeta } from "../../../core/kv/state.ts";
-import { readUserKey } from "../../../node/storage/format/schema.ts";
-import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
+import { type RowTable, readUserKey } from "../../../node/storage/format/schema.ts";
+import {
+  type CutChunks,
+  cutChunks,
+  STREAM_START,
+  type StoredRow,
+  streamOf,
+} from "../../../node/storage/format/snapshot-chunks.ts";
 import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
@@ -18,9 +23,14 @@ import { filePieces } from "../../../system/files/text-file.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { showKey } from "../../../system/text/key-text.ts";
-import { groupName } from "../../monitor/group-poll.ts";
+import { merged } from "./merged-rows.ts";
 import { ShardCover } from "./shard-cover.ts";
 import { type Sink, writeSnapshot } from "./snapshot-job.ts";
+
+const crypto = new SystemCrypto();
+const HOME_TABLES: ReadonlySet<RowTable> = new Set(["leases", "principals", "audit"]);
+/** Each takes a few MiB of memory while it is read. */
+const MERGED_PARTS_MAX = 16;
 
 /** The snapshot of one group, in a temporary file. */
 export interface Part {
@@ -45,37 +55,72 @@ export function partsOf(home: Part, others: readonly Part[], purpose: "backup" |
   return { home, others, cover: new ShardCover(home.ownedShards, ownedShards, purpose) };
 }
 
-/** Writes one snapshot in which home has every key, without history. Deletes the files of the parts. */
+/**
+ * Writes one snapshot in which home has every key, without history. A file begins with its hash and its number of keys, so this
+ * reads the parts twice. Only the keys, without their values, pass through `scratch`.
+ */
 export async function writeJoined(
   parts: Parts,
   { scratch, sink }: { readonly scratch: string; readonly sink: Sink },
   job: Job,
 ): Promise<SnapshotManifest> {
-  const { home, others, cover } = parts;
-  const crypto = new SystemCrypto();
-  const joined = await local(scratch, async () => new JoinedRows(join(scratch, "joined"), crypto));
-  try {
-    for (const [index, { file, ownedShards }] of [home, ...others].entries()) {
-      const takes = cover.filterOf(ownedShards);
-      const isTaken = ({ table, key }: StoredRow): boolean =>
-        table === "keys" || table === "expiries"
-          ? takes(readUserKey(key))
-          : ownedShards.group === HOME_GROUP &&
-            (table === "leases" || table === "principals" || table === "audit");
-      for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows()) {
-        job.signal.throwIfAborted();
-        job.onProgress(index / (others.length + 1), `joining the keys of ${groupName(ownedShards.group)}`);
-        await local(scratch, () => joined.add(rows.filter(isTaken)));
-      }
-      await rm(file);
-    }
-    const base = { ...home.manifest, machine: joinedMeta(parts) };
-    const manifest = await joined.manifest(base, () => setImmediate(undefined, { signal: job.signal }));
-    await writeSnapshot({ manifest, chunks: joined.chunks(manifest) }, sink, job);
-    return manifest;
-  } finally {
-    await joined.close();
+  const manifest = await joinedManifest(parts, join(scratch, "keys"), job);
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for await (const { sealed } of cutsOf(parts)) for (const { chunk } of sealed) yield chunk;
   }
+  await writeSnapshot({ manifest, chunks: chunks() }, sink, job);
+  return manifest;
+}
+
+/** A part may have several rows for a key, so a temporary state at `path` counts the keys. */
+async function joinedManifest(parts: Parts, path: string, job: Job): Promise<SnapshotManifest> {
+  const counted = await local(path, async () => new JoinedRows(path, crypto));
+  try {
+    const bytesMax = [parts.home, ...parts.others].reduce((sum, { manifest }) => sum + manifest.bytes, 0);
+    let progress = STREAM_START;
+    for await (const cut of cutsOf(parts)) {
+      job.signal.throwIfAborted();
+      progress = cut.progress;
+      const keys = cut.rows
+        .filter(isOfKey)
+        .map(({ table, key, value }) => ({ table, key, value: value && EMPTY_BYTES }));
+      await local(path, () => counted.add(keys));
+      job.onProgress(Math.min(1, progress.bytes / bytesMax), "joining the keys of the groups");
+    }
+    return counted.manifestOf({ ...parts.home.manifest, machine: joinedMeta(parts) }, progress);
+  } finally {
+    await counted.close();
+    await rm(path, { recursive: true });
+  }
+}
+
+/** The chunks of the joined snapshot, with the rows that went into them. Each call yields the same. */
+async function* cutsOf(parts: Parts): AsyncGenerator<CutChunks & { readonly rows: readonly StoredRow[] }> {
+  const all = [parts.home, ...parts.others];
+  let progress = STREAM_START;
+  for (let at = 0; at < all.length; at += MERGED_PARTS_MAX) {
+    const sources = all.slice(at, at + MERGED_PARTS_MAX).map((part) => takenRows(part, parts.cover));
+    for await (const rows of merged(sources)) {
+      const cut = cutChunks(crypto, { progress, streams: [streamOf(rows)], isEnd: false });
+      progress = cut.progress;
+      yield { ...cut, rows };
+    }
+  }
+  yield { ...cutChunks(crypto, { progress, streams: [], isEnd: true }), rows: [] };
+}
+
+async function* takenRows({ file, ownedShards }: Part, cover: ShardCover): AsyncGenerator<StoredRow[]> {
+  const takes = cover.filterOf(ownedShards);
+  const isTaken = (row: StoredRow): boolean =>
+    isOfKey(row)
+      ? takes(readUserKey(row.key))
+      : ownedShards.group === HOME_GROUP && HOME_TABLES.has(row.table);
+  for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows())
+    yield rows.filter(isTaken);
+}
+
+function isOfKey({ table }: StoredRow): boolean {
+  return table === "keys" || table === "expiries";
 }
 
 /** The map keeps each shard's target group, so that a restore can print how the keys were sharded. */
