@@ -15,7 +15,6 @@ import {
   STATE_TABLES,
   stateDirectoryName,
 } from "../format/schema.ts";
-import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
 import { commitNew } from "../lmdb/failed-commits.ts";
 import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
@@ -31,8 +30,9 @@ import { rollBack } from "./undo-rows.ts";
 
 /** A file that marks a state directory as found damaged while it was in use. */
 export const CONDEMNED_FILE = "condemned";
-/** A page of a new state's rows has about a chunk's bytes. Each commit waits for the disk twice. */
-const PAGES_PER_COMMIT = 16;
+/** Each commit of a new state waits for the disk twice, and two are in memory. A page has about a chunk's bytes. */
+const COMMIT_PAGES_MAX = 16;
+const COMMIT_ROWS_MAX = 8000;
 
 /** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
 export class StateDirectory {
@@ -197,20 +197,24 @@ export async function createStateDirectory(
 /** LMDB's thread commits some pages of rows while the next ones are read. */
 async function writeRows(environment: Environment, path: string, founding: FoundingState): Promise<void> {
   const ends = new Map(ROW_TABLES.map((table) => [table, new TableEnd(environment, table)]));
-  const pages: (readonly StoredRow[])[] = [];
+  const waiting: RowOperation[] = [];
+  let pages = 0;
   let committing: Promise<void> | undefined;
   const commit = async (): Promise<void> => {
     await committing;
-    const rows = pages.splice(0).flat();
-    const appended = rows.map((row) => (row.value && ends.get(row.table)?.put(row.key, row.value)) ?? row);
-    committing = commitNew(environment, path, appended);
+    committing = commitNew(environment, path, waiting.splice(0));
     // The next `await` reports a failure.
     committing.catch(() => undefined);
+    pages = 0;
   };
   try {
-    for await (const rows of founding.rows())
-      if (rows.length > 0 && pages.push(rows) === PAGES_PER_COMMIT) await commit();
-    if (pages.length > 0) await commit();
+    for await (const rows of founding.rows()) {
+      for (const row of rows)
+        waiting.push((row.value && ends.get(row.table)?.put(row.key, row.value)) ?? row);
+      if (rows.length > 0 && (++pages === COMMIT_PAGES_MAX || waiting.length >= COMMIT_ROWS_MAX))
+        await commit();
+    }
+    if (waiting.length > 0) await commit();
   } finally {
     await committing;
   }
