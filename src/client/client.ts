@@ -465,7 +465,7 @@ export class Client {
     this.#calls.noteWait(sender, waitedMs);
   }
 
-  /** For the etcd door: a page of unsharded keys, together with a count and the revisions that may be read. */
+  /** A page of unsharded keys, together with a count and the revisions that may be read. */
   listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
     return listPage({ ...this.#system, caller: this.#caller, calls: this.#calls }, query, options);
   }
@@ -514,10 +514,10 @@ export class Client {
 
   /**
    * Reads one page of the changes of a range, for a caller that keeps its own position. Rejects with `compacted` like
-   * `watch`, and with `cross_shard` if the range reaches into a sharded prefix.
+   * `watch`, and with `cross_shard` if the range reaches into a sharded prefix. `_onPart` is never called.
    */
-  changes(options: ChangesOptions = {}, onPart?: (part: ChangesPage) => void): Promise<ChangesPage> {
-    return changesPage(this.#caller, options, onPart);
+  changes(options: ChangesOptions = {}, _onPart?: (part: ChangesPage) => void): Promise<ChangesPage> {
+    return changesPage(this.#caller, options);
   }
 
   /**

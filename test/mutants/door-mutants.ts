@@ -1,9 +1,9 @@
 import * as outages from "../../src/client/calls/outages.ts";
-import { Client } from "../../src/client/client.ts";
 import { LocalNode } from "../../src/front/etcd/server/local-node.ts";
 import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
 import { Feeds } from "../../src/front/etcd/services/watch/feeds.ts";
 import { RecentChanges } from "../../src/front/etcd/services/watch/recent-changes.ts";
+import { NodePort } from "../../src/front/port/node-port.ts";
 import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -52,10 +52,9 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
     ...STREAM,
     apply() {
       override(
-        Client.prototype,
-        "range",
-        (range, client) => (options) =>
-          range(options).catch(async () => ({ ...(await client.floor()), items: [], more: false })),
+        NodePort.prototype,
+        "read",
+        (read) => (question, options, pages) => read(question, { ...options, rights: undefined }, pages),
       );
     },
   },
@@ -64,8 +63,8 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
     breaks: "a watch starts below the revision that a client has compacted",
     ...STREAM,
     apply() {
-      override(Client.prototype, "floor", (floor) => async (options) => ({
-        ...(await floor(options)),
+      override(NodePort.prototype, "read", (read) => async (...asked) => ({
+        ...(await read(...asked)),
         floor: 0,
       }));
     },

@@ -6,7 +6,7 @@ import { Window } from "../../src/core/admission/window.ts";
 import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
 import { LateAccepts } from "../../src/node/runtime/members/late-accepts.ts";
 import { AdmissionControl } from "../../src/node/runtime/requests/admission-control.ts";
-import { FrontCall } from "../../src/node/runtime/requests/front-calls.ts";
+import { FrontCall } from "../../src/node/runtime/requests/front-port.ts";
 import { Reads } from "../../src/node/runtime/requests/reads/reads.ts";
 import { WaitNotices } from "../../src/node/runtime/requests/wait-notices.ts";
 import { type Mutant, testFile } from "./mutant.ts";
@@ -90,7 +90,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "front-call-is-tried-once",
     breaks: "a node passes a refusal on to its front, although a repeat could succeed",
-    detectors: [testFile("client/calls/call-stream")],
+    detectors: [testFile("front/port/call-stream")],
     apply: () => override(FrontCall.prototype, "onRefusal", () => (refusal) => refusal),
   },
   {

@@ -72,7 +72,7 @@ export const BANS: readonly Ban[] = [
     name: "a private getter",
     pattern: /\bget\s+#/g,
     instead: "make it a method: V8 calls such a getter through its runtime, even in optimised code",
-    bannedIn: [...PURE, "wire", "storage", "runtime", "recorder", "client"],
+    bannedIn: [...PURE, "wire", "storage", "runtime", "recorder", "client", "port"],
   },
   {
     name: "a #private member",

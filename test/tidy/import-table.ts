@@ -122,25 +122,25 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:tls",
     ],
   },
+  port: { folders: ["base", "kv", "wire", "admission", "client"] },
   "etcd-protocol": { folders: ["base", "kv", "wire", "io"], outside: ["protobufjs/*", "node:*"] },
   etcd: {
     layers: ["services", "metrics", "server"],
-    folders: ["base", "kv", "etcd-protocol", "client"],
-    // The types of what the node sends, and the writer of protobuf.
+    folders: ["base", "kv", "wire", "etcd-protocol", "port"],
+    // Of the library, the door has only the outer retry, and what the service Maintenance needs.
     files: [
       "src/node/daemon/front-messages.ts",
-      "src/core/wire/reply-messages.ts",
-      "src/core/wire/status-messages.ts",
-      "src/core/wire/disk-figures.ts",
-      "src/core/wire/gathering-writer.ts",
-      "src/core/wire/clients/etcd-page.ts",
+      "src/client/calls/outages.ts",
+      "src/client/calls/pause.ts",
+      "src/client/options.ts",
+      "src/client/operator.ts",
     ],
     exceptions: {
       "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
       // The door authenticates callers as the gateway does.
       "src/front/etcd/server/": {
-        folders: ["io", "admission", "certificates", "gateway"],
+        folders: ["io", "admission", "certificates", "gateway", "client"],
         outside: ["node:*"],
       },
     },
@@ -161,8 +161,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/front/console/page/size.ts"],
     exceptions: {
       "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] },
-      // It runs the real readers of the door and of backups.
-      "src/lab/workload/large-delete.ts": { folders: ["etcd-protocol", "etcd", "backup"] },
+      // It runs the real reader of backups.
+      "src/lab/workload/large-delete.ts": { folders: ["backup"] },
+      "src/lab/overload/cluster.ts": { folders: ["port"] },
     },
   },
   // Runs in a browser.
@@ -299,6 +300,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "client",
       "certificates",
       "gateway",
+      "port",
       "etcd-protocol",
       "etcd",
       "text",

@@ -10,7 +10,7 @@ import {
 import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Random } from "../../core/base/seams.ts";
 import type { Operation } from "../../core/kv/command.ts";
-import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import type { Requester } from "../options.ts";
 import type { KnownNode } from "./directory.ts";
@@ -46,8 +46,6 @@ export type CallPhase =
 
 /** Describes a call. Times are in ms on the client's monotonic clock. */
 export interface CallOptions {
-  /** Gets each pushed part of the answer. A part that it does not take settles the call. */
-  readonly takesPart?: ((part: AnswerOf<"events">) => boolean) | undefined;
   readonly target: Target;
   /** Whether the call changes data. If so, an attempt without an answer leaves the outcome unknown. */
   readonly changes: boolean;
@@ -90,6 +88,11 @@ export interface Call {
   ticket: Ticket<Attempt> | undefined;
 }
 
+/** What decides the final failure of a call. */
+export interface CallRecord extends Pick<Call, "group" | "isDoubtful" | "lastFailure"> {
+  readonly options: Pick<CallOptions, "changes" | "timeoutMs">;
+}
+
 /** An attempt as the backlog sees it. */
 export interface Attempt extends Job {
   readonly call: Call;
@@ -121,14 +124,14 @@ export function newCall(options: CallOptions): Call {
  * The final failure of a call that `refusal` ends. A change is `not_applied` only if every attempt was refused with
  * that outcome, or if the answer from the log says so.
  */
-export function verdict(call: Call, refusal: Failure): Failure {
+export function verdict(call: CallRecord, refusal: Failure): Failure {
   // A read changes nothing, so its outcome is never unknown.
   if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
   return call.isDoubtful ? afterDoubt(refusal) : refusal;
 }
 
 /** The final failure of a call whose caller has lost interest. */
-export function givenUp(call: Call, reason: string, isSent = call.phase.kind === "sent"): Failure {
+export function givenUp(call: CallRecord, reason: string, isSent: boolean): Failure {
   return failure(
     "timeout",
     call.options.changes && (call.isDoubtful || isSent) ? "unknown" : "not_applied",
@@ -157,7 +160,7 @@ export function verdictOnRepeat(final: Failure, { requestId, identity }: IdOptio
 const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_leader", "lost_leadership"]);
 
 /** The final failure of a call that has timed out. `reason` says why no answer came. */
-export function timeUp(call: Call, reason: string, isSent = call.phase.kind === "sent"): Failure {
+export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failure {
   const isDoubtful = call.isDoubtful || isSent;
   const within = `within ${Math.round(call.options.timeoutMs)} ms`;
   const last = call.lastFailure;

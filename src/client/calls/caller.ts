@@ -1,8 +1,8 @@
 import { KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
-import { DEADLINE_AHEAD_MS_MAX, DEFAULT_TIMEOUT_MS, SOURCE_CHARACTERS_MAX } from "../../core/base/limits.ts";
+import { DEFAULT_TIMEOUT_MS, SOURCE_CHARACTERS_MAX } from "../../core/base/limits.ts";
 import type { Clock } from "../../core/base/seams.ts";
-import { narrowed, type Rights, senderName } from "../../core/kv/access/rights.ts";
+import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
 import type { Operation, Result } from "../../core/kv/command.ts";
 import { invalidReason } from "../../core/kv/command.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
@@ -16,12 +16,8 @@ import type { Calls } from "./calls.ts";
 import { type AskOptions, Change, type ExchangeContext, expectBody, Get, Question } from "./exchange.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
-import type { Writer } from "./writer.ts";
+import { repeatableMsOf, senderOf, type Writer } from "./writer.ts";
 
-/** A node would drop a request with a much longer name. No principal's id and serial need so many. */
-const NAME_CHARACTERS_MAX = 96;
-/** Leaves a margin, because this client's estimate of cluster time may be ahead. */
-const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
@@ -59,8 +55,8 @@ export class Caller {
     this.#exchangeDeps = {
       calls,
       writer,
-      principal: session.rights && senderName(session.rights).slice(0, NAME_CHARACTERS_MAX),
-      reader: session.proxy && session.rights && senderName(session.rights),
+      principal: session.rights && senderOf(session.rights),
+      reader: session.proxy && session.rights && senderOf(session.rights),
       source: session.proxy?.source?.slice(0, SOURCE_CHARACTERS_MAX),
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),
@@ -125,8 +121,7 @@ export class Caller {
 
   #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
-    const repeatableMs =
-      this.#session.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
+    const repeatableMs = this.#session.options.repeatableMs ?? repeatableMsOf(timeoutMs);
     const mutation = this.#session.writer.begin(operation, repeatableMs, options);
     return new Change(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(nowMs);
   }

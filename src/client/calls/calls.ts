@@ -1,12 +1,12 @@
 import type { Slot } from "../../core/base/ids.ts";
-import type { Call, CallOptions } from "./call.ts";
+import type { CallOptions } from "./call.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory } from "./directory.ts";
 import type { QuorumReads } from "./quorum-reads.ts";
 
 /**
  * Carries the calls of a client, and holds what their answers have taught it. `Dispatcher` does that over UDP, and
- * `CallStream` over the stream between the front and its node. All operations of the library stand on this.
+ * `front/port/library.ts` over the stream between the front and its node. All operations of the library stand on this.
  */
 export interface Calls {
   readonly directory: Directory;
@@ -19,9 +19,9 @@ export interface Calls {
   readonly restoreListeners: Set<() => void>;
   readonly quorumReads?: QuorumReads;
   /** Calls `settle` or `fail` of the options, exactly once. */
-  start(options: CallOptions): Call;
-  /** Ends a call whose caller has lost interest; `reason` goes into the message. */
-  abandon(call: Call, reason: string): void;
+  start(options: CallOptions): object;
+  /** Ends a call that `start` has returned, and whose caller has lost interest; `reason` goes into the message. */
+  abandon(call: object, reason: string): void;
   /** A request of `sender` has waited before it became a call, which may be a sign of overload. */
   noteWait(sender: string, waitedMs: number): void;
   close(): void;

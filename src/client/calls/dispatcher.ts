@@ -140,7 +140,7 @@ export class Dispatcher implements Calls, LinksHandler {
   abandon(call: Call, reason: string): void {
     if (call.phase.kind === "settled") return;
     this.#cancel(call);
-    this.#fail(call, givenUp(call, reason));
+    this.#fail(call, givenUp(call, reason, call.phase.kind === "sent"));
   }
 
   close(): void {
@@ -163,7 +163,6 @@ export class Dispatcher implements Calls, LinksHandler {
     if (reply.applied > 0) this.directory.learnLeader(HOME_GROUP, reply, node);
     else if (call && current) this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
-    if (reply.body.kind === "events" && reply.body.isPart && call.options.takesPart?.(reply.body)) return;
     if (current && wasServed(reply)) this.#backlog.leave(call, bytes);
     if (reply.body.kind !== "failure") {
       this.#finish(call);
@@ -402,7 +401,8 @@ export class Dispatcher implements Calls, LinksHandler {
   }
 
   #timeOut(call: Call): void {
-    this.#fail(call, timeUp(call, this.directory.silenceReason(call.options.target, this.links.lastRefusal)));
+    const reason = this.directory.silenceReason(call.options.target, this.links.lastRefusal);
+    this.#fail(call, timeUp(call, reason, call.phase.kind === "sent"));
   }
 
   #tick(lateMs: number): void {

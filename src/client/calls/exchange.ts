@@ -5,13 +5,13 @@ import type { Request } from "../../core/wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../../core/wire/request-messages.ts";
 import type { Requester, RequestOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
-import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
+import { type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Calls } from "./calls.ts";
 import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
 import type { IdOptions, Mutation, Writer } from "./writer.ts";
 
-export interface AskOptions extends RequestOptions, Pick<CallOptions, "takesPart"> {
+export interface AskOptions extends RequestOptions {
   /** For how long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
   /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
@@ -50,7 +50,7 @@ abstract class Exchange<Answer> implements CallOptions {
   readonly #signal: AbortSignal | undefined;
   #onAbort: (() => void) | undefined;
   #promise: { resolve(answer: Answer): void; reject(error: KvdError): void } | undefined;
-  #call: Call | undefined;
+  #call: object | undefined;
 
   constructor(context: ExchangeContext, target: Target, options: AskOptions) {
     this.context = context;
@@ -105,7 +105,6 @@ abstract class Exchange<Answer> implements CallOptions {
 export class Question extends Exchange<Reply> {
   readonly changes: boolean;
   readonly request: CallOptions["request"];
-  readonly takesPart: CallOptions["takesPart"];
 
   constructor(
     context: ExchangeContext,
@@ -116,7 +115,6 @@ export class Question extends Exchange<Reply> {
     super(context, target, options);
     this.changes = options.changes ?? false;
     this.request = request;
-    this.takesPart = options.takesPart;
   }
 
   settle(reply: Reply): void {

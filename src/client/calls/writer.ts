@@ -1,5 +1,7 @@
 import type { Failure, Outcome } from "../../core/base/errors.ts";
+import { DEADLINE_AHEAD_MS_MAX } from "../../core/base/limits.ts";
 import type { Clock } from "../../core/base/seams.ts";
+import { type Rights, senderName } from "../../core/kv/access/rights.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import { changedByChoice } from "../../core/kv/operations/txn/txn-steps.ts";
 import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
@@ -15,6 +17,16 @@ import { SequenceWindow } from "./sequence-window.ts";
  * outage. Every node that a client meets may do so once, also after the client has asked the leader.
  */
 export const DEADLINE_RESETS_MAX = 8;
+
+/** The default for a change with this time-out. It leaves a margin, because the estimate of cluster time may be ahead. */
+export function repeatableMsOf(timeoutMs: number): number {
+  return Math.min(timeoutMs + 10_000, DEADLINE_AHEAD_MS_MAX - 60_000);
+}
+
+/** The name by which a request gives its principal. A node would drop a much longer one, which no principal needs. */
+export function senderOf(rights: Rights): string {
+  return senderName(rights).slice(0, 96);
+}
 
 /** The options by which a caller supplies the id of a change. */
 export type IdOptions = Pick<ChangeOptions, "requestId" | "identity">;

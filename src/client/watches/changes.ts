@@ -10,19 +10,12 @@ import type { Caller } from "../calls/caller.ts";
 import { expectBody } from "../calls/exchange.ts";
 import type { ChangesOptions } from "../options.ts";
 import type { ChangesPage } from "../replies.ts";
-import { eventsOf, type WatchPage } from "./watch-poll.ts";
+import { eventsOf } from "./watch-poll.ts";
 
 const SHARDED = "the range reaches into a sharded prefix, whose changes have no single order";
 
-/**
- * Makes one poll of a watch, for a caller that keeps the position itself. Over a stream, the node pushes changes while it
- * waits. `onPart` then gets each such part, and the answer has only the rest.
- */
-export async function changesPage(
-  caller: Caller,
-  options: ChangesOptions,
-  onPart?: (part: ChangesPage) => void,
-): Promise<ChangesPage> {
+/** Makes one poll of a watch, for a caller that keeps the position itself. */
+export async function changesPage(caller: Caller, options: ChangesOptions): Promise<ChangesPage> {
   refuseUnfit("option", options, READ_NAMES.changes);
   const interval = intervalOf(options);
   const invalid = invalidRangeReason(interval);
@@ -38,31 +31,16 @@ export async function changesPage(
     limit: EVENTS_PAGE_MAX,
     bytesMax: EVENTS_PAGE_BYTES_MAX,
     consistency: LINEARIZABLE,
-    ...(onPart && { inParts: true as const }),
-  };
-  /** Where the last part has ended. A reply that does not go on from there belongs to another attempt, or follows a lost one. */
-  let reached: number | undefined;
-  const takesPart = (part: WatchPage): boolean => {
-    if (part.continuesAt !== reached) return false;
-    reached = part.next;
-    onPart?.(pageOf(part));
-    return true;
   };
   const reply = await caller
     .ask({ kind: "replica" }, (id, timeoutMs) => ({ kind: "watch", id, timeoutMs, ...poll }), {
       ...options,
-      takesPart,
       waitMs,
       timeoutMs: waitMs + (options.timeoutMs ?? caller.timeoutMs),
     })
     .catch((error: unknown) => {
       throw hasCode(error, "moved") ? new KvdError(failure("cross_shard", "not_applied", SHARDED)) : error;
     });
-  const last = expectBody(reply, "events");
-  if (last.continuesAt === reached) return pageOf(last);
-  return { changes: [], next: reached ?? poll.from, skip: reached === undefined ? poll.skip : 0 };
-}
-
-function pageOf({ events, next, skip }: WatchPage): ChangesPage {
+  const { events, next, skip } = expectBody(reply, "events");
   return { changes: eventsOf(events, next).filter((event) => event.kind !== "progress"), next, skip };
 }

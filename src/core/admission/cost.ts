@@ -1,5 +1,6 @@
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import { type Operation, workInKeys } from "../kv/command.ts";
+import type { CallHead } from "../wire/port-codec.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
 import { WINDOW_COST_MIN } from "./window.ts";
@@ -49,19 +50,30 @@ export function costOf(request: Request, operation: Operation | undefined): numb
     case "range":
     case "history":
     case "leases":
-      return "counts" in request || "alsoCounts" in request
-        ? WALK_COST
-        : Math.min(WALK_COST, (1 + request.limit) * REQUEST_COST);
+      return pageCost(request.limit, "counts" in request || "alsoCounts" in request);
     default:
       return undefined;
   }
 }
 
+function pageCost(limit: number, counts: boolean): number {
+  return counts ? WALK_COST : Math.min(WALK_COST, (1 + limit) * REQUEST_COST);
+}
+
 /**
  * The cost of a request that a front makes for one of its callers. There a page of past changes is queued too:
  * each watcher that has fallen behind reads its own, and hundreds of those would fill the one link to the node.
+ * A transaction that only reads costs as much as its pages.
  */
-export function proxiedCostOf(request: Request, operation: Operation | undefined): number | undefined {
+export function proxiedCostOf(
+  request: Request,
+  operation: Operation | undefined,
+  { pages }: CallHead,
+): number | undefined {
+  if (request.kind === "floor" && pages.success.length > 0) {
+    const sum = pages.success.reduce((cost, { limit, counts }) => cost + pageCost(limit, counts), 0);
+    return Math.min(SLOT_COST, sum);
+  }
   return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation);
 }
 

@@ -33,8 +33,11 @@ export class GatheringWriter extends protobuf.Writer {
   }
 
   override bytes(bytes: Uint8Array): protobuf.Writer {
-    if (bytes.length < GATHERED_BYTES_MIN) return super.bytes(bytes);
-    this.uint32(bytes.length);
+    return bytes.length < GATHERED_BYTES_MIN ? super.bytes(bytes) : this.uint32(bytes.length).raw(bytes);
+  }
+
+  override raw(bytes: Uint8Array): protobuf.Writer {
+    if (bytes.length < GATHERED_BYTES_MIN) return super.raw(bytes);
     this.#gathered.push({ at: this.pos, bytes });
     this.#gatheredBytes += bytes.length;
     return this;

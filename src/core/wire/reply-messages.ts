@@ -127,9 +127,7 @@ export type ReplyBody =
       readonly skip: number;
       /** For a request with `atMs`: the time of the revision before `next`. */
       readonly wallMs?: number;
-      /** For a request with `inParts`: the `next` of the part before, if there was one. */
-      readonly continuesAt?: number;
-      /** Another reply to the same request follows. */
+      /** Another reply to the same request follows. Only the front's port carries this. */
       readonly isPart?: true;
     }
   /**

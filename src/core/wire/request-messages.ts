@@ -265,7 +265,7 @@ export interface WatchRequest extends Routing {
   readonly from: number;
   /** The number of matching events of revision `from` that the client already has. */
   readonly skip: number;
-  /** The node may push each new change as a part of the page, until the page is full or the wait is over. */
+  /** For the door: the node may push each new change as a part of the page, until the page is full or the wait is over. */
   readonly inParts?: true;
   /** Whether events include the previous record. */
   readonly previous: boolean;

@@ -13,6 +13,7 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
   const server = new DoorServer(front, {
     ...config,
     address: setup.address,
+    client: front.client,
     hasKeys: setup.key !== undefined,
     tls,
     node,

@@ -2,7 +2,6 @@
 // of its messages. Its ports share one stream to the node, one view of that node, and one intake.
 
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
-import { streamClients } from "../../client/stream-client.ts";
 import { Intake } from "../../core/admission/intake.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
@@ -26,6 +25,9 @@ import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
 import { SystemTimers } from "../../system/io/system-timers.ts";
 import { LocalNode } from "../etcd/server/local-node.ts";
+import { CallStream } from "../port/call-stream.ts";
+import { libraryOn } from "../port/library.ts";
+import { NodePort } from "../port/node-port.ts";
 import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
 import type { Front, Port } from "./port.ts";
 import { kernelFigures } from "./process-metrics.ts";
@@ -70,22 +72,32 @@ async function open(setup: FrontSetup): Promise<void> {
   const { etcd, http, address } = setup;
   // Operators' scripts find the door by this title.
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
-  const stream = SocketStream.onDescriptor(STREAM_DESCRIPTOR);
-  const { client, unsharded } = streamClients(stream, address, system);
+  const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system);
+  const ways = { port: new NodePort(stream, system), client: libraryOn(stream, address, system) };
   // This read also starts Node's pool of threads. If that failed later, it would end the process while it serves.
   const shares = connectionShares(setup, (await kernelFigures("self")).filesMax);
   const onSurplus = surplusAlarm(shares);
-  const shared = { ...system, setup, node, intake: new Intake(system.timers), shares, onSurplus, log, ask };
+  const shared = {
+    ...system,
+    ...ways,
+    setup,
+    node,
+    intake: new Intake(system.timers),
+    shares,
+    onSurplus,
+    log,
+    ask,
+  };
   const lookMs = lookMsOf(setup);
   system.timers.every(lookMs, () => node.tick(lookMs));
   node.catchUp();
   if (etcd !== undefined) {
     const { openDoor } = await import("./door-port.ts");
-    await openPort("etcd", etcd, openDoor, { ...shared, client: unsharded });
+    await openPort("etcd", etcd, openDoor, shared);
   }
   if (http !== undefined) {
     const { openHttp } = await import("./http-port.ts");
-    await openPort("http", http, openHttp, { ...shared, client });
+    await openPort("http", http, openHttp, shared);
   }
   paceCollections();
 }

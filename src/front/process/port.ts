@@ -7,11 +7,14 @@ import type { Answers, FrontSetup, Topic } from "../../node/daemon/front-message
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";
+import type { NodePort } from "../port/node-port.ts";
 import type { ConnectionShares } from "./connection-shares.ts";
 
 /** What the ports of a front share. */
 export interface Front {
   readonly setup: FrontSetup;
+  /** The door asks its node through the first, and HTTP through the second. */
+  readonly port: NodePort;
   readonly client: Client;
   readonly node: LocalNode;
   readonly intake: Intake;

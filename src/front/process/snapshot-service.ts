@@ -81,14 +81,12 @@ async function convert(node: SnapshotNode, call: DoorCall, files: OpenFiles): Pr
 }
 
 async function askNode(address: Address, call: DoorCall): Promise<PulledSnapshot> {
-  const {
-    signal,
-    auditedClient: { operator },
-  } = call;
-  const least = await operator.watermark({ ...call.options, signal }).catch(async (error: unknown) => {
+  const { signal, operator } = call;
+  const { timeoutMs } = call.options;
+  const least = await operator.watermark({ timeoutMs, signal }).catch(async (error: unknown) => {
     if (!(error instanceof KvdError && error.failure.retryable)) throw error;
     // As in etcd, a member without a quorum saves what it has.
-    return (await operator.status(address, call.options)).applied;
+    return (await operator.status(address, { timeoutMs })).applied;
   });
   return operator.snapshot(address, { least, signal, timeoutMs: TIMEOUT_MS });
 }

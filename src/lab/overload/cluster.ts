@@ -1,15 +1,14 @@
 import { Client } from "../../client/client.ts";
-import { streamClients } from "../../client/stream-client.ts";
 import { Intake } from "../../core/admission/intake.ts";
 import { present } from "../../core/base/assert.ts";
-import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
 import type { MessageStream } from "../../core/base/seams.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
-import { PAYLOAD } from "../../core/transport/stream-transport.ts";
-import { decodeCall } from "../../core/wire/clients/call-codec.ts";
 import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
+import { decodeCall, isCall } from "../../core/wire/port-codec.ts";
+import { CallStream } from "../../front/port/call-stream.ts";
+import { libraryOn } from "../../front/port/library.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, keysOfNodes } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";
@@ -119,11 +118,8 @@ export class SlowCluster {
     host.start(() => undefined);
     const stream = present(this.#fronts.get(memberHost), "the member has started");
     stream.timers = host;
-    const { client } = streamClients(stream, address, {
-      clock: host,
-      timers: host,
-      random: this.random.fork(),
-    });
+    const seams = { clock: host, timers: host, random: this.random.fork() };
+    const client = libraryOn(new CallStream(stream, seams), address, seams);
     const intake = new Intake(host);
     const serve: SlowFront["serve"] = (route, call) =>
       new Promise((resolve) =>
@@ -137,12 +133,12 @@ export class SlowCluster {
     return { client, serve };
   }
 
-  #openFront(host: Host): ReturnType<NonNullable<MemberOptions["openFront"]>> {
+  #openFront(host: Host): MessageStream {
     const stream = new MemoryStream(host);
     this.#fronts.set(host, stream.other);
     const charge = (payload: Uint8Array): void =>
       host.processor.charge(costMsOf(payload) * (payload[0] === MESSAGE_TYPE.rangeReply ? 1 : STREAM_SHARE));
-    const frontStream: MessageStream = {
+    return {
       unsentBytes: 0,
       flush: () => stream.flush(),
       send: (head, body) => {
@@ -151,11 +147,10 @@ export class SlowCluster {
       },
       onMessage: (handler) =>
         stream.onMessage((message) => {
-          if (message[0] === PAYLOAD) charge(decodeCall(message.subarray(1)).payload);
+          if (isCall(message)) charge(decodeCall(message).payload);
           handler(message);
         }),
     };
-    return { frontStream, localPrincipal: { id: "(front)", verifier: EMPTY_BYTES } };
   }
 
   /** Runs one step after the other, beside the story. */

@@ -1,14 +1,10 @@
 // A range delete that takes many steps, and a reader that comes in between. The keys belong to this one round, so it knows
 // what every reader must see: all of them before the delete's revision, and none from then on.
 
-import { intervalOf } from "../../client/arguments/key-bytes.ts";
 import type { Client } from "../../client/client.ts";
 import { unreachable } from "../../core/base/assert.ts";
-import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
-import { serializableTxn } from "../../front/etcd/services/serializable-txn.ts";
-import type { DoorCall } from "../../front/etcd/services/service.ts";
-import { decode, encode } from "../../system/etcd-protocol/codec.ts";
 import type { Position } from "../../tools/backup/format/backup-record.ts";
 import { blocksIn } from "../../tools/backup/format/change-file.ts";
 import { copyChanges, HistoryGap, presentPosition } from "../../tools/backup/run/change-feed.ts";
@@ -135,21 +131,16 @@ export class LargeDelete {
     this.#demand("a backup", atOnce.length, [this.#keys]);
   }
 
-  /** Runs the etcd door's own code, with the parts of a call that it uses. */
+  /** Reads as the door does for such a transaction: first the node's revision, and then the keys there. */
   async #countInTxn(): Promise<number> {
     const { client, prefix, random } = this.#options;
-    const { start: key, end: rangeEnd = EMPTY_BYTES } = intervalOf({ prefix });
-    const requestRange = { key, rangeEnd, serializable: true, countOnly: random.isLucky(0.5) };
-    const request = decode("TxnRequest", encode("TxnRequest", { success: [{ requestRange }] }));
-    const call: Partial<DoorCall> = {
-      client,
-      options: PATIENT,
-      serializable: "stale",
-      header: (revision) => ({ clusterId: 0n, memberId: 0n, revision, raftTerm: 0 }),
-      hold: () => undefined,
-    };
-    const { responses } = await serializableTxn(request, call as DoorCall);
-    return responses?.[0]?.responseRange?.count ?? 0;
+    const isCount = random.isLucky(0.5);
+    const stale = { ...PATIENT, consistency: "stale" } as const;
+    const { revision } = await client.floor(stale);
+    const at = { ...stale, prefix, ...(revision > 0 && { revision, minRevision: revision }) };
+    if (isCount) return (await client.count(at)).count;
+    return (await client.range({ ...at, limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX })).items
+      .length;
   }
 
   /** Reads a revision between the steps, during them or afterwards. */

@@ -52,7 +52,7 @@ export interface MemberOptions extends WorldContext {
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
   readonly sizes?: Sizes;
   /** Makes the node's end of the stream to its front, if it has one. */
-  readonly openFront?: (host: Host) => Pick<NodeDeps, "frontStream" | "localPrincipal">;
+  readonly openFront?: (host: Host) => NodeDeps["frontStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */
@@ -291,7 +291,7 @@ export class Member {
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,
-        ...this.#options.openFront?.(host),
+        frontStream: this.#options.openFront?.(host),
         isSameHost: isLoopback,
         disk: () => this.storage.space(),
         onStep: (step) => this.#onStep(step),

@@ -1,7 +1,6 @@
 import { HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { LinkId } from "../../core/transport/service.ts";
-import { isStreamLink } from "../../core/transport/stream-transport.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
 import { decodeShrink } from "../../core/wire/members/shrink-codec.ts";
@@ -38,7 +37,7 @@ export class Demultiplexer {
   }
 
   take(link: LinkId, payload: Uint8Array): QuickMessage | undefined {
-    const kind = isStreamLink(link) ? "request" : payloadKind(payload);
+    const kind = payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
     const { peers } = this.#members;

@@ -6,6 +6,7 @@ import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { principalOfHello } from "../../core/transport/handshake/sealed-handshake.ts";
 import { Pauses } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
+import { isCall } from "../../core/wire/port-codec.ts";
 import type { PrincipalsCopy } from "./access/known-principals.ts";
 import type { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
@@ -34,9 +35,6 @@ export const DRAIN_MS = 4 * TICK_MS;
 
 /** The sender that the alarm of overload names for handshakes. */
 const NEW_CLIENTS = "(new clients)";
-
-/** The front has no socket. This stands for its address. */
-export const FRONT_ADDRESS: Address = { host: "127.0.0.1", port: 0 };
 
 /** The parts to which the loop gives inputs and ticks. */
 interface LoopParts {
@@ -103,8 +101,7 @@ export class Loop {
   start(): void {
     const { network, frontStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
-    // The queue drops what does not fit, and the stream would not send that again.
-    frontStream?.onMessage((message) => this.#onDatagram(message, FRONT_ADDRESS));
+    frontStream?.onMessage((message) => this.#onFrontMessage(message));
     this.#ticker.start();
     this.#iterations.schedule();
   }
@@ -163,6 +160,16 @@ export class Loop {
     if (quick === "heartbeat" && !this.#groups.home.isLeading) this.#ticker.follow(leftMs + FOLLOWER_IDLE_MS);
     if (quick === "heartbeat-ack" && leftMs > 0) this.#ticker.quiesce(leftMs + LEADER_IDLE_MS);
     this.#endIterationEarly();
+  }
+
+  #onFrontMessage(message: Uint8Array): void {
+    if (this.#isStopped) return;
+    const { router } = this.#parts;
+    this.wake();
+    if (isCall(message)) router.onCall(message);
+    else this.onLinkDown(router.front.reset(message.length > 0));
+    this.#iterations.onRequests();
+    this.#iterations.schedule();
   }
 
   onPayload(link: LinkId, payload: Uint8Array): void {
@@ -248,8 +255,9 @@ export class Loop {
     const { home, isAwake } = this.#groups;
     const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
     // Applying would hold up the answer to the leader. The end of the commit brings the next iteration.
-    if (hasBegun && !home.queries.isWaiting) this.#context.transport.flush(this.#context.clock.nowMs());
-    else this.#endIteration();
+    if (!hasBegun || home.queries.isWaiting) return this.#endIteration();
+    this.#context.transport.flush(this.#context.clock.nowMs());
+    this.#context.frontStream?.flush();
   }
 
   /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
@@ -274,6 +282,7 @@ export class Loop {
   /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */
   #send(): void {
     this.#context.transport.flush(this.#context.clock.nowMs());
+    this.#context.frontStream?.flush();
     this.#logWriter.begin();
   }
 }

@@ -41,7 +41,7 @@ export interface NodeDeps {
   /** Absent where the storage has no directory. */
   readonly marks?: DirectoryMarks;
   readonly network: Network;
-  /** Leads to the front process, which acts as `localPrincipal`. Absent if the node has no TCP port. */
+  /** Leads to the front process. Absent if the node has no TCP port. */
   readonly frontStream?: MessageStream | undefined;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;

@@ -6,9 +6,8 @@ import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
 import { HAND_OVER_MS_MAX } from "../../core/paxos/leader/hand-over.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
 import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
-import { type Keyring, type Remote, UNPROVEN } from "../../core/transport/handshake/keyring.ts";
-import type { TransportFactory, TransportService } from "../../core/transport/service.ts";
-import { StreamTransport } from "../../core/transport/stream-transport.ts";
+import type { Keyring } from "../../core/transport/handshake/keyring.ts";
+import type { TransportService } from "../../core/transport/service.ts";
 import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../core/wire/reply-messages.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
@@ -30,7 +29,7 @@ import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
 import { Space } from "./health/space.ts";
 import { Status } from "./health/status.ts";
-import { FRONT_ADDRESS, Loop } from "./loop.ts";
+import { Loop } from "./loop.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -133,6 +132,7 @@ export class KvdNode {
     const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
     this.#members.peers.closeAll();
     transport.flush(clock.nowMs());
+    this.#context.frontStream?.flush();
     network.close();
     // A disk that still writes is left to the end of the process: recovery takes a commit whole or not at all.
     if (isClosable) await storage.close();
@@ -219,7 +219,7 @@ export class KvdNode {
       silenceMsMin,
       unreservedProbeMsMax: CLIENT_PROBE_MS_MAX,
     };
-    return transportFactoryOf(deps)(options, {
+    return deps.openTransport(options, {
       random,
       crypto,
       transmit: (to, datagram) => network.send(to, datagram),
@@ -260,21 +260,6 @@ export class KvdNode {
       });
     });
   }
-}
-
-/** A node with a front has one more link, over the stream between the two. */
-function transportFactoryOf({
-  openTransport,
-  frontStream: stream,
-  localPrincipal,
-}: NodeDeps): TransportFactory {
-  if (stream === undefined) return openTransport;
-  const remote: Remote = localPrincipal
-    ? { kind: "principal", id: localPrincipal.id, secret: localPrincipal.verifier }
-    : UNPROVEN;
-  const front = { stream, address: FRONT_ADDRESS, remote };
-  return (options, services) =>
-    new StreamTransport(openTransport(options, services), front, services.handler);
 }
 
 function openHealth(

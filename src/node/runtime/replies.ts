@@ -8,7 +8,7 @@ import { OWN_LINK } from "./access/link-rights.ts";
 import type { Meter } from "./health/load.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
-import type { FrontCall } from "./requests/front-calls.ts";
+import type { FrontCall } from "./requests/front-port.ts";
 
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {
@@ -20,7 +20,7 @@ export interface Origin {
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
-  /** Set if the front has asked. It sees each refusal first. */
+  /** Set if the front has asked. It takes the answer. */
   readonly call?: FrontCall | undefined;
   /** Set once a read has the state that it needs, and only waits for this node's time. */
   isAnswerable?: boolean;
@@ -103,21 +103,12 @@ export class Replies {
   }
 
   /** False when the link is full, or gone. */
-  #transmit({ link, meter, onReplied, call }: Origin, reply: Reply): boolean {
-    let told = reply;
-    if (call !== undefined && reply.body.kind === "failure") {
-      const last = call.onRefusal(reply.body.failure);
-      if (last === undefined) {
-        onReplied?.(reply, 0);
-        return true;
-      }
-      told = { ...reply, body: { kind: "failure", failure: last } };
-    }
-    const payload = encodeReply(told);
+  #transmit(origin: Origin, reply: Reply): boolean {
+    if (origin.call !== undefined) return origin.call.answer(reply, (bytes) => onSent(origin, reply, bytes));
+    const payload = encodeReply(reply);
     const priority = reply.body.kind === "chunk" ? "background" : "prompt";
-    const isSent = this.#context.transport.sendMessage(link, payload, undefined, priority);
-    meter?.addBytes(payload.length);
-    onReplied?.(reply, payload.length);
+    const isSent = this.#context.transport.sendMessage(origin.link, payload, undefined, priority);
+    onSent(origin, reply, payload.length);
     return isSent;
   }
 
@@ -128,4 +119,9 @@ export class Replies {
     measures.answered(timed.kind, timed.sinceMs);
     if (body.kind === "failure") counters.add(`request_failed_${body.failure.code}`);
   }
+}
+
+function onSent({ meter, onReplied }: Origin, reply: Reply, bytes: number): void {
+  meter?.addBytes(bytes);
+  onReplied?.(reply, bytes);
 }

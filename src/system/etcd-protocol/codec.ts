@@ -25,6 +25,8 @@ export const DEPTH_MAX = 64;
 const NO_BYTES = new Uint8Array(0);
 /** gRPC puts a flag for compression and a 32-bit length before each message. */
 export const PREFIX_BYTES = 5;
+/** To copy so much costs less than a write of its own. */
+const COPIED_BYTES_MAX = 16 * 1024;
 const EMPTY_PREFIX = new Uint8Array(PREFIX_BYTES);
 
 /** The value of a field that was not sent; undefined for a message and for a field of a oneof. */
@@ -210,15 +212,19 @@ function writeMessage(writer: protobuf.Writer, name: MessageName, message: Field
   return writer;
 }
 
-/** The message with gRPC's prefix. Its `encoded` fields are not copied. */
+/** The message with gRPC's prefix. Long `encoded` fields are not copied. */
 export function encodeParts<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Parts {
-  const bytes = writeMessage(new GatheringWriter().raw(EMPTY_PREFIX), name, message as Fields).finish();
-  const parts = [bytes, ...((message as Encoded).encoded ?? [])];
+  const { encoded = [] } = message as Encoded;
+  const writer = writeMessage(new GatheringWriter().raw(EMPTY_PREFIX), name, message as Fields);
+  const isCopied = lengthOf(encoded) <= COPIED_BYTES_MAX;
+  if (isCopied) for (const part of encoded) writer.raw(part);
+  const bytes = writer.finish();
+  const parts = isCopied ? [bytes] : [bytes, ...encoded];
   Buffer.from(bytes.buffer, bytes.byteOffset, PREFIX_BYTES).writeUInt32BE(lengthOf(parts) - PREFIX_BYTES, 1);
   return parts;
 }
 
-/** The same in one piece. Only a message with `encoded` fields is copied for that. */
+/** The same in one piece. Only a message with long `encoded` fields is copied for that. */
 export function encodeFrame<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Buffer {
   const parts = encodeParts(name, message);
   const [first = NO_BYTES] = parts;

@@ -30,15 +30,10 @@ function withinLimit(start: Uint8Array, end: Uint8Array | undefined): KeyInterva
   return { start: cut(start, 0), end: end && cut(end, 1) };
 }
 
-/** The interval as options of the client library. */
-export function boundsOf({ start, end }: KeyInterval): { start: Uint8Array; end?: Uint8Array } {
-  return end === undefined ? { start } : { start, end };
-}
-
 export function isBelow(key: Uint8Array, end: Uint8Array | undefined): boolean {
   return end === undefined || compareBytes(key, end) < 0;
 }
 
-export function overlap(left: KeyInterval, right: KeyInterval): boolean {
-  return isBelow(left.start, right.end) && isBelow(right.start, left.end);
+export function overlap(left: KeyInterval | undefined, right: KeyInterval): boolean {
+  return left !== undefined && isBelow(left.start, right.end) && isBelow(right.start, left.end);
 }

@@ -28,13 +28,16 @@ t.test("not applied is certain only when no attempt is in doubt, or when the log
 
 t.test("a read changes nothing, whatever became of it", async (t) => {
   t.equal(verdict(call(false, true), failure("timeout", "unknown", "x")).outcome, "not_applied");
-  t.equal(timeUp(call(false, true), "").outcome, "not_applied");
+  t.equal(timeUp(call(false, true), "", false).outcome, "not_applied");
 });
 
 t.test("a time-out reports the last refusal if the outcome is certain", async (t) => {
   const refused = call(true, false);
   refused.lastFailure = failure("no_leader", "not_applied", "nobody leads");
-  t.match(timeUp(refused, ""), { code: "no_leader", outcome: "not_applied", retryable: true });
-  t.match(timeUp(call(true, true), ""), { code: "timeout", outcome: "unknown" });
-  t.match(timeUp(call(true, false), ": asked nobody"), { code: "unavailable", message: /asked nobody/ });
+  t.match(timeUp(refused, "", false), { code: "no_leader", outcome: "not_applied", retryable: true });
+  t.match(timeUp(call(true, true), "", false), { code: "timeout", outcome: "unknown" });
+  t.match(timeUp(call(true, false), ": asked nobody", false), {
+    code: "unavailable",
+    message: /asked nobody/,
+  });
 });

@@ -2,8 +2,6 @@ import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import type { Watch } from "../../../src/client/watches/watch.ts";
 import { present } from "../../../src/core/base/assert.ts";
-import { serializableTxn } from "../../../src/front/etcd/services/serializable-txn.ts";
-import { bytes, callOf, sent } from "../../front/etcd/services/simulated-door.ts";
 import { virtualCluster } from "./virtual-cluster.ts";
 
 const KEYS = 100;
@@ -162,13 +160,4 @@ t.test("a read that runs out of time says that it has waited for the delete", as
   t.match(failed, {
     failure: { code: "behind", message: /still removing the keys of a large range delete/ },
   });
-});
-
-t.test("a serializable transaction of the door counts none of the keys", async (t) => {
-  const { client, ended } = await deleting();
-  const requestRange = { key: bytes("a/"), rangeEnd: bytes("a0"), serializable: true, countOnly: true };
-  const { responses } = await ended(
-    serializableTxn(sent("TxnRequest", { success: [{ requestRange }] }), callOf(client)),
-  );
-  t.equal(responses?.[0]?.responseRange?.count, 0);
 });

@@ -12,8 +12,8 @@ import { principalIdField } from "./principal-fields.ts";
 const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
 
 export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
-  const { next, skip, wallMs = null, continuesAt = null, isPart = null } = body;
-  return { next, skip, wallMs, continuesAt, isPart, events: body.events.map(eventBody), ...head };
+  const { next, skip, wallMs = null } = body;
+  return { next, skip, wallMs, events: body.events.map(eventBody), ...head };
 }
 
 export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
@@ -25,8 +25,6 @@ export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
     next,
     skip,
     ...(body.wallMs !== 0 && { wallMs: wallMsField(body.wallMs) }),
-    ...(body.continuesAt !== 0 && { continuesAt: positiveField(body.continuesAt, "revision") }),
-    ...(body.isPart && { isPart: true }),
   };
 }
 

@@ -1,10 +1,10 @@
 import { pause } from "../../../client/calls/pause.ts";
-import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
 import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
-import type { Address, Timers } from "../../../core/base/seams.ts";
+import type { Timers } from "../../../core/base/seams.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { matchesPassword } from "../../../system/io/passwords.ts";
@@ -22,7 +22,8 @@ import {
   CONFIRM_MS,
   isGood,
 } from "../../gateway/access/authenticator.ts";
-import type { Door } from "../services/service.ts";
+import type { NodePort } from "../../port/node-port.ts";
+import { type Door, OWN } from "../services/service.ts";
 import type { LocalNode } from "./local-node.ts";
 import { loginOf, loginToken } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
@@ -40,8 +41,6 @@ export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
 };
 
 export interface CallersOptions {
-  /** The node's UDP address. */
-  readonly address: Address;
   /** Whether the cluster is encrypted. */
   readonly hasKeys: boolean;
   /** As the settings `etcd.client_cert`, `etcd.trust_authority` and `etcd.open_member_list`. */
@@ -52,8 +51,8 @@ export interface CallersOptions {
 
 export interface DoorCaller {
   readonly principal: Principal;
-  /** Limited to the principal's rights. */
-  readonly client: Client;
+  /** Its rights in the store. Undefined: all. */
+  readonly rights: Rights | undefined;
 }
 
 /**
@@ -62,12 +61,12 @@ export interface DoorCaller {
  */
 export class Callers {
   /** The caller of a method that needs no principal. It has no rights. */
-  readonly stranger: DoorCaller;
+  readonly stranger: DoorCaller = { principal: ANONYMOUS, rights: rightsOf("") };
   /** The caller of the other methods while the door asks for no login. It has all rights. */
-  readonly anyone: DoorCaller;
+  readonly anyone: DoorCaller = { principal: ANONYMOUS, rights: undefined };
   readonly isEncrypted: boolean;
   readonly #options: CallersOptions;
-  readonly #client: Client;
+  readonly #port: NodePort;
   readonly #node: LocalNode;
   readonly #timers: Timers;
   readonly #authenticator: Authenticator;
@@ -76,12 +75,10 @@ export class Callers {
   /** The callers that were authenticated under `#view`, by their token or else by their connection. */
   readonly #known = new Map<string | Peer, DoorCaller>();
   #view: NodeView | undefined;
-  /** By the principal's stored record, so that a client goes when its principal does. */
-  readonly #clients = new WeakMap<object, Client>();
   readonly #trusted = new WeakMap<Peer, DoorCaller>();
 
-  constructor({ client, clock, timers }: Door, node: LocalNode, options: CallersOptions) {
-    this.#client = client;
+  constructor({ port, clock, timers }: Door, node: LocalNode, options: CallersOptions) {
+    this.#port = port;
     this.#node = node;
     this.#timers = timers;
     this.#options = options;
@@ -92,8 +89,6 @@ export class Callers {
     });
     this.#passwords = new PasswordChecks(clock, matchesPassword);
     this.isEncrypted = options.hasKeys;
-    this.stranger = { principal: ANONYMOUS, client: client.limitedTo(rightsOf("")) };
-    this.anyone = { principal: ANONYMOUS, client };
   }
 
   get needsPrincipal(): boolean {
@@ -136,7 +131,7 @@ export class Callers {
     const known = this.#trusted.get(peer);
     if (known !== undefined) return known;
     const rights = trustedRights(authorOf(subject));
-    const caller = { principal: { ...ANONYMOUS, rights }, client: this.#client.onBehalfOf({ rights }) };
+    const caller = { principal: { ...ANONYMOUS, rights }, rights };
     this.#trusted.set(peer, caller);
     return caller;
   }
@@ -214,7 +209,8 @@ export class Callers {
       if (token !== undefined) throw etcdError("invalidAuthToken");
       throw new EtcdError("PermissionDenied", `kvd: ${verdict.message}`);
     }
-    const caller = { principal: verdict.principal, client: this.#clientOf(verdict.principal) };
+    const { principal } = verdict;
+    const caller = { principal, rights: principal.rights ?? this.stranger.rights };
     if (this.#view !== this.#node.view) this.#known.clear();
     this.#view = this.#node.view;
     this.#known.set(token ?? peer, caller);
@@ -247,8 +243,8 @@ export class Callers {
 
   /** Brings the table up to date, or joins the attempt that is under way. */
   #confirm(): Promise<void> {
-    this.#confirming ??= this.#client
-      .principals({ endpoint: this.#options.address, timeoutMs: CONFIRM_MS })
+    this.#confirming ??= this.#port
+      .read({ kind: "principals", consistency: LINEARIZABLE }, { ...OWN, timeoutMs: CONFIRM_MS })
       .then(async () => void (await this.#node.lookAgain()))
       .finally(() => {
         this.#confirming = undefined;
@@ -266,13 +262,5 @@ export class Callers {
       .catch(() => undefined);
     if (verdict === undefined) throw etcdError("noLeader");
     return verdict;
-  }
-
-  #clientOf({ id, rights }: Principal): Client {
-    const stored = this.#node.principals().get(id);
-    if (rights === undefined || stored === undefined) return this.stranger.client;
-    const client = this.#clients.get(stored) ?? this.#client.onBehalfOf({ rights });
-    this.#clients.set(stored, client);
-    return client;
   }
 }

@@ -1,4 +1,6 @@
+import type { Client } from "../../../client/client.ts";
 import type { Intake } from "../../../core/admission/intake.ts";
+import { assert } from "../../../core/base/assert.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
@@ -8,9 +10,10 @@ import type {
   RangeRequest,
   TxnRequest,
 } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { NodePort } from "../../port/node-port.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
-import { isSerializable } from "../services/serializable-txn.ts";
 import type { DoorCall, Services } from "../services/service.ts";
+import { isSerializable } from "../services/txn.ts";
 import type { Callers } from "./callers.ts";
 import type { HttpExchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
@@ -43,6 +46,8 @@ export interface CallsOptions {
   readonly callers: Callers;
   readonly node: LocalNode;
   readonly firstRevision: FirstRevision;
+  readonly port: NodePort;
+  readonly client: Client;
   readonly clock: Clock;
   readonly intake: Intake;
   /** Gets each error that is a bug. */
@@ -61,14 +66,7 @@ export class Calls {
 
   constructor(options: CallsOptions) {
     this.#options = options;
-    const { clock, node, intake } = options;
-    this.#context = {
-      clock,
-      node,
-      counts: this.counts,
-      intake,
-      heldBytes: 0,
-    };
+    this.#context = { ...options, counts: this.counts, heldBytes: 0 };
   }
 
   get count(): number {
@@ -90,6 +88,7 @@ export class Calls {
       this.#open.delete(call);
       this.#strangers.delete(call);
       call.onClose();
+      assert(this.#open.size > 0 || this.#context.heldBytes === 0, "only open calls hold memory");
     });
     void this.#run(call);
   }

@@ -1,13 +1,15 @@
 import type { Server } from "node:http";
+import type { Client } from "../../../client/client.ts";
 import type { Intake } from "../../../core/admission/intake.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { TlsPair } from "../../../system/certificates/trust.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { exposition, type Metric } from "../../gateway/monitoring/exposition.ts";
 import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
 import { kvService } from "../services/kv-service.ts";
-import type { Door, Service } from "../services/service.ts";
+import { type Door, OWN, type Service } from "../services/service.ts";
 import { Callers, type CallersOptions } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
@@ -36,6 +38,9 @@ export interface DoorOptions extends Required<CallersOptions>, ConnectionLimit {
   readonly tls: TlsPair | undefined;
   /** The door gets this method from outside, because it knows nothing of the storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
+  /** The node's UDP address, and a client with every right, for the service Maintenance. */
+  readonly address: Address;
+  readonly client: Client;
   readonly node: LocalNode;
   readonly intake: Intake;
   readonly processMetrics: () => Promise<readonly Metric[]>;
@@ -46,7 +51,6 @@ export interface DoorOptions extends Required<CallersOptions>, ConnectionLimit {
 /** The etcd door of one node. This class assembles the parts, and starts and stops them. */
 export class DoorServer {
   readonly #door: Door;
-  readonly #address: Address;
   readonly #node: LocalNode;
   readonly #firstRevision: FirstRevision;
   readonly #callers: Callers;
@@ -59,9 +63,9 @@ export class DoorServer {
   #ticking: Timer | undefined;
 
   constructor(door: Door, options: DoorOptions) {
-    const { clock, client } = door;
+    const { clock, port } = door;
     const { node, intake, connectionsMax, onSurplus } = options;
-    const firstRevision = new FirstRevision(client, node);
+    const firstRevision = new FirstRevision(port, node);
     const callers = new Callers(door, node, options);
     const services = openServices(door, node, callers, {
       KV: kvService(options.txnOperationsMax),
@@ -70,15 +74,7 @@ export class DoorServer {
         Snapshot: options.snapshot,
       },
     });
-    const calls = new Calls({
-      services,
-      callers,
-      node,
-      firstRevision,
-      clock,
-      intake,
-      onFault: options.onFault,
-    });
+    const calls = new Calls({ ...options, services, callers, firstRevision, clock, port });
     this.#reports = {
       version: options.version,
       healthProblem: (check) => this.#healthProblem(check),
@@ -94,7 +90,6 @@ export class DoorServer {
       onSurplus,
     });
     this.#door = door;
-    this.#address = options.address;
     this.#node = node;
     this.#firstRevision = firstRevision;
     this.#callers = callers;
@@ -171,14 +166,14 @@ export class DoorServer {
     );
   }
 
-  #measuredStatus(): Promise<NodeStatus> {
-    return this.#door.client.status(this.#address, { timeoutMs: SILENT_MS });
+  async #measuredStatus(): Promise<NodeStatus> {
+    return (await this.#door.port.read({ kind: "status" }, { ...OWN, timeoutMs: SILENT_MS })).status;
   }
 
   async #healthProblem(check: HealthCheck): Promise<string | undefined> {
-    const { client } = this.#door;
+    const [{ port }, options] = [this.#door, { ...OWN, timeoutMs: PROBE_MS }];
     try {
-      await client.ping(this.#address, { timeoutMs: PROBE_MS });
+      await port.read({ kind: "ping" }, options);
       const { view } = this.#node;
       if (check === "space" && view?.isFull) return "ALARM NOSPACE";
       if (check === "data_corruption" && view && isQuarantined(view.status))
@@ -186,7 +181,7 @@ export class DoorServer {
       if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
       if (check !== "linearizable_read") return undefined;
       if (this.#node.isLeaderless) return "RAFT NO LEADER";
-      await client.principals({ endpoint: this.#address, timeoutMs: PROBE_MS });
+      await port.read({ kind: "principals", consistency: LINEARIZABLE }, options);
       if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();
       return undefined;
     } catch {

@@ -1,15 +1,16 @@
-import type { Client } from "../../../client/client.ts";
+import type { NodePort } from "../../port/node-port.ts";
+import { OWN } from "../services/service.ts";
 import { REQUEST_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
 /** etcd never shows revision 0, and Kubernetes refuses it. So the door spends one revision on an empty store. */
 export class FirstRevision {
-  readonly #client: Client;
+  readonly #port: NodePort;
   readonly #node: LocalNode;
   #spending: Promise<void> | undefined;
 
-  constructor(client: Client, node: LocalNode) {
-    this.#client = client;
+  constructor(port: NodePort, node: LocalNode) {
+    this.#port = port;
     this.#node = node;
   }
 
@@ -29,7 +30,7 @@ export class FirstRevision {
   async #spend(): Promise<void> {
     await this.#node.look();
     if (this.isSpent) return;
-    await this.#client.advanceRevision(1, { timeoutMs: REQUEST_MS });
+    await this.#port.execute({ kind: "advance-revision", to: 1 }, { ...OWN, timeoutMs: REQUEST_MS });
     await this.#node.lookAgain();
   }
 }

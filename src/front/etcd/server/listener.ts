@@ -69,7 +69,7 @@ export class Listener {
   #dropped = 0;
   #isAccepting = true;
 
-  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "client">, options: ListenerOptions) {
+  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "port">, options: ListenerOptions) {
     this.#options = options;
     this.#timers = timers;
     this.#intake = options.intake;

@@ -3,6 +3,7 @@ import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
+import { readable } from "../services/floor.ts";
 import { hashKeys } from "../services/hash.ts";
 import type { DoorCall, Service } from "../services/service.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
@@ -73,14 +74,17 @@ export function maintenanceService(
       if (status.role !== "leader") throw etcdError("notLeader");
       const target = members.find(({ id }) => BigInt(id) === targetID);
       if (target === undefined || target.isLearner) throw etcdError("badTransferee");
-      const leader = await call.auditedClient.operator.handOver(target.name, call.options);
+      const leader = await call.operator.handOver(target.name, { timeoutMs: call.options.timeoutMs });
       if (leader !== target.name)
         throw new EtcdError("Aborted", `kvd: ${target.name} did not take over, and ${leader} leads now`);
       return { header: call.header(status.revision) };
     },
     Defragment: async (_request, call) => {
       if (hasLeader((await node.look()).status)) await discardHidden(call);
-      const { status } = await call.client.operator.shrink(address, { ...call.options, signal: call.signal });
+      const { status } = await call.operator.shrink(address, {
+        timeoutMs: call.options.timeoutMs,
+        signal: call.signal,
+      });
       const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
       if (isDamaged)
         throw new EtcdError("DataLoss", "kvd: a file of this member is damaged; run kvadm check");
@@ -98,8 +102,9 @@ export function maintenanceService(
 
 /** kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. */
 async function discardHidden(call: DoorCall): Promise<void> {
-  const { floor, compacted } = await call.client.floor(call.options);
-  if (floor > Math.max(1, compacted)) await call.auditedClient.operator.compact(floor, call.options);
+  const { floor, compacted } = await readable(call);
+  if (floor > Math.max(1, compacted))
+    await call.port.execute({ kind: "compact", revision: floor }, call.options);
 }
 
 function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {

@@ -1,13 +1,16 @@
 import { once, setMaxListeners } from "node:events";
 import type { Client } from "../../../client/client.ts";
-import type { ReadLevel, Requester } from "../../../client/options.ts";
+import type { Requester } from "../../../client/options.ts";
 import type { Intake, WorkKind } from "../../../core/admission/intake.ts";
 import type { Upload } from "../../../core/admission/uploads.ts";
+import { assert } from "../../../core/base/assert.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock } from "../../../core/base/seams.ts";
+import { STALE } from "../../../core/wire/request-messages.ts";
 import { type Fields, lengthOf, type Parts } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError, type GrpcCode, invalid } from "../../../system/etcd-protocol/errors.ts";
 import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { NodePort } from "../../port/node-port.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { DoorCall } from "../services/service.ts";
 import type { DoorCaller } from "./callers.ts";
@@ -26,6 +29,9 @@ import type { LocalNode } from "./local-node.ts";
 
 /** What the calls of one door share. */
 export interface CallContext {
+  readonly port: NodePort;
+  /** Has every right. Only the service Maintenance uses the library. */
+  readonly client: Client;
   readonly clock: Clock;
   readonly node: LocalNode;
   readonly counts: CallCounts;
@@ -33,9 +39,6 @@ export interface CallContext {
   /** The sum over all calls. */
   heldBytes: number;
 }
-
-/** The last view that each connection has used, and the client that it is a view of. */
-const VIEWS = new WeakMap<HttpExchange["peer"], { readonly of: Client; readonly view: Client }>();
 
 /** A caller's clock starts before the door's. So one that leaves this shortly before the deadline has run out of time. */
 const DEADLINE_LEAD_MS = 100;
@@ -81,17 +84,12 @@ export class OpenCall implements DoorCall, Requester {
     return this.exchange.peer.remoteAddress;
   }
 
-  get client(): Client {
-    return this.caller.client;
+  get port(): NodePort {
+    return this.#context.port;
   }
 
-  get auditedClient(): Client {
-    const { client, exchange } = this;
-    const known = VIEWS.get(exchange.peer);
-    if (known?.of === client) return known.view;
-    const view = client.onBehalfOf({ source: exchange.peer.remoteAddress });
-    VIEWS.set(exchange.peer, { of: client, view });
-    return view;
+  get operator(): DoorCall["operator"] {
+    return this.#context.client.onBehalfOf(this.options).operator;
   }
 
   get isOver(): boolean {
@@ -135,14 +133,15 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   #optionsWithin(limitMs: number): DoorCall["options"] {
-    if (this.deadlineMs === undefined) return { timeoutMs: limitMs, requester: this };
-    const leftMs = Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
-    return { timeoutMs: Math.max(1, Math.min(limitMs, leftMs)), requester: this };
+    const leftMs =
+      this.deadlineMs === undefined ? limitMs : Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
+    const timeoutMs = Math.max(1, Math.min(limitMs, leftMs));
+    return { timeoutMs, requester: this, rights: this.caller.rights, source: this.source };
   }
 
   /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */
-  get serializable(): ReadLevel {
-    return this.#context.node.hasLeader ? "sequential" : "stale";
+  get serializable(): DoorCall["serializable"] {
+    return this.#context.node.hasLeader ? this.port.sequential : STALE;
   }
 
   header(revision: number): ResponseHeader {
@@ -249,6 +248,7 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   #stop(code: GrpcCode): void {
+    assert(!this.#isOver, "a call ends once");
     this.#counts.onEnd(code, this.#context.clock.nowMs() - this.#startMs);
     this.#holdRequest(0);
     this.#isOver = true;
@@ -335,6 +335,7 @@ export class OpenCall implements DoorCall, Requester {
   #holdResponse(bytes: number): void {
     this.#context.heldBytes += bytes - this.#responseBytes;
     this.#responseBytes = bytes;
+    assert(this.#context.heldBytes >= bytes, "the door counts the memory of each call once");
   }
 }
 

@@ -17,7 +17,7 @@ export function openServices(
 ): Services {
   return {
     ...configured,
-    Lease: leaseService(door),
+    Lease: leaseService(),
     Watch: watchService(door),
     Lock: lockService(door),
     Election: electionService(door),

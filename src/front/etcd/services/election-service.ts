@@ -1,11 +1,10 @@
-import type { TxnDo } from "../../../client/arguments/txn.ts";
 import { throughOutages } from "../../../client/calls/outages.ts";
-import type { TxnReply } from "../../../client/replies.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
+import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
+import { decode } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
-import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
 import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated.ts";
-import { Queue } from "./queue.ts";
+import { ifCreatedAt, Queue } from "./queue.ts";
 import type { Door, DoorCall, Service } from "./service.ts";
 
 /** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
@@ -20,42 +19,36 @@ export function electionService(door: Door): Service<"Election"> {
     },
 
     async Proclaim({ leader, value }, call) {
-      const { succeeded, revision } = await asLeader(leader, call, (key) => ({
-        put: key,
-        value,
-        keepTtl: true,
-      }));
+      const lifetime = { kind: "kept", newTtlMs: 0 } as const;
+      const put = (key: Uint8Array): TxnStep => ({ kind: "put", key, value, previous: false, lifetime });
+      const { succeeded, revision } = await asLeader(leader, call, put);
       if (!succeeded) throw new EtcdError("Unknown", "election: not leader");
       return { header: call.header(revision) };
     },
 
     async Resign({ leader }, call) {
-      const { revision } = await asLeader(leader, call, (key) => ({ delete: key }));
+      const { revision } = await asLeader(leader, call, (key) => ({ kind: "delete", key, previous: false }));
       return { header: call.header(revision) };
     },
 
     async Leader({ name }, call) {
-      const { item, revision } = await new Queue(name, door, call).first();
-      if (item === undefined) throw new EtcdError("Unknown", "election: no leader");
-      return { header: call.header(revision), kv: keyValueOf(item.key, item.record) };
+      const { kv, revision } = await new Queue(name, door, call).first();
+      if (kv === undefined) throw new EtcdError("Unknown", "election: no leader");
+      return { header: call.header(revision), kv };
     },
 
     async *Observe({ name }, call) {
       const queue = new Queue(name, door, call);
       while (!call.signal.aborted) {
-        const { item, revision } = await throughOutages(() => queue.first(), door.timers, call.signal);
-        if (item !== undefined)
-          yield { header: call.header(revision), kv: keyValueOf(item.key, item.record) };
+        const { kv, revision } = await throughOutages(() => queue.first(), door.timers, call.signal);
+        if (kv !== undefined) yield { header: call.header(revision), kv };
         // In an empty queue, the first key that arrives leads.
-        let leader = item?.key;
-        for await (const change of queue.changes(
-          leader ? { key: leader } : { prefix: queue.prefix },
-          revision,
-        )) {
+        let leader = kv?.key;
+        for await (const change of queue.changes(leader, revision)) {
           leader ??= change.key;
           if (!equalBytes(change.key, leader)) continue;
-          if (change.kind === "delete") break;
-          yield { header: call.header(change.revision), kv: keyValueOf(change.key, change.record) };
+          if (!change.isPut) break;
+          yield { header: call.header(change.revision), kv: decode("Event", change.event).kv };
         }
       }
     },
@@ -63,17 +56,13 @@ export function electionService(door: Door): Service<"Election"> {
 }
 
 /** Runs the step if the leader's key still exists. */
-function asLeader(
-  leader: LeaderKey | undefined,
-  call: DoorCall,
-  step: (key: Uint8Array) => TxnDo,
-): Promise<TxnReply> {
+function asLeader(leader: LeaderKey | undefined, call: DoorCall, step: (key: Uint8Array) => TxnStep) {
   if (leader === undefined) throw new EtcdError("Unknown", '"leader" field must be provided');
   const { key, rev } = leader;
   if (key.length === 0) throw etcdError("emptyKey");
-  const isHeld = [
-    { key, exists: true },
-    { key, createRevision: rev },
-  ];
-  return call.client.txn({ if: isHeld, do: [step(key)] }, call.options);
+  // An absent key would match revision 0, and none matches the largest.
+  return call.port.execute(
+    ifCreatedAt(key, rev > 0 && Number.isSafeInteger(rev) ? rev : Number.MAX_SAFE_INTEGER, step(key)),
+    call.options,
+  );
 }

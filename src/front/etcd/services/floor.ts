@@ -1,5 +1,6 @@
-import type { ReadLevel } from "../../../client/options.ts";
-import { type EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
+import type { PageQueries } from "../../../core/wire/port-codec.ts";
+import { type Consistency, LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { DoorCall } from "./service.ts";
 
 /** The revisions that a caller of the door may read, both included. */
@@ -10,13 +11,13 @@ export interface Readable {
 }
 
 /** Asks the store each time, because a Compact may have come through another door. */
-export async function readable(call: DoorCall, consistency: ReadLevel = "linearizable"): Promise<Readable> {
-  const { floor, compacted, revision } = await call.client.floor({ ...call.options, consistency });
-  return { oldest: Math.max(floor, compacted), revision };
+export async function readable(call: DoorCall, consistency: Consistency = LINEARIZABLE, pages?: PageQueries) {
+  const answer = await call.port.read({ kind: "floor", consistency }, call.options, pages);
+  return { ...answer, oldest: Math.max(answer.floor, answer.compacted) };
 }
 
-/** Why a read at `wanted` is refused. A number below 1 means the current revision. */
-export function revisionError(wanted: number, { oldest, revision }: Readable): EtcdError | undefined {
-  if (wanted > revision) return etcdError("futureRevision");
-  return wanted > 0 && wanted < oldest ? etcdError("compacted") : undefined;
+/** Throws unless a caller may read at `wanted`. A number below 1 means the current revision. */
+export function checkRevision(wanted: number, { oldest, revision }: Readable): void {
+  if (wanted > revision) throw etcdError("futureRevision");
+  if (wanted > 0 && wanted < oldest) throw etcdError("compacted");
 }

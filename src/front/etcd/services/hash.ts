@@ -1,11 +1,10 @@
 import { createHash } from "node:crypto";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { encode } from "../../../system/etcd-protocol/codec.ts";
-import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
+import { LINEARIZABLE, STALE } from "../../../core/wire/request-messages.ts";
 import type { HashKVResponse } from "../../../system/etcd-protocol/messages.generated.ts";
-import { readable, revisionError } from "./floor.ts";
+import { checkRevision, readable } from "./floor.ts";
 import type { DoorCall } from "./service.ts";
-import { View } from "./view.ts";
+import { ALL, View } from "./view.ts";
 
 /**
  * Hashes this member's copy of all keys at a revision, or below 1 at the current one. etcd also hashes the history, in the
@@ -13,17 +12,14 @@ import { View } from "./view.ts";
  */
 export async function hashKeys(wanted: number, call: DoorCall): Promise<HashKVResponse> {
   // A follower may not know of the last write yet, and would seem to differ. Without a leader it cannot find out.
-  const revisions = await readable(call, call.serializable === "stale" ? "stale" : "linearizable");
-  const refusal = revisionError(wanted, revisions);
-  if (refusal !== undefined) throw refusal;
+  const revisions = await readable(call, call.serializable.level === "stale" ? STALE : LINEARIZABLE);
+  checkRevision(wanted, revisions);
   const revision = wanted > 0 ? wanted : revisions.revision;
-  const view = new View(call, [{ start: EMPTY_BYTES, end: undefined, revision }], "stale");
+  const view = new View(call, [{ start: EMPTY_BYTES, end: undefined, revision }]);
   const hash = createHash("sha256");
-  for await (const items of view.pages(Number.POSITIVE_INFINITY, false)) {
+  for await (const { kvs } of view.pages({ limit: ALL, keysOnly: false })) {
     call.signal.throwIfAborted();
-    const kvs = items.map(({ key, record }) => keyValueOf(key, record));
-    // Without the frame's prefix, the bytes do not depend on where a page ends.
-    hash.update(encode("RangeResponse", { kvs }));
+    hash.update(kvs);
   }
   return {
     header: call.header(revisions.revision),

@@ -1,6 +1,9 @@
-import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
-import { etcdError, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
-import { boundsOf, intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
+import { hasCode } from "../../../core/base/errors.ts";
+import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../../core/base/limits.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import { etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
 import type {
   CompactionRequest,
   CompactionResponse,
@@ -11,14 +14,14 @@ import type {
   RequestOp,
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
+import { findLease } from "./lease-service.ts";
 import { ListCounts } from "./list-counts.ts";
 import { checkAccess, checkPermitted } from "./permissions.ts";
-import { range } from "./range.ts";
-import { rangeParts } from "./range-stream.ts";
+import { range, rangeParts } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
-import { isSerializable, serializableTxn } from "./serializable-txn.ts";
-import type { DoorCall, Service } from "./service.ts";
+import { type DoorCall, OWN, type Service } from "./service.ts";
 import { txn } from "./txn.ts";
+import { putStep } from "./txn-request.ts";
 
 /** etcd's service KV. It refuses a transaction with more operations than this. */
 export function kvService(txnOperationsMax: number): Service<"KV"> {
@@ -39,7 +42,7 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
     async Txn(request, call) {
       checkTxn(request, txnOperationsMax);
       checkPermitted(request, call.rights);
-      return await (isSerializable(request) ? serializableTxn : txn)(request, call);
+      return await txn(request, call);
     },
     Compact: compact,
   };
@@ -47,25 +50,16 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
 
 async function put(request: PutRequest, call: DoorCall): Promise<Sparse<PutResponse>> {
   checkPut(request);
-  const { key, value, lease } = request;
-  const leaseId = lease === 0n ? undefined : leaseIdsOf(lease).leaseId;
-  if (request.prevKv || request.ignoreValue || request.ignoreLease) return putInTxn(request, leaseId, call);
-  const options = leaseId === undefined ? call.options : { ...call.options, leaseId };
-  return { header: call.header((await call.client.put(key, value, options)).revision) };
-}
-
-async function putInTxn(
-  request: PutRequest,
-  leaseId: number | undefined,
-  call: DoorCall,
-): Promise<Sparse<PutResponse>> {
+  const step = putStep(request);
+  if (step.kind === "put" && !request.prevKv)
+    return { header: call.header((await call.port.execute(step, call.options)).revision) };
   try {
     const { header, responsePut } = await alone({ requestPut: request }, call);
     return { ...responsePut, header };
   } catch (error) {
     // Outside a transaction, etcd looks for the lease before it looks for the key.
-    if (leaseId === undefined || !isEtcdError(error, "keyNotFound")) throw error;
-    throw (await call.client.lease(leaseId, call.options)).lease ? error : etcdError("leaseNotFound");
+    if (request.lease === 0n || !isEtcdError(error, "keyNotFound")) throw error;
+    throw (await findLease(request.lease, call)).lease ? error : etcdError("leaseNotFound");
   }
 }
 
@@ -80,14 +74,53 @@ async function deleteRange(
     return { ...responseDeleteRange, header };
   }
   if (isOneKey(request)) {
-    const { revision, deleted } = await call.client.delete(request.key, call.options);
+    const { revision, deleted } = await call.port.execute(
+      { kind: "delete", key: request.key, previous: false },
+      call.options,
+    );
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
-  const { revision, count } = await call.auditedClient.deleteRange({
-    ...call.rangeDeleteOptions,
-    ...boundsOf(interval),
+  const { revision, count } = await clear(interval, call).catch((error: unknown) => {
+    // A cluster refuses that operation until all of its members run 0.5.0.
+    if (!hasCode(error, "bad_request") || isEtcdError(toEtcdError(error), "timeout")) throw error;
+    return deleteInSteps(interval, call);
   });
   return { header: call.header(revision), deleted: count };
+}
+
+/** Waits until the last key is gone, which spares the caller's next read a long wait. */
+async function clear(interval: KeyInterval, call: DoorCall) {
+  const operation = {
+    kind: "clear-range",
+    ...interval,
+    limit: 0,
+    stepKeys: TXN_KEYS_MAX,
+    scope: undefined,
+  } as const;
+  const result = await call.port.execute(operation, call.rangeDeleteOptions);
+  const { lastKey: key } = result;
+  // The delete has succeeded even if this read fails, so the answer must still come in time.
+  const options = { ...OWN, timeoutMs: Math.ceil(0.8 * call.rangeDeleteOptions.timeoutMs) };
+  if (key)
+    await call.port.read({ kind: "get", key, consistency: LINEARIZABLE }, options).catch(() => undefined);
+  return result;
+}
+
+async function deleteInSteps(interval: KeyInterval, call: DoorCall) {
+  const operation = {
+    kind: "delete-range",
+    ...interval,
+    extent: { kind: "up-to", keys: SLOT_KEYS_MAX },
+  } as const;
+  for (let count = 0; ; ) {
+    // The node drops the requests of a caller that has gone, which would leave the range half deleted.
+    const options = { ...call.rangeDeleteOptions, ...(count > 0 && { requester: undefined }) };
+    const step = await call.port.execute(operation, options).catch((error: unknown) => {
+      throw count > 0 ? etcdError("timeout") : error;
+    });
+    count += step.count;
+    if (!step.more) return { revision: step.revision, count };
+  }
 }
 
 /** Runs one operation as a transaction. */
@@ -102,7 +135,10 @@ async function alone(operation: RequestOp, call: DoorCall) {
 async function compact({ revision: wanted }: CompactionRequest, call: DoorCall): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");
-  const { revision, previousFloor } = await call.auditedClient.raiseFloor(wanted, call.options);
+  const { revision, previousFloor } = await call.port.execute(
+    { kind: "raise-floor", revision: wanted },
+    call.options,
+  );
   if (wanted > revision) throw etcdError("futureRevision");
   if (previousFloor > 0 && wanted <= previousFloor) throw etcdError("compacted");
   return { header: call.header(revision) };

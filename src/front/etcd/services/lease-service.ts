@@ -1,10 +1,10 @@
 import { Readable } from "node:stream";
-import type { Client } from "../../../client/client.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
-import { leaseOwner } from "../../../core/kv/access/rights.ts";
+import { leaseOwner, mayRead } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type {
@@ -21,7 +21,7 @@ import type {
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable } from "./floor.ts";
-import type { Door, DoorCall, Service } from "./service.ts";
+import type { DoorCall, Service } from "./service.ts";
 
 /** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
 const TTL_SECONDS_MIN = 2;
@@ -31,7 +31,7 @@ const REQUESTS_AT_ONCE = 64;
 /** The memory of one lease in a list. */
 const LISTED_BYTES = 64;
 
-export function leaseService({ client }: Pick<Door, "client">): Service<"Lease"> {
+export function leaseService(): Service<"Lease"> {
   // As in etcd, the ids of one door ascend, so a list has its leases in the order of their grants.
   let lastId = randomLeaseId();
   return {
@@ -40,7 +40,7 @@ export function leaseService({ client }: Pick<Door, "client">): Service<"Lease">
     LeaseKeepAlive: (requests, call) =>
       Readable.from(requests).map((request) => renew(request, call), { concurrency: REQUESTS_AT_ONCE }),
     LeaseTimeToLive: timeToLive,
-    LeaseLeases: (_, call) => list(call, client),
+    LeaseLeases: (_, call) => list(call),
   };
 }
 
@@ -53,7 +53,10 @@ async function grant(
   const ttlMs = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN) * 1000, TTL_MS_MAX);
   const ID = request.ID || BigInt(nextId());
   try {
-    const { revision } = await call.client.grantLease({ ...call.options, ttlMs, ...leaseIdsOf(ID) });
+    const { revision } = await call.port.execute(
+      { kind: "lease-grant", ttlMs, ...leaseIdsOf(ID) },
+      call.options,
+    );
     return { header: call.header(revision), ID, TTL: ttlMs / 1000 };
   } catch (error) {
     if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call, nextId);
@@ -64,7 +67,8 @@ async function grant(
 async function revoke({ ID }: LeaseRevokeRequest, call: DoorCall): Promise<LeaseRevokeResponse> {
   const { leaseId } = leaseIdsOf(ID);
   if (leaseId === 0) throw etcdError("leaseNotFound");
-  return { header: call.header((await call.client.revokeLease(leaseId, call.options)).revision) };
+  const { revision } = await call.port.execute({ kind: "lease-revoke", leaseId }, call.options);
+  return { header: call.header(revision) };
 }
 
 /** A time to live of 0 says that there is no such lease. */
@@ -72,7 +76,10 @@ async function renew({ ID }: LeaseKeepAliveRequest, call: DoorCall): Promise<Lea
   const { leaseId } = leaseIdsOf(ID);
   try {
     if (leaseId !== 0) {
-      const { revision, ttlMs } = await call.client.keepLeaseAlive(leaseId, call.options);
+      const { revision, ttlMs } = await call.port.execute(
+        { kind: "lease-keep-alive", leaseId },
+        call.options,
+      );
       return { header: call.header(revision), ID, TTL: secondsOf(ttlMs) };
     }
   } catch (error) {
@@ -86,12 +93,31 @@ async function timeToLive(
   { ID, keys }: LeaseTimeToLiveRequest,
   call: DoorCall,
 ): Promise<Sparse<LeaseTimeToLiveResponse>> {
-  const { lease, revision } = await call.client.lease(leaseIdsOf(ID).leaseId, call.options);
+  const { lease, revision } = await findLease(ID, call);
   const header = call.header(revision);
   if (lease === undefined) return { header, ID, TTL: -1 };
   if (keys) demandReadable(lease, call);
   const TTL = Math.floor(lease.timeLeftMs / 1000);
   return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
+}
+
+/** The lease with those of its keys that the caller may read. In a plain cluster the node knows no caller's rights. */
+export async function findLease(id: bigint, { port, options }: DoorCall) {
+  const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
+  const question = {
+    kind: "leases",
+    from,
+    limit: 1,
+    keysMax: LEASES_PAGE_MAX,
+    consistency: LINEARIZABLE,
+  } as const;
+  const { leases, revision } = await port.read(question, options);
+  const owner = rights && leaseOwner(rights, false);
+  const found = leases.find((one) => one.id === from && (owner === undefined || one.owner === owner));
+  return {
+    lease: found && { ...found, keys: found.keys.filter((key) => !rights || mayRead(rights, key)) },
+    revision,
+  };
 }
 
 /** The store leaves out the keys that a caller may not read. etcd refuses its users instead. */
@@ -100,16 +126,28 @@ function demandReadable({ keys, keyCount }: LeaseItem, { rights }: DoorCall): vo
     throw etcdError("permissionDenied");
 }
 
-/** As in etcd, a user gets the list only if it may read the keys of every lease. `ofDoor` has every right. */
-async function list(call: DoorCall, ofDoor: Client): Promise<LeaseLeasesResponse> {
-  const isLimited = call.rights?.role === "none" && leaseOwner(call.rights, true) !== undefined;
+/** As in etcd, a user gets the list only if it may read the keys of every lease. */
+async function list(call: DoorCall): Promise<LeaseLeasesResponse> {
+  const { rights } = call.options;
+  const isLimited = rights !== undefined && leaseOwner(rights, true) !== undefined;
+  if (isLimited && rights.role !== "none") throw etcdError("permissionDenied");
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
-    const { lease } = keyCount === 0 ? {} : await call.client.lease(id, call.options);
+    const { lease } = keyCount === 0 ? {} : await findLease(BigInt(id), call);
     if (lease !== undefined) demandReadable(lease, call);
   };
   const leases: LeaseStatus[] = [];
   for (let from = 0; ; ) {
-    const page = await (isLimited ? ofDoor : call.client).leases({ ...call.options, from });
+    const question = {
+      kind: "leases",
+      from,
+      limit: LEASES_PAGE_MAX,
+      keysMax: 0,
+      consistency: LINEARIZABLE,
+    } as const;
+    const page = await call.port.read(
+      question,
+      isLimited ? { ...call.options, rights: undefined } : call.options,
+    );
     if (isLimited) await Readable.from(page.leases).forEach(check, { concurrency: REQUESTS_AT_ONCE });
     call.hold(page.leases.length * LISTED_BYTES);
     leases.push(

@@ -1,4 +1,5 @@
 import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
+import { equalRights, type Rights } from "../../../core/kv/access/rights.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 
@@ -10,6 +11,12 @@ export interface Remainder extends KeyInterval {
   readonly revision: number;
 }
 
+/** What the store must count for a page, and how the number of keys that are left follows from that. */
+export interface Counting {
+  readonly counted: KeyInterval;
+  readonly total: (count: number) => number;
+}
+
 /**
  * Each page of a list reports how many keys are left. The past never changes, so this follows from the count for an
  * earlier page, and a list is counted once instead of once for each page.
@@ -18,28 +25,23 @@ export class ListCounts {
   /** By revision and end, least recently used first. */
   readonly #known = new Map<
     string,
-    { readonly start: Uint8Array; readonly count: number; readonly reader: object }
+    { readonly start: Uint8Array; readonly count: number; readonly rights: Rights | undefined }
   >();
 
-  /**
-   * What the store must count for a page, and how the number of keys in `rest` follows from that. `reader` stands for the
-   * caller's rights: another caller may not be allowed to count the keys before its page.
-   */
-  plan(
-    rest: Remainder,
-    reader: object,
-  ): { readonly counted: KeyInterval; readonly total: (count: number) => number } {
+  /** A caller with other rights may not be allowed to count the keys before its page. */
+  plan(rest: Remainder, rights: Rights | undefined): Counting {
     const known = this.#known.get(nameOf(rest));
-    if (known?.reader !== reader || compareBytes(rest.start, known.start) < 0)
+    const isSame = known?.rights && rights ? equalRights(known.rights, rights) : known?.rights === rights;
+    if (known === undefined || !isSame || compareBytes(rest.start, known.start) < 0)
       return { counted: rest, total: (count) => count };
     // A client with several endpoints has read the pages in between from other doors.
     return { counted: { start: known.start, end: rest.start }, total: (count) => known.count - count };
   }
 
-  remember(rest: Remainder, reader: object, count: number): void {
+  remember(rest: Remainder, rights: Rights | undefined, count: number): void {
     const name = nameOf(rest);
     this.#known.delete(name);
-    this.#known.set(name, { start: copyBytes(rest.start), count, reader });
+    this.#known.set(name, { start: copyBytes(rest.start), count, rights });
     const [oldest = name] = this.#known.keys();
     if (this.#known.size > LISTS_MAX) this.#known.delete(oldest);
   }

@@ -11,7 +11,8 @@ export function lockService(door: Door): Service<"Lock"> {
 
     async Unlock({ key }, call) {
       if (key.length === 0) throw etcdError("emptyKey");
-      return { header: call.header((await call.client.delete(key, call.options)).revision) };
+      const { revision } = await call.port.execute({ kind: "delete", key, previous: false }, call.options);
+      return { header: call.header(revision) };
     },
   };
 }

@@ -1,23 +1,28 @@
-import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import { throughOutages } from "../../../client/calls/outages.ts";
-import type { WatchOptions } from "../../../client/options.ts";
-import type { KeyChange } from "../../../client/replies.ts";
-import { concatBytes, equalBytes, keyAfter } from "../../../core/base/bytes.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes, keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
+import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../../core/kv/command.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
-import type { RangeItem } from "../../../core/wire/reply-messages.ts";
+import type { EtcdChange } from "../../../core/wire/clients/etcd-page.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
-import type { Door, DoorCall } from "./service.ts";
+import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
+import { type Door, type DoorCall, OWN } from "./service.ts";
+import { ALL, recordsOf, View } from "./view.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
 const DEFAULT_TTL_MS = 60_000;
 
 /** A contender's place in a queue. */
-export interface ContenderKey {
-  readonly key: Uint8Array;
-  readonly createRevision: number;
-  readonly lease: bigint;
+type ContenderKey = Pick<KeyValue, "key" | "createRevision" | "lease">;
+
+/** Runs the step if the key was created at this revision, or for 0 if it is absent. */
+export function ifCreatedAt(key: Uint8Array, number: number, step: TxnStep): OperationOf<"txn"> {
+  const compares = [{ key, target: "create-revision", relation: "=", number } as const];
+  return { kind: "txn", compares, steps: [step], otherwise: [] };
 }
 
 /**
@@ -25,12 +30,13 @@ export interface ContenderKey {
  * the lease's id in hexadecimal, and the oldest key wins. kvd's own locks have another layout.
  */
 export class Queue {
-  readonly prefix: Uint8Array;
+  readonly #keys: KeyInterval;
   readonly #door: Door;
   readonly #call: DoorCall;
 
   constructor(name: Uint8Array, door: Door, call: DoorCall) {
-    this.prefix = concatBytes([name, bytesOf("/")]);
+    const start = concatBytes([name, Buffer.from("/")]);
+    this.#keys = { start, end: prefixEnd(start) };
     this.#door = door;
     this.#call = call;
   }
@@ -46,51 +52,56 @@ export class Queue {
     } catch (error) {
       const { key, createRevision } = place;
       // If this fails too, the key goes with its lease.
-      await this.#call.client
-        .txn({ if: [{ key, createRevision }], do: [{ delete: key }] })
+      const leaving = ifCreatedAt(key, createRevision, { kind: "delete", key, previous: false });
+      await this.#call.port
+        .execute(leaving, { ...OWN, rights: this.#call.options.rights })
         .catch(() => undefined);
       throw error;
     }
   }
 
   /** The oldest key with its value, and the revision at which it was read. */
-  async first(): Promise<{ readonly item: RangeItem | undefined; readonly revision: number }> {
-    let oldest: RangeItem | undefined;
-    const revision = await this.#visit((item) => {
-      if (oldest === undefined || item.record.createRevision < oldest.record.createRevision) oldest = item;
+  async first(): Promise<{ readonly kv: KeyValue | undefined; readonly revision: number }> {
+    let oldest: KeyValue | undefined;
+    const revision = await this.#visit((kv) => {
+      if (oldest === undefined || kv.createRevision < oldest.createRevision) oldest = kv;
     });
-    if (oldest === undefined) return { item: undefined, revision };
-    const { record } = await this.#call.client.get(oldest.key, { ...this.#call.options, revision });
-    return { item: record && { ...oldest, record }, revision };
+    return { kv: oldest && (await this.#get(oldest.key, revision)), revision };
   }
 
-  /** The changes of these keys after a revision. They end with the call, or when the history no longer has them. */
-  async *changes(
-    keys: Pick<WatchOptions, "key" | "prefix">,
-    after: number,
-  ): AsyncGenerator<KeyChange, void, undefined> {
-    const { client, signal } = this.#call;
+  /** The changes of a key, or else of all, after a revision. They end with the call, or when the history no longer has them. */
+  async *changes(key: Uint8Array | undefined, after: number): AsyncGenerator<EtcdChange, void, undefined> {
+    const { port, options, signal } = this.#call;
+    const keys = { ...(key ? { start: key, end: keyAfter(key) } : this.#keys), previous: false, waits: true };
     try {
-      for await (const event of client.watch({ ...keys, from: after + 1, signal }))
-        if (event.kind !== "progress") yield event;
+      for (let [from, skip] = [after + 1, 0]; !signal.aborted; ) {
+        const poll = () => port.follow({ ...keys, from, skip }, { ...OWN, rights: options.rights, signal });
+        const page = await throughOutages(poll, this.#door.timers, signal);
+        yield* page.changes;
+        [from, skip] = [page.next, page.skip];
+      }
     } catch (error) {
-      if (!hasCode(error, "compacted")) throw error;
+      if (!hasCode(error, "compacted") && !signal.aborted) throw error;
     }
   }
 
   async #join(named: bigint, value: Uint8Array | undefined): Promise<ContenderKey> {
-    const { client, options } = this.#call;
+    const { port, options } = this.#call;
     const lease = named || BigInt(randomLeaseId());
     const { leaseId } = leaseIdsOf(lease);
-    if (named === 0n) await client.grantLease({ ...options, ttlMs: DEFAULT_TTL_MS, leaseId });
-    const key = concatBytes([this.prefix, bytesOf(lease.toString(16))]);
+    if (named === 0n) await port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId }, options);
+    const key = concatBytes([this.#keys.start, Buffer.from(lease.toString(16))]);
     for (;;) {
-      const { record } = await client.get(key, this.#call.options);
+      const record = await this.#get(key);
       const createRevision = record?.createRevision ?? 0;
       if (record !== undefined && (value === undefined || equalBytes(value, record.value)))
         return { key, createRevision, lease };
-      const put = { if: [{ key, createRevision }], do: [{ put: key, value: value ?? "", leaseId }] };
-      const { succeeded, revision } = await client.txn(put, this.#call.options);
+      const lifetime = { kind: "lease", leaseId } as const;
+      const put = { kind: "put", key, value: value ?? EMPTY_BYTES, previous: false, lifetime } as const;
+      const { succeeded, revision } = await port.execute(
+        ifCreatedAt(key, createRevision, put),
+        this.#call.options,
+      );
       if (succeeded) return { key, createRevision: createRevision || revision, lease };
     }
   }
@@ -102,7 +113,7 @@ export class Queue {
       const look = () => this.#predecessorOf(place);
       const { before, revision } = await throughOutages(look, this.#door.timers, signal);
       if (before === undefined) return revision;
-      for await (const { kind } of this.changes({ key: before.key }, revision)) if (kind === "delete") break;
+      for await (const { isPut } of this.changes(before.key, revision)) if (!isPut) break;
     }
     throw new EtcdError("Canceled", "context canceled");
   }
@@ -110,13 +121,13 @@ export class Queue {
   /** Each contender waits only for the one before it, so a release wakes one. Throws if the place is gone. */
   async #predecessorOf(
     place: ContenderKey,
-  ): Promise<{ readonly before: RangeItem | undefined; readonly revision: number }> {
-    let before: RangeItem | undefined;
+  ): Promise<{ readonly before: KeyValue | undefined; readonly revision: number }> {
+    let before: KeyValue | undefined;
     let isQueued = false;
     const revision = await this.#visit((item) => {
-      const { createRevision } = item.record;
+      const { createRevision } = item;
       isQueued ||= createRevision === place.createRevision && equalBytes(item.key, place.key);
-      if (createRevision < place.createRevision && createRevision > (before?.record.createRevision ?? 0))
+      if (createRevision < place.createRevision && createRevision > (before?.createRevision ?? 0))
         before = item;
     });
     if (!isQueued) throw new EtcdError("Unknown", "mutex: session is expired");
@@ -124,22 +135,19 @@ export class Queue {
   }
 
   /** Visits every key of the queue, without its value. Returns the revision at which all of them were read. */
-  async #visit(visit: (item: RangeItem) => void): Promise<number> {
-    const { client, options } = this.#call;
-    const { items, more, revision } = await client.range({ ...options, prefix: this.prefix, keysOnly: true });
-    for (const item of items) visit(item);
-    const last = items.at(-1);
-    if (!more || last === undefined) return revision;
-    // "0" follows "/".
-    const end = concatBytes([this.prefix.subarray(0, -1), bytesOf("0")]);
-    for await (const item of client.scan({
-      ...options,
-      start: keyAfter(last.key),
-      end,
+  async #visit(visit: (item: KeyValue) => void): Promise<number> {
+    const { view, revision } = await View.open(this.#call, {
+      ...this.#keys,
+      revision: 0,
+      limit: ALL,
       keysOnly: true,
-      revision,
-    }))
-      visit(item);
+    });
+    for await (const kvs of view.records(true)) kvs.forEach(visit);
     return revision;
+  }
+
+  async #get(key: Uint8Array, revision?: number): Promise<KeyValue | undefined> {
+    const question = { kind: "get", key, consistency: LINEARIZABLE, ...(revision && { revision }) } as const;
+    return recordsOf(await this.#call.port.read(question, this.#call.options))[0];
   }
 }

@@ -1,98 +1,86 @@
-import { present } from "../../../core/base/assert.ts";
 import { keyAfter } from "../../../core/base/bytes.ts";
-import { RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
-import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import type { Encoded } from "../../../system/etcd-protocol/codec.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
-import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
-import type { RangeRequest, RangeResponse } from "../../../system/etcd-protocol/messages.generated.ts";
-import { readable, revisionError } from "./floor.ts";
-import type { ListCounts, Remainder } from "./list-counts.ts";
-import { holdPage, isFiltered, isInKeyOrder, select } from "./selection.ts";
+import type { RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
+import { checkRevision, readable } from "./floor.ts";
+import type { ListCounts } from "./list-counts.ts";
+import { countOf, isFiltered, isInKeyOrder, readingOf, type Selection, select } from "./selection.ts";
 import type { DoorCall } from "./service.ts";
 import { View } from "./view.ts";
 
-/** Answers a Range. The header has the store's revision, also when an earlier one is read. */
-export function range(
-  request: RangeRequest,
-  call: DoorCall,
-  lists: ListCounts,
-): Promise<RangeResponse & Encoded> {
-  const { revision, keysOnly, countOnly } = request;
-  const isGet = isOneKey(request) && revision <= 0 && !keysOnly && !countOnly && !isFiltered(request);
-  if (isGet) return get(request, call);
-  const interval = intervalOf(request);
-  // The store cannot be asked for a revision beyond 2^53.
-  const isList =
-    interval !== undefined && isInKeyOrder(request) && !countOnly && Number.isSafeInteger(revision);
-  return isList ? list(request, interval, call, lists) : read(request, interval, call);
-}
+/** The size of a part of a stream. Many clients take messages of 4 MiB at most. */
+const PART_BYTES = 2 ** 20;
+/** What a key takes in a message besides its name and value. */
+const FIELDS_BYTES_MAX = 64;
 
-async function get(request: RangeRequest, call: DoorCall): Promise<RangeResponse> {
-  const { key, serializable } = request;
-  const options = serializable ? { ...call.options, consistency: call.serializable } : call.options;
-  const { record, revision } = await call.client.get(key, options);
-  call.hold(record?.value.length ?? 0);
-  const kvs = record === undefined ? [] : [keyValueOf(key, record)];
-  return { header: call.header(revision), kvs, more: false, count: kvs.length };
-}
-
-/** The first keys of an interval and the number of all. That takes one request, unless the keys exceed a page of the store. */
-async function list(
-  request: RangeRequest,
-  interval: KeyInterval,
-  call: DoorCall,
-  lists: ListCounts,
-): Promise<RangeResponse & Encoded> {
-  const { revision, keysOnly } = request;
-  const consistency = request.serializable ? call.serializable : "linearizable";
-  const wanted = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-  const { counted, total } = lists.plan({ ...interval, revision }, call.client);
-  const options = { ...call.options, consistency };
-  const query = {
-    ...interval,
-    limit: Math.min(wanted, RANGE_PAGE_KEYS_MAX),
-    keysOnly,
-    forEtcd: true,
-  } as const;
-  const first = await call.client.listPage(
-    { ...query, ...(revision > 0 && { revision }), alsoCounts: counted },
-    options,
-  );
-  const refusal = revisionError(revision, first);
-  if (refusal !== undefined) throw refusal;
-  const encoded: Uint8Array[] = [];
-  let [keys, bytes] = [0, 0];
-  let remainder: Remainder;
-  for (let page = first; ; ) {
-    const { kvs, count, lastKey } = present(page.etcdPage, "a node encodes the pages of its own front");
-    bytes = holdPage(call, bytes, kvs.length);
-    keys += count;
-    if (count > 0) encoded.push(kvs);
-    remainder = { start: keyAfter(lastKey), end: interval.end, revision: first.readAt };
-    if (!page.more || keys >= wanted) break;
-    const limit = Math.min(wanted - keys, RANGE_PAGE_KEYS_MAX);
-    page = await call.client.listPage({ ...query, ...remainder, limit }, options);
+/** Answers a Range with one call, unless its keys exceed a page. The header has the store's revision. */
+export async function range(request: RangeRequest, call: DoorCall, lists: ListCounts): Promise<Selection> {
+  const { key, keysOnly, countOnly, serializable } = request;
+  if (isOneKey(request) && request.revision <= 0 && !keysOnly && !countOnly && !isFiltered(request)) {
+    const consistency = serializable ? call.serializable : LINEARIZABLE;
+    const { kvs, count, revision } = await call.port.read({ kind: "get", key, consistency }, call.options);
+    call.hold(kvs.length);
+    return { header: call.header(revision), encoded: [kvs], count };
   }
-  const count = first.more ? total(first.count) : keys;
-  const more = count > keys;
-  if (more) lists.remember(remainder, call.client, count - keys);
-  return { header: call.header(revision > 0 ? first.revision : first.readAt), kvs: [], encoded, more, count };
+  const { view, readAt, revision } = await open(request, call, lists);
+  const selection = await select(request, view, call);
+  if (selection.more && isInKeyOrder(request) && view.lastKey !== undefined) {
+    const rest = { start: keyAfter(view.lastKey), end: intervalOf(request)?.end, revision: readAt };
+    lists.remember(rest, call.options.rights, (selection.count ?? 0) - view.seen);
+  }
+  return { ...selection, header: call.header(revision) };
 }
 
-async function read(
+/**
+ * The reply to a Range in parts, which are all read at one revision. Only the last has the header, `more` and `count`.
+ * Unless they are sorted, the door holds two pages of the store at most, whatever the size of the range.
+ */
+export async function* rangeParts(
   request: RangeRequest,
-  interval: KeyInterval | undefined,
   call: DoorCall,
-): Promise<RangeResponse> {
-  const consistency = request.serializable ? call.serializable : "linearizable";
-  const isPast = request.revision > 0;
-  const revisions = isPast || interval === undefined ? await readable(call, consistency) : undefined;
-  const refusal = revisions && revisionError(request.revision, revisions);
-  if (refusal !== undefined) throw refusal;
-  if (interval === undefined)
-    return { header: call.header(revisions?.revision ?? 0), kvs: [], more: false, count: 0 };
-  const view = new View(call, [isPast ? { ...interval, revision: request.revision } : interval], consistency);
-  const { kvs, more, count } = await select(request, view, call);
-  return { header: call.header(revisions?.revision ?? view.revision), kvs, more, count };
+  lists: ListCounts,
+): AsyncGenerator<Selection> {
+  const { sortOrder, sortTarget } = request;
+  if (sortOrder === "DESCEND" || (sortOrder === "ASCEND" && sortTarget !== "KEY"))
+    throw unsupported("custom sort orders");
+  if (isFiltered(request)) throw unsupported("revision filters");
+  // etcd accepts a target without an order, and sorts by it.
+  if (!isInKeyOrder(request) || request.countOnly) return yield* partsOf(await range(request, call, lists));
+  const { view, revision } = await open(request, call, lists, PART_BYTES);
+  let encoded: Uint8Array[] = [];
+  for await (const { kvs } of view.pages({ ...readingOf(request), bytesMax: PART_BYTES })) {
+    if (encoded.length > 0) yield { encoded };
+    encoded = [kvs];
+  }
+  yield { header: call.header(revision), encoded, ...(await countOf(request, view)) };
+}
+
+async function open(request: RangeRequest, call: DoorCall, lists: ListCounts, bytesMax?: number) {
+  const { revision } = request;
+  const consistency = request.serializable ? call.serializable : LINEARIZABLE;
+  const interval = intervalOf(request);
+  const reading = { ...readingOf(request), ...(bytesMax && { bytesMax }) };
+  // The store cannot be asked for a revision beyond 2^53.
+  if (interval !== undefined && revision <= Number.MAX_SAFE_INTEGER)
+    return View.open(call, { ...interval, revision, ...reading }, consistency, lists);
+  const revisions = await readable(call, consistency);
+  checkRevision(revision, revisions);
+  return { view: new View(call, []), readAt: revisions.revision, revision: revisions.revision };
+}
+
+function* partsOf({ kvs = [], ...last }: Selection): Generator<Selection> {
+  let [start, bytes] = [0, 0];
+  for (const [index, { key, value }] of kvs.entries()) {
+    if (bytes >= PART_BYTES) {
+      yield { kvs: kvs.slice(start, index) };
+      [start, bytes] = [index, 0];
+    }
+    bytes += (key?.length ?? 0) + (value?.length ?? 0) + FIELDS_BYTES_MAX;
+  }
+  yield { ...last, kvs: kvs.slice(start) };
+}
+
+function unsupported(what: string): EtcdError {
+  return new EtcdError("Unimplemented", `RangeStream does not support ${what}`);
 }

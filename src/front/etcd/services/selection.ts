@@ -1,13 +1,14 @@
 import { compareBytes, EMPTY_BYTES, ownedBytes } from "../../../core/base/bytes.ts";
+import type { Encoded } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
-import { keyValueOf } from "../../../system/etcd-protocol/key-value.ts";
 import type {
   KeyValue,
   RangeRequest,
   RangeResponse,
 } from "../../../system/etcd-protocol/messages.generated.ts";
+import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import type { DoorCall } from "./service.ts";
-import type { View } from "./view.ts";
+import { ALL, type Reading, type View } from "./view.ts";
 
 const MIB = 2 ** 20;
 /** What the reply to one range may hold: half of the memory that all replies share. */
@@ -17,7 +18,7 @@ const SORTED_BYTES_MAX = 64 * MIB;
 /** The memory of a key in a reply, besides its name and value. */
 const KEY_OVERHEAD_BYTES = 256;
 
-type Keys = Pick<View, "pages" | "count">;
+type Keys = Pick<View, "pages" | "records" | "count" | "seen">;
 type Order = (left: KeyValue, right: KeyValue) => number;
 
 const ASCENDING: Record<RangeRequest["sortTarget"], Order> = {
@@ -28,8 +29,15 @@ const ASCENDING: Record<RangeRequest["sortTarget"], Order> = {
   VALUE: (left, right) => compareBytes(left.value, right.value),
 };
 
-/** A reply to a range, without its header. */
-export type Selection = Omit<RangeResponse, "header">;
+/** A reply to a range. Unless its keys are sorted or filtered, they are `encoded`. */
+export type Selection = Sparse<RangeResponse> & Encoded;
+
+/** How much of its view a range has to read. */
+export function readingOf(request: RangeRequest): Reading {
+  if (request.countOnly) return { limit: 1, keysOnly: true };
+  if (isInKeyOrder(request)) return { limit: limitOf(request), keysOnly: request.keysOnly };
+  return { limit: ALL, keysOnly: request.keysOnly && request.sortTarget !== "VALUE" };
+}
 
 /** Filters, sorts and cuts the keys of `view`. `count` ignores the filters and the limit, as in etcd. */
 export async function select(
@@ -37,16 +45,20 @@ export async function select(
   view: Keys,
   call: Pick<DoorCall, "hold">,
 ): Promise<Selection> {
-  if (request.countOnly) return { kvs: [], more: false, count: await view.count() };
-  const limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-  // One key beyond the limit shows whether there are more.
-  const wanted = limit + 1;
-  const { kvs, seen } = isInKeyOrder(request)
-    ? await firstKeys(view, { wanted, keysOnly: request.keysOnly }, call)
-    : await bestKeys(view, { wanted, request }, call);
-  const more = kvs.length > limit;
-  if (more) kvs.pop();
-  return { kvs, more, count: seen ?? (await view.count()) };
+  if (request.countOnly) return { count: await view.count() };
+  if (!isInKeyOrder(request)) return bestKeys(request, view, call);
+  const encoded = await heldPages(view, readingOf(request), call);
+  return { encoded, ...(await countOf(request, view)) };
+}
+
+/** Call when the view has given the keys of a range in their order. */
+export async function countOf(request: RangeRequest, view: Keys): Promise<{ more: boolean; count: number }> {
+  const count = view.seen < limitOf(request) ? view.seen : await view.count();
+  return { more: count > view.seen, count };
+}
+
+function limitOf({ limit }: RangeRequest): number {
+  return limit > 0 ? limit : ALL;
 }
 
 /** Whether the reply is the start of the range as the store has it: neither sorted nor filtered. */
@@ -59,61 +71,47 @@ export function isFiltered(request: RangeRequest): boolean {
   return minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
 }
 
-interface Found {
-  readonly kvs: KeyValue[];
-  /** The number of keys in the range; undefined if the reading stopped early. */
-  readonly seen: number | undefined;
-}
-
-/** The first `wanted` keys of the view. */
-export async function firstKeys(
+/** The `kvs` of each page, which count against the door's memory. */
+export async function heldPages(
   view: Keys,
-  { wanted, keysOnly }: { readonly wanted: number; readonly keysOnly: boolean },
+  reading: Reading,
   call: Pick<DoorCall, "hold">,
-): Promise<Found> {
-  const kvs: KeyValue[] = [];
+): Promise<Uint8Array[]> {
+  const pages: Uint8Array[] = [];
   let bytes = 0;
-  for await (const items of view.pages(wanted, keysOnly)) {
-    const page = items.map(({ key, record }) => keyValueOf(key, record));
-    bytes = holdPage(call, bytes, bytesOf(page));
-    kvs.push(...page);
+  for await (const { kvs } of view.pages(reading)) {
+    bytes += kvs.length;
+    if (bytes > RANGE_BYTES_MAX) throw tooLarge("a range", RANGE_BYTES_MAX);
+    call.hold(kvs.length);
+    pages.push(kvs);
   }
-  return { kvs, seen: kvs.length < wanted ? kvs.length : undefined };
+  return pages;
 }
 
-/** Accounts for another page of a reply that has `bytes` so far, and returns the sum. */
-export function holdPage(call: Pick<DoorCall, "hold">, bytes: number, pageBytes: number): number {
-  if (bytes + pageBytes > RANGE_BYTES_MAX) throw tooLarge("a range", RANGE_BYTES_MAX);
-  call.hold(pageBytes);
-  return bytes + pageBytes;
-}
-
-/** Keeps only the best `wanted` keys after each page, so a small limit needs little memory in a range of any size. */
-async function bestKeys(
-  view: Keys,
-  { wanted, request }: { readonly wanted: number; readonly request: RangeRequest },
-  call: Pick<DoorCall, "hold">,
-): Promise<Found> {
+/** Keeps only the best keys after each page, so a small limit needs little memory in a range of any size. */
+async function bestKeys(request: RangeRequest, view: Keys, call: Pick<DoorCall, "hold">): Promise<Selection> {
+  // One key beyond the limit shows whether there are more.
+  const wanted = limitOf(request) + 1;
   const order = orderOf(request);
   const kvs: KeyValue[] = [];
-  let [seen, bytes, heldBytes] = [0, 0, 0];
-  const keysOnly = request.keysOnly && request.sortTarget !== "VALUE";
-  for await (const items of view.pages(Number.POSITIVE_INFINITY, keysOnly)) {
-    seen += items.length;
+  let [bytes, heldBytes, isCut] = [0, 0, false];
+  for await (const records of view.records(readingOf(request).keysOnly)) {
     // A key that stays must not keep its whole page alive.
-    const page = items
-      .filter(({ record }) => passes(record, request))
-      .map(({ key, record }) => keyValueOf(ownedBytes(key), { ...record, value: ownedBytes(record.value) }));
+    const page = records
+      .filter((kv) => passes(kv, request))
+      .map((kv) => ({ ...kv, key: ownedBytes(kv.key), value: ownedBytes(kv.value) }));
     kvs.push(...page);
     bytes += bytesOf(page);
     if (kvs.length > wanted) bytes -= bytesOf(sorted(kvs, order).splice(wanted));
     if (bytes > SORTED_BYTES_MAX) throw tooLarge("a sorted or filtered range", SORTED_BYTES_MAX);
     call.hold(Math.max(0, bytes - heldBytes));
     heldBytes = Math.max(heldBytes, bytes);
-    if (order === undefined && kvs.length === wanted) return { kvs, seen: undefined };
+    isCut = order === undefined && kvs.length === wanted;
+    if (isCut) break;
   }
-  sorted(kvs, order);
-  return { kvs: request.keysOnly ? kvs.map((kv) => ({ ...kv, value: EMPTY_BYTES })) : kvs, seen };
+  const more = sorted(kvs, order).splice(wanted - 1).length > 0;
+  const shown = request.keysOnly ? kvs.map((kv) => ({ ...kv, value: EMPTY_BYTES })) : kvs;
+  return { kvs: shown, more, count: isCut ? await view.count() : view.seen };
 }
 
 /** Sorts in place. The sort is stable, so keys that tie stay in ascending order. */
@@ -128,7 +126,7 @@ function orderOf({ sortOrder, sortTarget }: RangeRequest): Order | undefined {
   return sortTarget === "KEY" ? undefined : ascending;
 }
 
-function passes(record: Pick<KeyValue, "modRevision" | "createRevision">, request: RangeRequest): boolean {
+function passes(record: KeyValue, request: RangeRequest): boolean {
   const isWithin = (revision: number, min: number, max: number): boolean =>
     revision >= min && (max === 0 || revision <= max);
   return (

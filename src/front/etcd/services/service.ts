@@ -1,17 +1,21 @@
-import type { Client } from "../../../client/client.ts";
-import type { ReadLevel, RequestOptions } from "../../../client/options.ts";
+import type { Operator } from "../../../client/operator.ts";
+import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
+import type { Consistency } from "../../../core/wire/request-messages.ts";
 import type { ResponseHeader, Signatures } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
+import type { NodePort, PortOptions } from "../../port/node-port.ts";
 
 /** What all calls of one door share. The door makes each service once, from this. */
 export interface Door {
-  /** Has every right. It is for the door's own questions, never for a caller's keys. */
-  readonly client: Client;
+  readonly port: NodePort;
   readonly clock: Clock;
   readonly timers: Timers;
 }
+
+/** For the door's own questions. They have every right, so never use them for a caller's keys. */
+export const OWN: PortOptions = { timeoutMs: DEFAULT_TIMEOUT_MS, rights: undefined };
 
 /** One call of a method, over gRPC or JSON. */
 export interface DoorCall {
@@ -19,21 +23,20 @@ export interface DoorCall {
   readonly rights: Rights | undefined;
   /** The caller's IP address. */
   readonly source: string;
-  /** Limited to the caller's rights. All calls of a principal share it, so never close it. */
-  readonly client: Client;
-  /** Like `client`, and tells the node the caller's address. It is for the requests that the audit trail may keep. */
-  readonly auditedClient: Client;
+  readonly port: NodePort;
+  /** For the service Maintenance, with the caller's rights. */
+  readonly operator: Operator;
   /**
    * Aborts when the call ends for any reason: the caller left, its deadline passed, or it lost its rights. It is made at
    * the first use, which is costly, so a method that only waits for the store passes `options` instead.
    */
   readonly signal: AbortSignal;
-  /** For the next request to the store: the time until the deadline, or the door's own limit if that is less. */
-  readonly options: RequestOptions & { readonly timeoutMs: number };
+  /** For the next request to the store: the caller's rights, and the time until the deadline, or the door's own limit if that is less. */
+  readonly options: PortOptions;
   /** The same for a request that deletes a range. It may take far longer, but not beyond the deadline. */
-  readonly rangeDeleteOptions: DoorCall["options"];
-  /** The level of a read that etcd answers from the member's own state. It needs no leader. */
-  readonly serializable: ReadLevel;
+  readonly rangeDeleteOptions: PortOptions;
+  /** The consistency of a read that etcd answers from the member's own state. It needs no leader. */
+  readonly serializable: Consistency;
   header(revision: number): ResponseHeader;
   /**
    * Counts bytes of a response that is being built against the memory that all calls share, until that response is sent

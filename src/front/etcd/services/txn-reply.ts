@@ -1,10 +1,12 @@
-import type { TxnAnswer } from "../../../client/replies.ts";
 import { assert, present } from "../../../core/base/assert.ts";
 import { compareBytes } from "../../../core/base/bytes.ts";
+import type { StepAnswer } from "../../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import { hasChanged, revisionBefore } from "../../../core/kv/operations/txn/txn-steps.ts";
+import { asPrevKvs } from "../../../core/wire/clients/etcd-page.ts";
+import type { Page } from "../../../core/wire/port-codec.ts";
 import { intervalOf, isBelow, overlap } from "../../../system/etcd-protocol/intervals.ts";
 import type {
-  KeyValue,
   RequestOp,
   ResponseOp,
   TxnRequest,
@@ -12,20 +14,25 @@ import type {
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { writeOf } from "./request-checks.ts";
-import { firstKeys, select } from "./selection.ts";
+import { heldPages, select } from "./selection.ts";
 import type { DoorCall } from "./service.ts";
-import { type Part, View } from "./view.ts";
+import { ALL, type Part, View } from "./view.ts";
 
 /** What the store says about a transaction, or about a nested one. */
 export interface TxnResult {
   readonly succeeded: boolean;
-  readonly answers: readonly TxnAnswer[];
+  readonly answers: readonly StepAnswer[];
 }
 
+/** The pages that have come with the node's answer, by the compare or operation that has asked for them. */
+export type FirstPages = ReadonlyMap<object | undefined, Page>;
+
+type Outcome = TxnResult & { readonly revision: number; readonly first: FirstPages };
+
 /** An operation that ran. */
-export interface Step {
+interface Step {
   readonly operation: RequestOp;
-  readonly answer: TxnAnswer;
+  readonly answer: StepAnswer;
 }
 
 function branchOf(request: TxnRequest, { succeeded, answers }: TxnResult): Step[] {
@@ -35,7 +42,7 @@ function branchOf(request: TxnRequest, { succeeded, answers }: TxnResult): Step[
 }
 
 /** The ranges, puts and deletes that ran, in their order. */
-export function stepsOf(request: TxnRequest, outcome: TxnResult): Step[] {
+function stepsOf(request: TxnRequest, outcome: TxnResult): Step[] {
   return branchOf(request, outcome).flatMap((step) => {
     const { operation, answer } = step;
     return operation.requestTxn && answer.kind === "txn" ? stepsOf(operation.requestTxn, answer) : step;
@@ -49,25 +56,21 @@ export function stepsOf(request: TxnRequest, outcome: TxnResult): Step[] {
 export class TxnReply {
   readonly #call: DoorCall;
   readonly #request: TxnRequest;
-  readonly #outcome: TxnResult;
+  readonly #outcome: Outcome;
   readonly #steps: readonly Step[];
   /** The index of the first step that changed a key; -1 if none did. */
   readonly #firstChange: number;
   readonly #before: number;
   readonly #after: number;
 
-  constructor(call: DoorCall, request: TxnRequest, outcome: TxnResult & { readonly revision: number }) {
+  constructor(call: DoorCall, request: TxnRequest, outcome: Outcome) {
     this.#call = call;
     this.#request = request;
     this.#outcome = outcome;
     this.#steps = stepsOf(request, outcome);
-    this.#firstChange = this.#steps.findIndex(({ answer }) => answer.kind === "put" || deletedBy(answer) > 0);
+    this.#firstChange = this.#steps.findIndex(({ answer }) => hasChanged(answer));
     this.#after = outcome.revision;
-    this.#before = outcome.revision - (this.hasChanged ? 1 : 0);
-  }
-
-  get hasChanged(): boolean {
-    return this.#firstChange >= 0;
+    this.#before = revisionBefore(outcome);
   }
 
   async build(): Promise<Sparse<TxnResponse>> {
@@ -91,35 +94,36 @@ export class TxnReply {
     // As in etcd, this header has only the revision, which rises with the first change.
     const header = { revision: index >= this.#firstChange ? this.#after : this.#before };
     if (requestRange !== undefined) {
-      const view = this.#view(intervalOf(requestRange), index, requestRange.revision);
+      const view = this.#view(operation, index);
       return { responseRange: { header, ...(await select(requestRange, view, this.#call)) } };
     }
     const write = requestPut ?? requestDeleteRange;
     assert(write !== undefined, "an empty operation was refused");
-    const replaced = answer.kind === "put" ? Math.min(1, answer.version - 1) : deletedBy(answer);
-    const prevKvs = write.prevKv && replaced > 0 ? await this.#replaced(operation, index, replaced) : [];
-    return requestPut === undefined
-      ? { responseDeleteRange: { header, deleted: replaced, prevKvs } }
-      : { responsePut: { header, prevKv: prevKvs[0] } };
+    const replaced = answer.kind === "put" ? answer.version - 1 : deletedBy(answer);
+    const view = write.prevKv && replaced > 0 ? this.#view(operation, index) : undefined;
+    const pages = view ? await heldPages(view, { limit: ALL, keysOnly: false }, this.#call) : [];
+    // A put's `prev_kv` has the tag of a page's keys.
+    const response = { header, encoded: requestPut ? pages : pages.map(asPrevKvs) };
+    if (requestPut !== undefined) return { responsePut: response };
+    assert(view === undefined || view.seen === replaced, "a delete shows the keys that it has deleted");
+    return { responseDeleteRange: { ...response, deleted: replaced } };
   }
 
-  async #replaced(operation: RequestOp, index: number, wanted: number): Promise<KeyValue[]> {
-    const view = this.#view(writeOf(operation), index, 0);
-    return (await firstKeys(view, { wanted, keysOnly: false }, this.#call)).kvs;
-  }
-
-  /** The keys as they were right before the step at `index`, or at `revision` if that is above 0. */
-  #view(interval: KeyInterval | undefined, index: number, revision: number): View {
+  /** The keys of the step at `index` as they were right before it, unless it names a revision. */
+  #view(operation: RequestOp, index: number): View {
+    const { requestRange: range } = operation;
+    const interval = range ? intervalOf(range) : writeOf(operation);
     if (interval === undefined) return new View(this.#call, []);
-    if (revision > 0) return new View(this.#call, [{ ...interval, revision }]);
+    if (range && range.revision > 0) return new View(this.#call, [{ ...interval, revision: range.revision }]);
     const writesIn = (steps: readonly Step[]): KeyInterval[] =>
-      steps.flatMap(({ operation }) => writeOf(operation) ?? []).filter((write) => overlap(write, interval));
+      steps.flatMap((step) => writeOf(step.operation) ?? []).filter((write) => overlap(write, interval));
     const isFinal = writesIn(this.#steps.slice(index)).length === 0;
+    const parts = this.#parts(interval, isFinal ? [interval] : writesIn(this.#steps.slice(0, index)));
+    const first = this.#outcome.first.get(operation);
     return new View(
       this.#call,
-      this.#parts(interval, isFinal ? [interval] : writesIn(this.#steps.slice(0, index))),
-      // A known revision needs no quorum. But a follower learns of a new one sooner by asking than by waiting.
-      this.hasChanged ? "linearizable" : "stale",
+      parts,
+      parts.length === 1 && parts[0]?.revision === first?.readAt ? first : undefined,
     );
   }
 
@@ -142,7 +146,7 @@ export class TxnReply {
   }
 }
 
-function deletedBy(answer: TxnAnswer): number {
+function deletedBy(answer: StepAnswer): number {
   if (answer.kind === "delete") return answer.deleted ? 1 : 0;
   return answer.kind === "delete-range" ? answer.count : 0;
 }

@@ -1,12 +1,11 @@
-import type { TxnRequest as StoreTxn, TxnCompare, TxnDo } from "../../../client/arguments/txn.ts";
 import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KEY_BYTES_MAX } from "../../../core/base/limits.ts";
-import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
+import type { Choice, Compare as Test, TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
+import { leaseIdsOf, wideIdOf } from "../../../core/kv/lease-id.ts";
 import { related } from "../../../core/kv/operations/txn/compare.ts";
-import { boundsOf, intervalOf, isOneKey, overlap } from "../../../system/etcd-protocol/intervals.ts";
+import { intervalOf, isOneKey, overlap } from "../../../system/etcd-protocol/intervals.ts";
 import type {
   Compare,
   PutRequest,
@@ -15,40 +14,37 @@ import type {
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import { writeOf } from "./request-checks.ts";
 
-export const RELATIONS: Record<Compare["result"], Relation> = {
-  EQUAL: "=",
-  NOT_EQUAL: "!=",
-  LESS: "<",
-  GREATER: ">",
-};
-const NOTHING: TxnDo = { txn: {} };
+const RELATIONS = { EQUAL: "=", NOT_EQUAL: "!=", LESS: "<", GREATER: ">" } as const;
+const TARGETS = { VERSION: "version", CREATE: "create-revision", MOD: "mod-revision" } as const;
+const NOTHING: TxnStep = { kind: "txn", compares: [], steps: [], otherwise: [] };
 
-/** The operations of both branches, at all levels. */
-export function operationsOf({ success, failure }: TxnRequest): RequestOp[] {
-  return [...success, ...failure].flatMap((operation) =>
-    operation.requestTxn === undefined ? operation : operationsOf(operation.requestTxn),
+/** The ranges, puts and deletes of a list, with those of both branches of each transaction in it. */
+export function leavesOf(list: readonly RequestOp[]): readonly RequestOp[] {
+  if (list.every(({ requestTxn }) => requestTxn === undefined)) return list;
+  return list.flatMap((one) =>
+    one.requestTxn ? leavesOf([...one.requestTxn.success, ...one.requestTxn.failure]) : one,
   );
 }
 
 /**
  * The transaction that the store runs, with one step for each operation. It returns no record, so its answer is always
- * small enough to be kept for a retry. A dry run takes the same branches, and writes nothing.
+ * small enough to be kept for a retry.
  */
-export function storeTxn(request: TxnRequest, { isDryRun = false } = {}): StoreTxn {
-  const deleted = operationsOf(request).flatMap((operation) => {
-    return (operation.requestDeleteRange && writeOf(operation)) ?? [];
-  });
-  const stepOf = (operation: RequestOp): TxnDo => {
-    if (operation.requestTxn !== undefined) return { txn: txnOf(operation.requestTxn) };
-    return isDryRun && operation.requestRange === undefined ? NOTHING : simpleStep(operation, deleted);
+export function choiceOf(request: TxnRequest): Choice {
+  const deleted: KeyInterval[] = [];
+  for (const operation of leavesOf([{ requestTxn: request }])) {
+    const interval = operation.requestDeleteRange && writeOf(operation);
+    if (interval !== undefined) deleted.push(interval);
+  }
+  const stepOf = (operation: RequestOp): TxnStep =>
+    operation.requestTxn ? { kind: "txn", ...nested(operation.requestTxn) } : leafStep(operation, deleted);
+  const nested = ({ compare, success, failure }: TxnRequest): Choice => {
+    return { compares: compare.flatMap(testsOf), steps: success.map(stepOf), otherwise: failure.map(stepOf) };
   };
-  const txnOf = ({ compare, success, failure }: TxnRequest): StoreTxn => {
-    return { if: compare.flatMap(comparesOf), do: success.map(stepOf), else: failure.map(stepOf) };
-  };
-  return txnOf(request);
+  return nested(request);
 }
 
-function simpleStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnDo {
+function leafStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnStep {
   const { requestPut, requestRange, requestDeleteRange } = operation;
   if (requestPut !== undefined) return putStep(requestPut);
   const keys = requestRange ?? requestDeleteRange;
@@ -56,45 +52,46 @@ function simpleStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnD
   const interval = intervalOf(keys);
   if (interval === undefined) return NOTHING;
   // The range is read afterwards. This step makes the store check the right to read it before anything is written.
-  if (requestRange !== undefined) return { range: boundsOf(interval), limit: 0 };
+  if (requestRange !== undefined)
+    return { kind: "range", ...interval, limit: 0, keysOnly: false, counts: false };
   // Only ranges may delete a key twice. They are costlier, because the store reserves a whole slot for them.
   const isAlone = isOneKey(keys) && deleted.filter((other) => overlap(interval, other)).length === 1;
-  return isAlone ? { delete: keys.key } : { deleteRange: boundsOf(interval) };
+  return isAlone ? { kind: "delete", key: keys.key, previous: false } : { kind: "delete-range", ...interval };
 }
 
-function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): TxnDo {
-  return {
-    put: key,
-    ...(ignoreValue ? { keepValue: true } : { value }),
-    ...(ignoreLease && { keepLease: true }),
-    ...(lease !== 0n && { leaseId: leaseIdsOf(lease).leaseId }),
-  };
+/** A put that keeps nothing is also an operation by itself. */
+export function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): TxnStep {
+  const put = { kind: "put", key, value, previous: false } as const;
+  const leased =
+    lease === 0n ? put : { ...put, lifetime: { kind: "lease", leaseId: leaseIdsOf(lease).leaseId } as const };
+  if (!ignoreValue && !ignoreLease) return leased;
+  const kept = ignoreLease && ({ lifetime: { kind: "kept", newTtlMs: 0 } } as const);
+  return { ...leased, ...kept, kind: "update", value: ignoreValue ? undefined : value };
 }
 
-/** No compare at all if the result is true whatever the store holds. */
-function comparesOf(compare: Compare): TxnCompare[] {
+/** The store's compares that must all hold. There is none if the result is true whatever the store holds. */
+export function testsOf(compare: Compare): Test[] {
   const { key, target, value = EMPTY_BYTES } = compare;
-  const is = RELATIONS[compare.result];
-  const constant = (holds: boolean): TxnCompare[] =>
-    holds ? [] : [{ key: key.subarray(0, KEY_BYTES_MAX), version: 0, is: "<" }];
-  const interval = intervalOf(compare);
-  const keys = isOneKey(compare) ? { key } : interval && { range: boundsOf(interval) };
+  const relation = RELATIONS[compare.result];
+  const constant = (holds: boolean): Test[] =>
+    holds ? [] : [{ key: key.subarray(0, KEY_BYTES_MAX), target: "version", relation: "<", number: 0 }];
+  const range = isOneKey(compare) ? undefined : intervalOf(compare);
+  const keys = isOneKey(compare) ? { key } : range && { range };
   if (target === "VALUE") {
     if (keys === undefined) return constant(false);
     // In etcd no comparison of a value holds for an absent key. In kvd "!=" does.
-    return [{ ...keys, value, is }, ...(is === "!=" ? [{ ...keys, exists: true }] : [])];
+    const exists: Test[] = relation === "!=" ? [{ ...keys, target: "exists", exists: true }] : [];
+    return [{ ...keys, target: "value", relation, value }, ...exists];
   }
   const { version: VERSION, createRevision: CREATE, modRevision: MOD, lease: LEASE } = compare;
   const number = Number({ VERSION, CREATE, MOD, LEASE }[target] ?? 0);
   // An empty range compares as zero.
-  if (keys === undefined) return constant(related(-number, is));
-  if (target === "LEASE") return [{ ...keys, ...leaseIdsOf(LEASE ?? 0n), is }];
+  if (keys === undefined) return constant(related(-number, relation));
+  if (target === "LEASE") {
+    const ids = leaseIdsOf(LEASE ?? 0n);
+    return [{ ...keys, target: "lease", relation, number: ids.leaseId, ...wideIdOf(ids) }];
+  }
   // A number that kvd cannot represent lies on the same side of all that it can.
-  if (number < 0 || !Number.isSafeInteger(number)) return constant(related(-number, is));
-  const property = {
-    VERSION: { version: number },
-    CREATE: { createRevision: number },
-    MOD: { revision: number },
-  }[target];
-  return [{ ...keys, ...property, is }];
+  if (number < 0 || !Number.isSafeInteger(number)) return constant(related(-number, relation));
+  return [{ ...keys, target: TARGETS[target], relation, number }];
 }

@@ -1,57 +1,136 @@
-import type { TxnRequest as StoreTxn } from "../../../client/arguments/txn.ts";
+// A transaction takes one call. One that may write becomes one operation of the store, which returns no record. One that
+// cannot write is a read: it takes no slot, and the door evaluates its compares at one revision. In both cases the node
+// adds the first page of each range and of each previous value to its answer, and the reply is built from those.
+
 import { hasCode } from "../../../core/base/errors.ts";
+import { RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
+import type { StepAnswer } from "../../../core/kv/arguments/operation-parts.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
+import { holds } from "../../../core/kv/operations/txn/compare.ts";
+import { hasChanged } from "../../../core/kv/operations/txn/txn-steps.ts";
+import type { Page, PageQuery } from "../../../core/wire/port-codec.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
-import type { TxnRequest, TxnResponse } from "../../../system/etcd-protocol/messages.generated.ts";
+import { intervalOf, isOneKey, overlap } from "../../../system/etcd-protocol/intervals.ts";
+import type {
+  Compare,
+  RequestOp,
+  TxnRequest,
+  TxnResponse,
+} from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
-import { readable, revisionError } from "./floor.ts";
+import { checkRevision, type Readable, readable } from "./floor.ts";
+import { writeOf } from "./request-checks.ts";
+import { readingOf } from "./selection.ts";
 import type { DoorCall } from "./service.ts";
-import { stepsOf, TxnReply, type TxnResult } from "./txn-reply.ts";
-import { operationsOf, storeTxn } from "./txn-request.ts";
+import { type FirstPages, TxnReply, type TxnResult } from "./txn-reply.ts";
+import { choiceOf, leavesOf, testsOf } from "./txn-request.ts";
+import { ALL, View } from "./view.ts";
 
-/** Runs a checked transaction as one write of the store, and then reads the records that its reply needs. */
+/** By the compare or operation that needs it. */
+type Queries = Map<object, PageQuery>;
+
+const UNCHANGED: StepAnswer = { kind: "delete-range", count: 0 };
+
+/** Whether the transaction has operations, and all of them are serializable ranges. It then needs no leader. */
+export function isSerializable({ success, failure }: TxnRequest): boolean {
+  const operations = [...success, ...failure];
+  return operations.length > 0 && operations.every(({ requestRange }) => requestRange?.serializable);
+}
+
+/** Runs a checked transaction. */
 export async function txn(request: TxnRequest, call: DoorCall): Promise<Sparse<TxnResponse>> {
-  const operations = operationsOf(request);
-  const revisions = operations.flatMap(({ requestRange }) => requestRange?.revision ?? []);
-  if (revisions.some((revision) => revision > 0)) await checkRevisions(request, revisions, call);
+  const operations = leavesOf([{ requestTxn: request }]);
+  if (!operations.some(writeOf))
+    return new TxnReply(call, request, await dryRun(request, call, queriesOf(operations))).build();
+  // A range at a revision that cannot be read fails the transaction before it writes, but only if its branch runs.
+  if (operations.some(({ requestRange }) => (requestRange?.revision ?? 0) > 0))
+    await dryRun(request, call, new Map());
   const deletesRange = operations.some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
-  const options = deletesRange ? call.rangeDeleteOptions : call.options;
-  const reply = new TxnReply(call, request, await run(storeTxn(request), call, options));
-  return reply.build().catch((error: unknown) => {
+  const [success, failure] = [queriesOf(leavesOf(request.success)), queriesOf(leavesOf(request.failure))];
+  const result = await call.port
+    .execute({ kind: "txn", ...choiceOf(request) }, deletesRange ? call.rangeDeleteOptions : call.options, {
+      success: [...success.values()],
+      failure: [...failure.values()],
+    })
+    .catch((error: unknown) => {
+      throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
+    });
+  const first = firstPages(result.succeeded ? success : failure, result.pages);
+  return new TxnReply(call, request, { ...result, first }).build().catch((error: unknown) => {
     // Every other error would promise that nothing was written.
-    throw reply.hasChanged ? etcdError("timeout") : error;
+    throw result.answers.some(hasChanged) ? etcdError("timeout") : error;
   });
 }
 
-/** A range at a revision that cannot be read fails the transaction before it writes, but only if its branch runs. */
-async function checkRevisions(request: TxnRequest, wanted: readonly number[], call: DoorCall): Promise<void> {
-  const revisions = await readable(call);
-  if (wanted.every((revision) => revisionError(revision, revisions) === undefined)) return;
-  const outcome = await run(storeTxn(request, { isDryRun: true }), call, call.options);
-  for (const { operation } of stepsOf(request, outcome)) {
-    const refusal = revisionError(operation.requestRange?.revision ?? 0, revisions);
-    if (refusal !== undefined) throw refusal;
+/** The pages that the replies to these operations begin with. */
+function queriesOf(operations: readonly RequestOp[]): Queries {
+  const queries: Queries = new Map();
+  for (const [index, operation] of operations.entries()) {
+    const { requestRange: range, requestPut, requestDeleteRange } = operation;
+    const isShown = range ? range.revision <= 0 : (requestPut ?? requestDeleteRange)?.prevKv;
+    const interval = isShown ? (range ? intervalOf(range) : writeOf(operation)) : undefined;
+    if (interval === undefined) continue;
+    const { limit, keysOnly } = range ? readingOf(range) : { limit: ALL, keysOnly: false };
+    const isBefore = operations.slice(index).some((later) => overlap(writeOf(later), interval));
+    const counts = range !== undefined && !isOneKey(range);
+    queries.set(operation, {
+      ...interval,
+      limit: Math.min(limit, RANGE_PAGE_KEYS_MAX),
+      keysOnly,
+      counts,
+      isBefore,
+    });
   }
+  return queries;
 }
 
-async function run(
-  request: StoreTxn,
+/** The node leaves a page empty that a Compact has hidden meanwhile. */
+function firstPages(queries: Queries, pages: readonly Page[]): FirstPages {
+  const askers = [...queries.keys()];
+  return new Map(pages.flatMap((page, index) => (page.readAt < page.oldest ? [] : [[askers[index], page]])));
+}
+
+/** Takes the branches at the current revision, and writes nothing. Throws if a range in them cannot be read. */
+async function dryRun(request: TxnRequest, call: DoorCall, ofRanges: Queries) {
+  const queries: Queries = new Map();
+  for (const compare of request.compare) {
+    const interval = intervalOf(compare);
+    const page = { limit: isOneKey(compare) ? 1 : RANGE_PAGE_KEYS_MAX, counts: false, isBefore: false };
+    if (interval) queries.set(compare, { ...interval, ...page, keysOnly: compare.target !== "VALUE" });
+  }
+  for (const [range, query] of ofRanges) queries.set(range, query);
+  const consistency = isSerializable(request) ? call.serializable : LINEARIZABLE;
+  const revisions = await readable(call, consistency, { success: [...queries.values()], failure: [] });
+  const state = { ...revisions, first: firstPages(queries, revisions.pages) };
+  return { ...state, ...(await choose(request, call, state)) };
+}
+
+async function choose(
+  request: TxnRequest,
   call: DoorCall,
-  options: DoorCall["options"],
-): Promise<TxnResult & { readonly revision: number }> {
-  // The store refuses such a transaction, and etcd answers it.
-  if (namesNoKey(request)) return { ...emptyOutcome(request), revision: (await readable(call)).revision };
-  return call.auditedClient.txn(request, options).catch((error: unknown) => {
-    throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
-  });
+  state: Readable & { first: FirstPages },
+): Promise<TxnResult> {
+  let succeeded = true;
+  for (const compare of request.compare) {
+    const interval = intervalOf(compare);
+    const parts = interval ? [{ ...interval, revision: state.revision }] : [];
+    succeeded &&= await holdsIn(compare, new View(call, parts, state.first.get(compare)));
+  }
+  const answers: StepAnswer[] = [];
+  for (const { requestRange, requestTxn } of succeeded ? request.success : request.failure) {
+    checkRevision(requestRange?.revision ?? 0, state);
+    answers.push(requestTxn ? { kind: "txn", ...(await choose(requestTxn, call, state)) } : UNCHANGED);
+  }
+  return { succeeded, answers };
 }
 
-function namesNoKey({ if: compares = [], do: steps = [], else: otherwise = [] }: StoreTxn): boolean {
-  return (
-    compares.length === 0 && [...steps, ...otherwise].every((step) => "txn" in step && namesNoKey(step.txn))
-  );
-}
-
-function emptyOutcome({ do: steps = [] }: StoreTxn): TxnResult {
-  const nested = steps.flatMap((step) => ("txn" in step ? step.txn : []));
-  return { succeeded: true, answers: nested.map((inner) => ({ kind: "txn", ...emptyOutcome(inner) })) };
+/** As in the store, a compare must hold for every key, and an empty range counts as one absent key. */
+async function holdsIn(compare: Compare, view: View): Promise<boolean> {
+  const tests = testsOf(compare);
+  const holdsFor = (record?: KeyRecord): boolean => tests.every((test) => holds(test, record, () => record));
+  for await (const kvs of view.records(compare.target !== "VALUE"))
+    if (!kvs.every((kv) => holdsFor({ ...kv, ...leaseIdsOf(kv.lease) }))) return false;
+  return view.seen > 0 || holdsFor();
 }

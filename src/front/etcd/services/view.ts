@@ -1,69 +1,131 @@
-import type { ReadLevel } from "../../../client/options.ts";
-import { keyAfter } from "../../../core/base/bytes.ts";
+import { assert } from "../../../core/base/assert.ts";
+import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import type { RangeItem } from "../../../core/wire/reply-messages.ts";
-import { boundsOf } from "../../../system/etcd-protocol/intervals.ts";
+import type { Page } from "../../../core/wire/port-codec.ts";
+import { type Consistency, LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import { decode } from "../../../system/etcd-protocol/codec.ts";
+import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
+import { checkRevision } from "./floor.ts";
+import type { Counting, ListCounts } from "./list-counts.ts";
 import type { DoorCall } from "./service.ts";
 
-/** An interval as it was after `revision`. Without one it is read at the revision of its first page. */
+export const ALL = Number.POSITIVE_INFINITY;
+
+/** An interval as it was after `revision`. */
 export interface Part extends KeyInterval {
-  readonly revision?: number;
+  readonly revision: number;
+}
+
+/** The first `limit` keys, in pages of about `bytesMax`. */
+export interface Reading {
+  readonly limit: number;
+  readonly keysOnly: boolean;
+  readonly bytesMax?: number;
 }
 
 /** Keys that do not change while they are read in pages. */
 export class View {
-  /** The revision at which a part without one is read; 0 until the first answer. */
-  revision = 0;
+  /** The keys that `pages` has given, and the last of them. */
+  seen = 0;
+  lastKey: Uint8Array | undefined;
   readonly #call: DoorCall;
   readonly #parts: readonly Part[];
-  readonly #consistency: ReadLevel;
+  readonly #first: Page | undefined;
+  readonly #counting: Counting | undefined;
 
-  /** The parts ascend and do not overlap. */
-  constructor(call: DoorCall, parts: readonly Part[], consistency: ReadLevel = "linearizable") {
+  /** The parts ascend and do not overlap. `first` is the first page of a single part, with its count. */
+  constructor(call: DoorCall, parts: readonly Part[], first?: Page, counting?: Counting) {
+    assert(!first || (parts.length === 1 && parts[0]?.revision === first.readAt), "a view has one revision");
     this.#call = call;
     this.#parts = parts;
-    this.#consistency = consistency;
+    this.#first = first;
+    this.#counting = counting;
   }
 
-  /** The first `limit` keys, ascending. */
-  async *pages(
-    limit: number,
-    keysOnly: boolean,
-    bytesMax = RANGE_PAGE_BYTES_MAX,
-  ): AsyncGenerator<readonly RangeItem[]> {
-    let left = limit;
-    for (const part of this.#parts) {
-      for (let start: Uint8Array | undefined = part.start; start !== undefined && left > 0; ) {
-        const size = { limit: Math.min(left, RANGE_PAGE_KEYS_MAX), bytesMax };
-        const page = await this.#call.client.range({ ...this.#options(part), ...size, start, keysOnly });
-        this.revision ||= page.revision;
-        yield page.items;
-        left -= page.items.length;
-        const last: RangeItem | undefined = page.items.at(-1);
-        start = page.more && last !== undefined ? keyAfter(last.key) : undefined;
+  /**
+   * Reads the first page of an interval at `revision`, or below 1 at the current one, which it also returns. Throws if
+   * etcd's clients may not read there.
+   */
+  static async open(
+    call: DoorCall,
+    { start, end, revision: wanted, ...reading }: Part & Reading,
+    consistency: Consistency = LINEARIZABLE,
+    lists?: ListCounts,
+  ): Promise<{ readonly view: View; readonly readAt: number; readonly revision: number }> {
+    const counting = lists?.plan({ start, end, revision: wanted }, call.options.rights);
+    const page = { ...pageOf({ start, end }, reading), ...(wanted > 0 && { revision: wanted }), consistency };
+    const first = await call.port.read(
+      { ...page, alsoCounts: counting?.counted ?? { start, end } },
+      call.options,
+    );
+    checkRevision(wanted, first);
+    const { readAt } = first;
+    const view = new View(call, [{ start, end, revision: readAt }], first, counting);
+    return { view, readAt, revision: wanted > 0 ? first.revision : readAt };
+  }
+
+  /** Ascending. Call once, with the reading for which a first page was read. */
+  async *pages(reading: Reading): AsyncGenerator<Page> {
+    let known = this.#first;
+    for (const { start: first, end, revision } of this.#parts) {
+      for (let start = first; this.seen < reading.limit; known = undefined) {
+        const rest = { ...reading, limit: reading.limit - this.seen };
+        const page = known ?? (await this.#read(pageOf({ start, end }, rest), revision));
+        assert(
+          page.count > 0 ? compareBytes(page.lastKey, start) >= 0 : !page.more,
+          "each page moves a view on",
+        );
+        this.seen += page.count;
+        if (page.count > 0) {
+          this.lastKey = page.lastKey;
+          yield page;
+        }
+        if (!page.more) break;
+        start = keyAfter(page.lastKey);
       }
     }
   }
 
-  async count(): Promise<number> {
-    let sum = 0;
-    for (const part of this.#parts) {
-      const { count, revision } = await this.#call.client.count(this.#options(part));
-      this.revision ||= revision;
-      sum += count;
-    }
-    return sum;
+  /** All keys, page by page, for a caller that has to look at them. */
+  async *records(keysOnly: boolean): AsyncGenerator<readonly KeyValue[]> {
+    for await (const page of this.pages({ limit: ALL, keysOnly })) yield recordsOf(page);
   }
 
-  #options(part: Part) {
-    const { revision = this.revision } = part;
-    const consistency = this.#consistency;
-    return {
-      ...this.#call.options,
-      ...boundsOf(part),
-      consistency,
-      ...(revision > 0 && { revision, minRevision: revision }),
-    };
+  async count(): Promise<number> {
+    const first = this.#first;
+    if (first?.more === false) return first.count;
+    let sum = first?.counted ?? 0;
+    for (const part of this.#parts) {
+      const { end } = this.#counting?.counted ?? part;
+      for (let start = first ? first.nextKey : part.start; start !== undefined; ) {
+        const question = { ...pageOf({ start, end }, { limit: 1, keysOnly: true }), counts: true } as const;
+        const page: Page = await this.#read(question, part.revision);
+        sum += page.counted;
+        start = page.nextKey;
+      }
+    }
+    return this.#counting?.total(sum) ?? sum;
   }
+
+  /** A known revision needs no quorum. */
+  #read(page: ReturnType<typeof pageOf>, revision: number): Promise<Page> {
+    const consistency = { level: "stale", minRevision: revision } as const;
+    return this.#call.port.read({ ...page, revision, consistency }, this.#call.options);
+  }
+}
+
+export function recordsOf({ kvs }: Page): readonly KeyValue[] {
+  return decode("RangeResponse", kvs).kvs;
+}
+
+function pageOf({ start, end }: KeyInterval, { limit, keysOnly, bytesMax = RANGE_PAGE_BYTES_MAX }: Reading) {
+  return {
+    kind: "range",
+    start,
+    end,
+    limit: Math.min(limit, RANGE_PAGE_KEYS_MAX),
+    keysOnly,
+    bytesMax,
+  } as const;
 }

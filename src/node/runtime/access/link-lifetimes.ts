@@ -1,7 +1,6 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Keyring, Remote } from "../../../core/transport/handshake/keyring.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
-import { isStreamLink } from "../../../core/transport/stream-transport.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 
 /** The greatest age of an encrypted link. Its keys derive from one handshake, so whoever stole them can read until then. */
@@ -40,9 +39,7 @@ export class LinkLifetimes {
   }
 
   onUp(link: LinkId, nowMs: number): void {
-    // The front's stream has no key.
-    if (!isStreamLink(link))
-      this.#lifetimes.set(link, { agedMs: nowMs + this.#ageMsMax, droppedMs: undefined });
+    this.#lifetimes.set(link, { agedMs: nowMs + this.#ageMsMax, droppedMs: undefined });
   }
 
   tick(nowMs: number): void {

@@ -9,7 +9,6 @@ import {
   trustedRights,
 } from "../../../core/kv/access/rights.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
-import { isStreamLink } from "../../../core/transport/stream-transport.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { forbiddenRequest } from "../../../core/wire/request-rights.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
@@ -17,6 +16,11 @@ import type { NodeKeyring } from "./node-keyring.ts";
 
 /** The link of a request that this node makes itself. It has all rights, and its answer goes only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;
+
+/** The links of front processes count down from there. They are no links of the transport. */
+export function isFrontLink(link: LinkId): boolean {
+  return link < OWN_LINK;
+}
 
 interface Peers {
   provenMemberOf(link: LinkId): NodeId | undefined;
@@ -44,7 +48,7 @@ export class LinkRights {
 
   /** The rights of the principal or member at the other end. */
   of(link: LinkId): Rights | undefined {
-    if (this.#keyring === undefined || link === OWN_LINK) return undefined;
+    if (this.#keyring === undefined || link === OWN_LINK || isFrontLink(link)) return undefined;
     const remote = this.#transport.remoteOf(link);
     if (remote?.kind === "principal") {
       // Other parts of this process may do everything, because they check the rights of their own callers.
@@ -69,7 +73,7 @@ export class LinkRights {
 
   /** The rights of the caller for whom the front asks. Undefined on other links, and for the front's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
-    if (this.#keyring === undefined || !isStreamLink(link)) return undefined;
+    if (this.#keyring === undefined || !isFrontLink(link)) return undefined;
     const name = request.kind === "mutate" ? request.principal : request.reader;
     return name === undefined ? undefined : this.named(name);
   }

@@ -9,11 +9,10 @@ import { groupOf, type ShardGroup } from "../../../core/kv/shards/map.ts";
 import { movedAway } from "../../../core/kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../../core/kv/shards/page.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
-import { isStreamLink } from "../../../core/transport/stream-transport.ts";
 import { decodeReply, decodeRequest } from "../../../core/wire/client-codec.ts";
-import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/clients/call-codec.ts";
 import { LOAD_REPORT } from "../../../core/wire/clients/report-codec.ts";
 import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
+import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../../core/wire/request-rights.ts";
@@ -27,7 +26,7 @@ import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { AdmissionControl, type Entrant } from "./admission-control.ts";
-import { CALLER_GONE, FrontCall, FrontCalls } from "./front-calls.ts";
+import { CALLER_GONE, FrontCall, FrontPort } from "./front-port.ts";
 import { OperatorRequests, type ShrinkRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
@@ -60,13 +59,13 @@ const WAITING_PART = 0.8;
 export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
+  readonly front: FrontPort;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
     ShrinkRequests;
   readonly #relay: Relay;
   readonly #status: Pick<Status, "measured">;
   readonly #readVotes: ReadVotes;
-  readonly #frontCalls: FrontCalls;
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
@@ -86,13 +85,13 @@ export class Router {
       start: (entrant) => this.#resume(entrant),
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
-    this.#frontCalls = new FrontCalls(context.clock);
+    this.front = new FrontPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
   }
 
   /** Whether requests wait for a tick. */
   get isWaiting(): boolean {
-    return this.#frontCalls.isWaiting || this.admission.awaitsFront;
+    return this.front.isWaiting || this.admission.awaitsFront;
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -100,14 +99,17 @@ export class Router {
     return { link, rights: rights.of(link), nowMs: clock.nowMs(), client: sources.of(link) };
   }
 
-  onRequest(arrival: Arrival, message: Uint8Array): void {
-    const head = isStreamLink(arrival.link) ? decodeCall(message) : undefined;
-    const payload = head?.payload ?? message;
+  onRequest(arrival: Arrival, payload: Uint8Array): void {
     const request = decodeRequest(payload);
     if (typeof request === "string") return this.#context.counters.add("request_malformed");
-    const bytes = payload.length;
-    const call = head && new FrontCall(this.#frontCalls, arrival.link, head, { request, bytes });
-    this.#attempt(arrival, request, bytes, call);
+    this.#attempt(arrival, request, payload.length, undefined);
+  }
+
+  onCall(message: Uint8Array): void {
+    const { head, request, payload } = decodeCall(message);
+    if (typeof request === "string") return this.#context.counters.add("request_malformed");
+    const call = new FrontCall(this.front, head, request, payload.length);
+    this.#attempt(this.arrivalAt(call.link), request, call.bytes, call);
   }
 
   #attempt(arrival: Arrival, request: Request, bytes: number, call: FrontCall | undefined): void {
@@ -120,7 +122,9 @@ export class Router {
     const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     const command = typeof decoded === "string" ? undefined : decoded;
     const caller = call?.head.sender ? call.head : undefined;
-    const cost = (caller ? proxiedCostOf : costOf)(request, command?.operation);
+    const cost = caller
+      ? proxiedCostOf(request, command?.operation, caller)
+      : costOf(request, command?.operation);
     // A link without rights is refused at once, and must not get the answer to its principal's write.
     const isStranger = rights !== undefined && rights.role === undefined;
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
@@ -159,7 +163,7 @@ export class Router {
     const { clock } = this.#context;
     this.#relay.tick(clock.nowMs());
     this.admission.tick(clock.nowMs());
-    if (this.#frontCalls.isWaiting) this.#repeatCalls(clock.nowMs());
+    if (this.front.isWaiting) this.#repeatCalls(clock.nowMs());
     for (const [id, operator] of this.#operators) {
       operator.tick();
       if (id !== HOME_GROUP && !operator.isWaiting) this.#operators.delete(id);
@@ -167,17 +171,14 @@ export class Router {
   }
 
   #repeatCalls(nowMs: number): void {
-    for (const call of this.#frontCalls.takeDue(nowMs, this.#groups.home.consensus.view.leader)) {
-      const { link, bytes } = call;
-      if (this.#context.sources.isUp(link))
-        this.#attempt(this.arrivalAt(link), call.repeatAt(nowMs), bytes, call);
-    }
+    for (const call of this.front.takeDue(nowMs, this.#groups.home.consensus.view.leader))
+      this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
   }
 
   /** Drops the request with the same id, if it still waits. */
   #cancel(origin: Origin): void {
     this.admission.cancel(origin);
-    const call = origin.call && this.#frontCalls.take(origin.link, origin.id);
+    const call = origin.call && this.front.take(origin.id);
     if (call === undefined) return;
     call.isFinal = true;
     this.#relay.refuse({ ...origin, call }, call.request, CALLER_GONE);

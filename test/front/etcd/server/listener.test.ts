@@ -31,6 +31,7 @@ import { Listener } from "../../../../src/front/etcd/server/listener.ts";
 import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import type { OpenCall } from "../../../../src/front/etcd/server/open-call.ts";
 import type { DoorCall, Services } from "../../../../src/front/etcd/services/service.ts";
+import type { NodePort } from "../../../../src/front/port/node-port.ts";
 import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
 import { Authority } from "../../../../src/system/certificates/authority.ts";
 import type { TlsPair } from "../../../../src/system/certificates/trust.ts";
@@ -109,17 +110,16 @@ async function openDoor(
   );
   await node.look();
   const address = { host: "127.0.0.1", port: (await freePorts(1, "tcp"))[0]! };
-  const client = {
-    limitedTo: () => ({}),
-    principals: () => Promise.reject(new Error("no leader")),
-  } as unknown as Client;
-  const callers = new Callers({ client, clock, timers }, node, { address, hasKeys });
+  const port = { read: () => Promise.reject(new Error("no leader")) } as unknown as NodePort;
+  const callers = new Callers({ port, clock, timers }, node, { hasKeys });
   const intake = new Intake(timers);
   const calls = new Calls({
     services,
     callers,
     node,
-    firstRevision: new FirstRevision(client, node),
+    firstRevision: new FirstRevision(port, node),
+    port,
+    client: {} as Client,
     clock,
     intake,
     onFault: (error) => world.faults.push(error),

@@ -1,10 +1,10 @@
 // What Kubernetes' calls cost, counted at the door of a follower in an encrypted cluster.
 import t, { type Test } from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { UNSENT_BYTES_MAX } from "../../../../src/core/transport/stream-transport.ts";
-import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
-import { range } from "../../../../src/front/etcd/services/range.ts";
-import { txn } from "../../../../src/front/etcd/services/txn.ts";
+import { UNSENT_BYTES_MAX } from "../../../../src/core/wire/port-codec.ts";
+import { LINEARIZABLE } from "../../../../src/core/wire/request-messages.ts";
+import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
+import { OWN } from "../../../../src/front/etcd/services/service.ts";
 import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
@@ -25,12 +25,15 @@ async function openDoor(t: Test) {
     present(cluster.nodes[follower], "one follows"),
     present(cluster.frontStreams[follower], "one follows"),
   ];
-  const client = cluster.door(follower);
+  const front = cluster.front(follower);
+  const { client, port } = front;
   const over = new AbortController();
   t.teardown(() => over.abort());
   await cluster.ended(client.floor());
-  const call = { ...callOf(client), signal: over.signal };
-  const lists = new ListCounts();
+  const call = { ...callOf(port), signal: over.signal };
+  const kv = kvService(128);
+  const ask = async (request: RequestOf<"KV.Txn">) =>
+    sent("TxnResponse", await kv.Txn(sent("TxnRequest", request), call));
   return {
     cluster,
     follower,
@@ -38,14 +41,17 @@ async function openDoor(t: Test) {
     stream,
     revision,
     list: async (request: RequestOf<"KV.Range">) =>
-      sent("RangeResponse", await range(sent("RangeRequest", { ...under("pods"), ...request }), call, lists)),
+      sent("RangeResponse", await kv.Range(sent("RangeRequest", { ...under("pods"), ...request }), call)),
+    txn: ask,
+    put: async (request: RequestOf<"KV.Put">) =>
+      sent("PutResponse", await kv.Put(sent("PutRequest", request), call)),
     update(name: string, modRevision = revision) {
       const key = bytes(name);
       const branches = {
         success: [{ requestPut: { key, value: VALUE } }],
         failure: [{ requestRange: { key } }],
       };
-      return txn(sent("TxnRequest", { compare: [{ key, target: "MOD", modRevision }], ...branches }), call);
+      return ask({ compare: [{ key, target: "MOD", modRevision }], ...branches });
     },
     /** Returns the list to which the events will be added. */
     async watch() {
@@ -53,7 +59,7 @@ async function openDoor(t: Test) {
       async function* requests() {
         yield sent("WatchRequest", { createRequest: { ...under("pods"), prevKv: true } });
       }
-      const { Watch } = watchService({ client, ...cluster.seams() });
+      const { Watch } = watchService(front);
       void (async () => {
         for await (const response of Watch(requests(), call))
           events.push(...sent("WatchResponse", response).events);
@@ -90,11 +96,62 @@ t.test(
     t.equal(conflict.answer.responses?.[0]?.responseRange?.kvs?.[0]?.modRevision, door.revision + 1);
     t.same(
       conflict.cost,
-      { slots: 1, toNode: [1, 0], toDoor: [0, 1], onNetwork: 3 },
-      "a conflict adds a local read",
+      { slots: 1, toNode: [1], toDoor: [1, 0], onNetwork: 3 },
+      "a conflict is one call too, and the node adds the record from its own copy",
     );
   },
 );
+
+t.test("previous values need no second call, and do not cross the network", async (t) => {
+  const door = await openDoor(t);
+  const put = await door.costOf(() => door.put({ key: bytes("pods/100"), prevKv: true }));
+  t.same(
+    [put.answer.prevKv?.value.length, put.cost],
+    [4096, { slots: 1, toNode: [0], toDoor: [1, 0], onNetwork: 0 }],
+  );
+  const requestDeleteRange = { key: bytes("pods/101"), rangeEnd: bytes("pods/111"), prevKv: true };
+  const { answer, cost } = await door.costOf(() => door.txn({ success: [{ requestDeleteRange }] }));
+  t.equal(answer.responses[0]?.responseDeleteRange?.prevKvs.length, 10);
+  t.same(cost, { slots: 1, toNode: [0], toDoor: [10, 0], onNetwork: 0 });
+});
+
+t.test("a range after a put of its transaction needs no second call", async (t) => {
+  const door = await openDoor(t);
+  const success = [
+    { requestPut: { key: bytes("pods/0") } },
+    { requestRange: { ...under("pods"), limit: 3 } },
+  ];
+  const { answer, cost } = await door.costOf(() => door.txn({ success }));
+  t.same(
+    [answer.responses[1]?.responseRange?.count, cost],
+    [65, { slots: 1, toNode: [0], toDoor: [2, 0], onNetwork: 0 }],
+  );
+});
+
+t.test("a transaction that only reads is one call, and takes no slot", async (t) => {
+  const door = await openDoor(t);
+  const key = bytes("pods/100");
+  const { answer, cost } = await door.costOf(() =>
+    door.txn({
+      compare: [{ key, target: "MOD", modRevision: door.revision }],
+      success: [{ requestRange: { key } }, { requestRange: { ...under("pods"), limit: 2 } }],
+    }),
+  );
+  t.same(
+    answer.responses.map(({ responseRange }) => [responseRange?.kvs.length, responseRange?.count]),
+    [
+      [1, 1],
+      [2, 64],
+    ],
+  );
+  t.same(cost, { slots: 0, toNode: [0], toDoor: [0, 1, 2, 0], onNetwork: 0 });
+});
+
+t.test("a get is one message each way", async (t) => {
+  const door = await openDoor(t);
+  const { cost } = await door.costOf(() => door.list({ key: bytes("pods/100"), rangeEnd: bytes("") }));
+  t.same(cost, { slots: 0, toNode: [0], toDoor: [1], onNetwork: 0 });
+});
 
 t.test("updates share slots as puts do", async (t) => {
   const door = await openDoor(t);
@@ -153,7 +210,7 @@ t.test("an event is one message with both values, and the door does not ask for 
   );
 });
 
-t.test("a watch gets each change once, although pages fill and a full stream refuses parts", async (t) => {
+t.test("a watch gets each change once, although pages fill and the stream is full", async (t) => {
   const { cluster, stream, watch } = await openDoor(t);
   const events = await watch();
   const revisions: number[] = [];
@@ -176,15 +233,30 @@ t.test(
     await cluster.principal(newToken("app"), "app/");
     const stored = present(cluster.nodes[follower]?.principals().get("app"), "it was created");
     // This door believes that the principal may do everything.
-    const client = cluster.door(follower).onBehalfOf({ rights: { ...stored, id: "app", prefix: bytes("") } });
+    const options = { ...OWN, rights: { ...stored, id: "app", prefix: bytes("") } };
+    const { port } = cluster.front(follower);
+    const put = (key: string) =>
+      port.execute({ kind: "put", key: bytes(key), value: VALUE, previous: false }, options);
     const own = { start: bytes("app/"), end: bytes("app0"), limit: 1, keysOnly: false };
-    t.equal(await cluster.codeOf(client.put("app/a", "")), "done");
-    t.equal(await cluster.codeOf(client.listPage({ ...own, alsoCounts: own })), "done");
-    t.equal(await cluster.codeOf(client.put("pods/100", "")), "forbidden");
-    t.equal(await cluster.codeOf(client.get("pods/100")), "forbidden");
+    const consistency = LINEARIZABLE;
+    const list = (end?: Uint8Array) =>
+      port.read({ kind: "range", ...own, bytesMax: 1, consistency, alsoCounts: { ...own, end } }, options);
+    t.equal(await cluster.codeOf(put("app/a")), "done");
+    t.equal(await cluster.codeOf(list(own.end)), "done");
+    t.equal(await cluster.codeOf(put("pods/100")), "forbidden");
     t.equal(
-      await cluster.codeOf(client.listPage({ ...own, alsoCounts: { ...own, end: undefined } })),
+      await cluster.codeOf(port.read({ kind: "get", key: bytes("pods/100"), consistency }, options)),
       "forbidden",
     );
+    t.equal(await cluster.codeOf(list()), "forbidden");
+    const success = [own, { ...own, end: undefined }].map((page) => ({
+      ...page,
+      counts: false,
+      isBefore: false,
+    }));
+    const { pages } = await cluster.ended(
+      port.read({ kind: "floor", consistency }, options, { success, failure: [] }),
+    );
+    t.equal(pages.length, 1, "it adds only the pages that the caller may read");
   },
 );

@@ -50,7 +50,7 @@ t.test("a lease lives while it is renewed, and is unknown once it has ended", as
   const door = await SimulatedDoor.with(t);
   await door.ask("Lease.LeaseGrant", { ID: 5n, TTL: 10 });
   await door.ask("KV.Put", { key: bytes("a"), lease: 5n });
-  await door.store.world.run(6000);
+  await door.cluster.runFor(6000);
   const left = await door.ask("Lease.LeaseTimeToLive", { ID: 5n, keys: true });
   t.same([left.TTL, left.grantedTTL, `${left.keys}`], [3, 10, "a"]);
   t.same(await renew(door, [-1n, 6n, 5n, 0n]), ["-1:0", "6:0", "5:10", "0:0"], "answers keep their order");
@@ -66,15 +66,14 @@ t.test("a lease lives while it is renewed, and is unknown once it has ended", as
 t.test("the list has every lease, also beyond one page", async (t) => {
   const door = await SimulatedDoor.with(t);
   for (const ID of [1n, 2n, 3n]) await door.ask("Lease.LeaseGrant", { ID, TTL: 600 });
-  const leases = door.client.leases.bind(door.client);
-  door.client.leases = (options) => leases({ ...options, limit: 2 });
+  door.intercept = (question) => ({ ...question, limit: 2 });
   t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }, { ID: 2n }, { ID: 3n }]);
 });
 
 t.test("a principal with a prefix reaches only its own leases", async (t) => {
   const door = await SimulatedDoor.with(t);
   await door.ask("Lease.LeaseGrant", { ID: 1n, TTL: 600 });
-  door.caller = door.client.limitedTo({ id: "app", role: "read-write", prefix: bytes("app/") });
+  door.rights = { id: "app", role: "read-write", prefix: bytes("app/") };
   await door.ask("Lease.LeaseGrant", { ID: 2n, TTL: 600 });
   t.same(await renew(door, [1n, 2n]), ["1:0", "2:600"]);
   t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 1n })).TTL, -1);
@@ -94,9 +93,8 @@ t.test("a user gets the list, and a lease's keys, only if it may read them all",
   }
   const grants = [prefixGrant("read", bytes("app/"))];
   door.rights = { id: "ada", role: "none", prefix: bytes(""), grants };
-  door.caller = door.client.limitedTo(door.rights);
   await t.rejects(door.ask("Lease.LeaseLeases", {}), /permission denied/);
-  await t.rejects(door.wait(door.caller.leases()), /cannot list all leases/);
+  await t.rejects(door.wait(door.client.limitedTo(door.rights).leases()), /cannot list all leases/);
   await t.rejects(door.ask("Lease.LeaseTimeToLive", { ID: 2n, keys: true }), /permission denied/);
   t.equal((await door.ask("Lease.LeaseTimeToLive", { ID: 2n })).grantedTTL, 600);
   await door.wait(door.client.revokeLease(2));

@@ -1,25 +1,17 @@
 import { Readable } from "node:stream";
 import t from "tap";
+import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
+import type { Page } from "../../../../src/core/wire/port-codec.ts";
 import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
-import { rangeParts } from "../../../../src/front/etcd/services/range-stream.ts";
+import { rangeParts } from "../../../../src/front/etcd/services/range.ts";
 import { select } from "../../../../src/front/etcd/services/selection.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-door.ts";
 
 /** Makes the store answer in pages of two keys, and calls `between` after each. */
-function shortenPages({ client }: SimulatedDoor, between = async (): Promise<unknown> => undefined): void {
-  const range = client.range.bind(client);
-  client.range = async (options) => {
-    const page = await range({ ...options, limit: Math.min(options?.limit ?? 2, 2) });
-    await between();
-    return page;
-  };
-  const listPage = client.listPage.bind(client);
-  client.listPage = async (query, options) => {
-    const page = await listPage({ ...query, limit: Math.min(query.limit, 2) }, options);
-    await between();
-    return page;
-  };
+function shortenPages(door: SimulatedDoor, between = async (): Promise<unknown> => undefined): void {
+  door.intercept = (question) => ({ ...question, limit: Math.min(question.limit ?? 2, 2) });
+  door.afterRead = between;
 }
 
 t.test("a range is filtered, sorted and cut, and its count ignores all three", async (t) => {
@@ -63,13 +55,8 @@ t.test(
   "a list in pages is counted once, and after that only the keys that another door has served",
   async (t) => {
     const door = await SimulatedDoor.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
-    const listPage = door.client.listPage.bind(door.client);
     const counted: number[] = [];
-    door.client.listPage = async (query, options) => {
-      const reply = await listPage(query, options);
-      counted.push(reply.count);
-      return reply;
-    };
+    door.afterRead = (page) => void counted.push((page as Page).counted);
     const leftFrom = async (start: string, revision: number): Promise<number> =>
       (await door.ask("KV.Range", { ...ALL_KEYS, key: bytes(start), limit: 1, revision })).count;
     t.equal(await leftFrom("\0", 0), 7);
@@ -81,24 +68,28 @@ t.test(
 );
 
 t.test("only the latest lists are remembered", async (t) => {
-  const [lists, reader] = [new ListCounts(), {}];
+  const [lists, reader] = [new ListCounts(), rightsOf("app")];
   const rest = (revision: number) => ({ start: bytes("a"), end: undefined, revision });
   for (let revision = 1; revision <= 1025; revision++) lists.remember(rest(revision), reader, revision);
   t.equal(lists.plan(rest(2), reader).total(0), 2);
   t.same(lists.plan(rest(1), reader).counted, rest(1));
-  t.same(lists.plan(rest(2), {}).counted, rest(2), "and only for the caller that has read them");
+  t.same(lists.plan(rest(2), undefined).counted, rest(2), "and only for callers with the same rights");
 });
 
 t.test("a range beyond its bound is refused, and a sorted one holds only what it returns", async (t) => {
-  const value = new Uint8Array(2 ** 20);
+  const value: Uint8Array = new Uint8Array(2 ** 20);
   let [pages, heldBytes] = [0, 0];
   const view = {
+    seen: 1000,
     count: async () => 1000,
     async *pages() {
-      for (pages = 1; pages <= 1000; pages++) {
-        const record = { value, createRevision: pages, modRevision: pages, version: 1, leaseId: 0 };
-        yield [{ key: bytes(`${pages}`), record }];
-      }
+      for (pages = 1; pages <= 1000; pages++) yield { kvs: value } as Page;
+    },
+    async *records() {
+      for (pages = 1; pages <= 1000; pages++)
+        yield [
+          { key: bytes(`${pages}`), value, createRevision: pages, modRevision: pages, version: 1, lease: 0n },
+        ];
     },
   };
   const call = {

@@ -1,8 +1,10 @@
 import type { Test } from "tap";
-import type { Client } from "../../../../src/client/client.ts";
+import { present } from "../../../../src/core/base/assert.ts";
+import { type Failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
 import { leaseService } from "../../../../src/front/etcd/services/lease-service.ts";
 import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
+import type { NodePort } from "../../../../src/front/port/node-port.ts";
 import { decode, encode, type MessageName } from "../../../../src/system/etcd-protocol/codec.ts";
 import { toEtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
 import type { RequestOf, ResponseOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
@@ -12,11 +14,13 @@ import {
   type Messages,
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
-import { threeNodes } from "../../../client/world.ts";
+import { KeyedCluster } from "../../../node/runtime/access/keyed-cluster.ts";
 
 type Unary =
   | `KV.${"Range" | "Put" | "DeleteRange" | "Txn" | "Compact"}`
   | `Lease.Lease${"Grant" | "Revoke" | "TimeToLive" | "Leases"}`;
+
+type Question = Readonly<Record<string, unknown>> & { readonly kind?: string; readonly limit?: number };
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text);
 export const ALL_KEYS = { key: bytes("\0"), rangeEnd: bytes("\0") };
@@ -32,40 +36,73 @@ export function sent<Name extends MessageName>(name: Name, message: Sparse<Messa
 }
 
 /** A call without a deadline or a limit on its memory. */
-export function callOf(client: Client): DoorCall {
+export function callOf(port: NodePort, rights?: DoorCall["rights"]): DoorCall {
   return {
-    client,
-    auditedClient: client,
-    rights: undefined,
+    port,
+    operator: {} as DoorCall["operator"],
+    rights,
     source: "",
     signal: new AbortController().signal,
-    options: { timeoutMs: 7000 },
-    rangeDeleteOptions: { timeoutMs: 600_000 },
-    serializable: "sequential",
+    options: { timeoutMs: 7000, rights },
+    rangeDeleteOptions: { timeoutMs: 600_000, rights },
+    serializable: port.sequential,
     header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
     hold: () => {},
   };
 }
 
-/** The services for keys and leases on simulated nodes, without a server in front of them. */
+/** The services for keys and leases at a node of a plain cluster in virtual time, without a server in front of them. */
 export class SimulatedDoor {
-  readonly store = threeNodes();
-  readonly client: Client = this.store.world.client();
-  /** The client of the calls. A test may put a view with fewer rights here. */
-  caller = this.client;
+  readonly cluster: KeyedCluster;
+  readonly node: number;
+  readonly front: ReturnType<KeyedCluster["front"]>;
+  readonly client: KeyedCluster["admin"];
+  /** Those of the calls. */
   rights: DoorCall["rights"];
   heldBytes = 0;
-  readonly leases = leaseService(this);
+  /** Sees each read and each poll first. It may refuse it, or return another question. */
+  intercept: (question: Question) => Failure | Question | undefined = () => undefined;
+  /** Gets each answer to a read before the door does. */
+  afterRead: (answer: object) => Promise<unknown> | undefined = () => undefined;
+  readonly leases = leaseService();
   readonly #methods: Record<string, unknown> = {
     ...kvService(128),
     ...this.leases,
   };
 
-  /** Puts each `KEY=VALUE` at a revision of its own, from revision 2 on. */
-  static async with(t: Test, ...entries: string[]): Promise<SimulatedDoor> {
-    const door = new SimulatedDoor();
-    t.teardown(() => door.client.close());
-    await door.wait(door.client.advanceRevision(1));
+  constructor(cluster: KeyedCluster, role: string) {
+    this.cluster = cluster;
+    this.client = cluster.admin;
+    this.node = cluster.nodes.findIndex((node) => node.status().role === role);
+    this.front = cluster.front(this.node);
+    const { port } = this.front;
+    const ask = port.read.bind(port) as (...asked: unknown[]) => Promise<object>;
+    const read = async (question: Question, ...rest: unknown[]): Promise<object> => {
+      const asked = this.intercept(question) ?? question;
+      if ("code" in asked) throw new KvdError(asked as Failure);
+      const answer = await ask(asked, ...rest);
+      await this.afterRead(answer);
+      return answer;
+    };
+    Object.assign(port, { read });
+  }
+
+  /** The node's end of its stream. */
+  get nodeStream() {
+    return present(this.cluster.frontStreams[this.node], "a node has that role").other;
+  }
+
+  /** The leader's door. Puts each `KEY=VALUE` at a revision of its own, from revision 2 on. */
+  static with(t: Test, ...entries: string[]): Promise<SimulatedDoor> {
+    return SimulatedDoor.at("leader", t, ...entries);
+  }
+
+  static async at(role: "leader" | "follower", t: Test, ...entries: string[]): Promise<SimulatedDoor> {
+    const cluster = new KeyedCluster({}, { isPlain: true });
+    t.teardown(() => cluster.admin.close());
+    await cluster.ended(cluster.admin.advanceRevision(1));
+    const door = new SimulatedDoor(cluster, role);
+    await door.ask("KV.Range", { key: bytes("a") });
     for (const [key = "", value = ""] of entries.map((entry) => entry.split("=")))
       await door.ask("KV.Put", { key: bytes(key), value: bytes(value) });
     return door;
@@ -73,8 +110,7 @@ export class SimulatedDoor {
 
   call(): DoorCall {
     return {
-      ...callOf(this.caller),
-      rights: this.rights,
+      ...callOf(this.front.port, this.rights),
       hold: (count) => {
         this.heldBytes += count;
       },
@@ -82,7 +118,7 @@ export class SimulatedDoor {
   }
 
   wait<Value>(promise: Promise<Value>): Promise<Value> {
-    return this.store.world.resolve(promise);
+    return this.cluster.ended(promise);
   }
 
   /** Rejects with the error that a caller would get. */

@@ -1,8 +1,14 @@
 import t from "tap";
+import { failure } from "../../../../src/core/base/errors.ts";
+import { FrontCall } from "../../../../src/node/runtime/requests/front-port.ts";
+import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
-import type { Compare, RequestOp } from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import type {
+  Compare,
+  KeyValue,
+  RequestOp,
+} from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
-import { refusal } from "../../../client/world.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-door.ts";
 
 type Operation = Sparse<RequestOp>;
@@ -18,7 +24,7 @@ const LIST: Operation = { requestRange: ALL_KEYS };
 const NEVER: Sparse<Compare> = { key: bytes("a"), target: "VERSION", result: "LESS", version: 0 };
 
 t.test("each range sees the writes before it, and none after it", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3", "d=4");
+  const door = await SimulatedDoor.at("follower", t, "a=1", "b=2", "c=3", "d=4");
   const success = [LIST, put("b"), LIST, remove("c"), remove("c", "e"), LIST, put("aa"), LIST];
   const { responses, header } = await door.ask("KV.Txn", { success });
   const lists = responses.flatMap(({ responseRange }) => responseRange ?? []);
@@ -50,8 +56,14 @@ t.test(
       [{ key: bytes("a"), target: "LEASE", lease: 2n ** 62n }, false],
       [{ key: bytes("a"), target: "LEASE" }, true],
     ];
-    for (const [index, [compare, holds]] of cases.entries())
-      t.equal((await door.ask("KV.Txn", { compare: [compare] })).succeeded, holds, `case ${index}`);
+    // The door evaluates the compares of a transaction that only reads, and the store those of any other.
+    for (const success of [[], [remove("none")]])
+      for (const [index, [compare, holds]] of cases.entries())
+        t.equal(
+          (await door.ask("KV.Txn", { compare: [compare], success })).succeeded,
+          holds,
+          `case ${index}`,
+        );
     const empty = await door.ask("KV.Txn", { success: [nested({})] });
     t.match(empty, {
       succeeded: true,
@@ -75,6 +87,12 @@ t.test("a transaction with a fault is refused, and writes nothing", async (t) =>
     [[nested({ failure: [remove("a", "\0")] })], /duplicate key/],
     [[{ requestPut: { key: bytes("c"), ignoreValue: true } }], /key not found/],
     [[foreignLease], /lease not found/],
+    [[put("k".repeat(1921))], /request is too large/],
+    [[put("c", "v".repeat(1_600_000))], /request is too large/],
+    [
+      [Array.from({ length: 17 }).reduce<Operation>((inner) => nested({ success: [inner] }), LIST)],
+      /nested too deeply/,
+    ],
     [[nested({ success: [future] })], /future revision/],
   ];
   for (const [operations, error] of cases)
@@ -85,31 +103,65 @@ t.test("a transaction with a fault is refused, and writes nothing", async (t) =>
   t.same(await door.contents(), ["a=1", "b=new"], "a branch that does not run may have these faults");
 });
 
-t.test("a large reply is whole although the store's first answer was lost", async (t) => {
+t.test("a large reply is whole although the leader has died before it could answer", async (t) => {
   const old = `a=${"x".repeat(10_000)}`;
-  const door = await SimulatedDoor.with(t, old);
-  let writes = 0;
-  for (const node of door.store.nodes)
-    node.intercept = ({ kind }) => (kind === "mutate" && writes++ === 0 ? "execute-and-drop" : undefined);
+  const door = await SimulatedDoor.at("follower", t, old);
+  const { cluster } = door;
+  const leader = cluster.nodes.findIndex((node) => node.status().role === "leader");
+  const repeats = t.capture(FrontCall.prototype, "repeatAt", FrontCall.prototype.repeatAt);
+  const { onReply } = Relay.prototype;
+  const replies = t.capture(
+    Relay.prototype,
+    "onReply",
+    function (this: Relay, ...reply: Parameters<typeof onReply>) {
+      if (replies.calls.length > 0) return onReply.apply(this, reply);
+      cluster.frontStreams[leader]?.timers.soon(() => cluster.kill(leader));
+    },
+  );
   const get: Operation = { requestRange: { key: bytes("a") } };
   const { responses, header } = await door.ask("KV.Txn", { success: [get, put("a")] });
-  t.ok(writes > 1, "the write was sent again");
+  t.ok(repeats().length > 0, "the write was sent again");
   t.same(pairs([responses[0]?.responseRange?.kvs[0], responses[1]?.responsePut?.prevKv]), [old, old]);
-  t.same([header?.revision, door.store.world.revision], [3, 3]);
+  t.same([header?.revision, (await door.wait(door.client.floor())).revision], [3, 3]);
 });
 
-t.test("if the reply cannot be read after a write, the outcome is unknown", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1");
-  for (const node of door.store.nodes)
-    node.intercept = ({ kind }) =>
-      kind === "range" ? refusal("compacted", "not_applied", "gone") : undefined;
-  await t.rejects(door.ask("KV.Txn", { success: [put("a")] }), { code: "Unavailable", message: /timed out/ });
-  await t.rejects(door.ask("KV.Txn", { success: [LIST] }), /has been compacted/);
+t.test(
+  "the door reads the pages that its node has left out, and without them a write's outcome is unknown",
+  async (t) => {
+    const door = await SimulatedDoor.with(t, "a=1");
+    door.nodeStream.unsentBytes = 2 ** 20 + 1;
+    const { responses } = await door.ask("KV.Txn", { success: [put("a", "2"), LIST] });
+    t.same(pairs([responses[0]?.responsePut?.prevKv, responses[1]?.responseRange?.kvs[0]]), ["a=1", "a=2"]);
+    door.intercept = ({ kind }) =>
+      kind === "range" ? failure("compacted", "not_applied", "gone") : undefined;
+    await t.rejects(door.ask("KV.Txn", { success: [put("a")] }), {
+      code: "Unavailable",
+      message: /timed out/,
+    });
+    await t.rejects(door.ask("KV.Txn", { success: [LIST] }), /has been compacted/);
+  },
+);
+
+t.test("a reply is whole although its records exceed the pages of one call", async (t) => {
+  const keys = ["a", "b", "c", "d"];
+  const door = await SimulatedDoor.with(t, ...keys.map((key) => `${key}=${key.repeat(600_000)}`));
+  const gets = keys.map((key): Operation => ({ requestRange: { key: bytes(key) } }));
+  const sizes = (kvs: readonly KeyValue[] = []) => kvs.map(({ value }) => value.length);
+  const read = await door.ask("KV.Txn", { success: gets });
+  t.same(
+    read.responses.flatMap(({ responseRange }) => sizes(responseRange?.kvs)),
+    keys.map(() => 600_000),
+  );
+  const { responses } = await door.ask("KV.Txn", { success: [remove("a", "z")] });
+  t.same(
+    sizes(responses[0]?.responseDeleteRange?.prevKvs),
+    keys.map(() => 600_000),
+  );
 });
 
 t.test("a principal's transaction that reads beyond its prefix writes nothing", async (t) => {
   const door = await SimulatedDoor.with(t, "secret=1");
-  door.caller = door.client.limitedTo({ id: "app", role: "read-write", prefix: bytes("app/") });
+  door.rights = { id: "app", role: "read-write", prefix: bytes("app/") };
   await t.rejects(door.ask("KV.Txn", { success: [put("app/a"), LIST] }), /permission denied/);
   await t.rejects(door.ask("KV.Range", { ...ALL_KEYS, countOnly: true }), /permission denied/);
   await t.rejects(door.ask("KV.Compact", { revision: 2 }), /permission denied/);
@@ -121,14 +173,26 @@ t.test("a principal's transaction that reads beyond its prefix writes nothing", 
 
 t.test("a transaction that deletes a range may take longer than other requests", async (t) => {
   const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3");
-  const { world } = door.store;
-  const { leader } = world;
-  world.leader = undefined;
-  world.after(20_000, () => {
-    world.leader = leader;
-  });
-  await t.rejects(door.ask("KV.Txn", { success: [remove("c")] }), { code: "Unavailable" });
-  t.match(await door.ask("KV.Txn", { success: [remove("a", "c")] }), {
-    responses: [{ responseDeleteRange: { deleted: 2 } }],
-  });
+  const writes = t.capture(door.front.port, "execute", door.front.port.execute);
+  for (const operation of [remove("c"), remove("a", "c")]) await door.ask("KV.Txn", { success: [operation] });
+  t.same(
+    writes().map(({ args: [, { timeoutMs }] }) => timeoutMs),
+    [7000, 600_000],
+  );
+});
+
+t.test("a serializable transaction counts none of the keys of a delete that is under way", async (t) => {
+  const door = await SimulatedDoor.with(t);
+  const { client, cluster, node } = door;
+  const { revision } = await door.wait(
+    client.putAll(Array.from({ length: 300 }, (_, key) => [`a/${key}`, ""])),
+  );
+  const reached = () => (cluster.nodes[node]?.status().revision ?? 0) - revision;
+  const deleting = client.deleteRange({ prefix: "a/", stepKeys: 1 });
+  await cluster.runFor(1000, () => reached() > 3);
+  t.ok(reached() > 3 && reached() < 200, `${reached()} steps were taken`);
+  const requestRange = { key: bytes("a/"), rangeEnd: bytes("a0"), serializable: true, countOnly: true };
+  const { responses } = await door.ask("KV.Txn", { success: [{ requestRange }] });
+  t.equal(responses[0]?.responseRange?.count, 0);
+  await door.wait(deleting);
 });

@@ -3,8 +3,6 @@ import { readFileSync } from "node:fs";
 import { PassThrough } from "node:stream";
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
-import type { Client } from "../../../../src/client/client.ts";
-import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
 import type { WatchLimits } from "../../../../src/front/etcd/services/watch/stream.ts";
 import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
 import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
@@ -14,9 +12,8 @@ import type {
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { keysOf } from "../../../../src/system/io/principal-token.ts";
-import { SystemClock } from "../../../../src/system/io/system-clock.ts";
-import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { ownDoors, sharedDoor } from "../shared-door.ts";
+import { SimulatedDoor, sent } from "./simulated-door.ts";
 import { eventTexts, textOf, under, Watcher } from "./watcher.ts";
 
 const TOO_MANY = "rpc error: code = ResourceExhausted desc = etcdserver: too many requests";
@@ -31,17 +28,25 @@ const DEFAULTS: WatchCreateRequest = {
   fragment: false,
 };
 
-/** The service in this process, so that a test decides when a response is read. It counts the polls of its feeds. */
-function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}) {
-  const own = client.limitedTo({ id: "door", role: "admin", prefix: new Uint8Array() });
+/** A test of the service in virtual time, which decides when a response is read. */
+function localTest(title: string, story: (t: Test, door: SimulatedDoor) => Promise<void>): void {
+  t.test(title, async (t) => {
+    const door = await SimulatedDoor.with(t);
+    await door.wait(story(t, door));
+  });
+}
+
+/** It counts the polls of the service's feeds. */
+function localService(t: Test, door: SimulatedDoor, limits: Partial<WatchLimits> = {}) {
+  const { port } = door.front;
+  const follow = port.follow.bind(port);
   const counts = { polls: 0, open: 0 };
-  own.changes = (options) => {
+  port.follow = (...asked) => {
     counts.polls++;
     counts.open++;
-    return client.changes(options).finally(() => counts.open--);
+    return follow(...asked).finally(() => counts.open--);
   };
-  const door = { client: own, clock: new SystemClock(), timers: new SystemTimers() };
-  const service = watchService(door, {
+  const service = watchService(door.front, {
     streamWatchesMax: 1000,
     doorWatchesMax: 1000,
     revisionBytesMax: 2 ** 20,
@@ -52,22 +57,10 @@ function localService(t: Test, client: Client, limits: Partial<WatchLimits> = {}
   const open = () => {
     const ending = new AbortController();
     t.teardown(() => ending.abort());
-    const header = (revision: number) => ({ revision, clusterId: 1n, memberId: 1n, raftTerm: 1 });
-    const call: DoorCall = {
-      client,
-      auditedClient: client,
-      rights: undefined,
-      source: "",
-      signal: ending.signal,
-      options: { timeoutMs: 30_000 },
-      rangeDeleteOptions: { timeoutMs: 30_000 },
-      serializable: "sequential",
-      header,
-      hold: () => undefined,
-    };
+    const call = { ...door.call(), signal: ending.signal };
     const requests = new PassThrough({ objectMode: true });
     const responses = service.Watch(requests, call)[Symbol.asyncIterator]();
-    const next = async (): Promise<Sparse<WatchResponse>> => (await responses.next()).value;
+    const next = async (): Promise<WatchResponse> => sent("WatchResponse", (await responses.next()).value);
     const create = (request: Partial<WatchCreateRequest>): Promise<Sparse<WatchResponse>> => {
       requests.write({ createRequest: { ...DEFAULTS, ...request } });
       return next();
@@ -215,11 +208,11 @@ t.test(
   },
 );
 
-t.test(
+localTest(
   "a watch gets large events of the past together, unless too many others are catching up",
-  async (t) => {
-    const { client } = await sharedDoor(t);
-    const { open } = localService(t, client);
+  async (t, door) => {
+    const { client } = door;
+    const { open } = localService(t, door);
     const put = (key: string) => client.put(key, new Uint8Array(600_000));
     const { revision: startRevision } = await put("a/1");
     for (const key of ["a/2", "a/3"]) await put(key);
@@ -254,12 +247,12 @@ t.test("requests that are sent at once are answered in their order", async (t) =
   );
 });
 
-t.test("a revision that the door cannot hold cancels the watch like a compaction", async (t) => {
-  const { client } = await sharedDoor(t);
+localTest("a revision that the door cannot hold cancels the watch like a compaction", async (t, door) => {
+  const { client } = door;
   const { revision } = await client.putAll(
     ["a/1", "a/2", "a/3"].map((key) => [key, new Uint8Array(600_000)]),
   );
-  const stream = localService(t, client).open();
+  const stream = localService(t, door).open();
   await stream.create({ ...under("a"), startRevision: revision });
   t.match(await stream.next(), {
     canceled: true,
@@ -268,28 +261,24 @@ t.test("a revision that the door cannot hold cancels the watch like a compaction
   });
 });
 
-t.test("only a watch that asks is told its progress while it is quiet", async (t) => {
-  const { client } = await sharedDoor(t);
-  const stream = localService(t, client).open();
+localTest("only a watch that asks is told its progress while it is quiet", async (t, door) => {
+  const stream = localService(t, door).open();
   await stream.create({ key: bytesOf("a") });
   await stream.create({ key: bytesOf("b"), progressNotify: true, startRevision: 2 ** 50 });
   const { header } = await stream.create({ key: bytesOf("c"), progressNotify: true });
   t.same(
     [await stream.next(), await stream.next()],
-    [
-      { header, watchId: 2n },
-      { header, watchId: 2n },
-    ],
+    [sent("WatchResponse", { header, watchId: 2n }), sent("WatchResponse", { header, watchId: 2n })],
   );
 });
 
-t.test("watches share one poll, which ends with them, and their number is limited", async (t) => {
-  const { client } = await sharedDoor(t);
-  const { open, counts } = localService(t, client, { streamWatchesMax: 50, doorWatchesMax: 51 });
+localTest("watches share one poll, which ends with them, and their number is limited", async (t, door) => {
+  const { client } = door;
+  const { open, counts } = localService(t, door, { streamWatchesMax: 50, doorWatchesMax: 51 });
   const [first, second] = [open(), open()];
   for (let count = 0; count < 50; count++) await first.create(under("a"));
   t.match(await first.create(under("a")), { canceled: true, cancelReason: TOO_MANY });
-  t.equal((await second.create(under("a"))).canceled, undefined);
+  t.equal((await second.create(under("a"))).canceled, false);
   t.match(await second.create(under("a")), { canceled: true, cancelReason: TOO_MANY });
   t.equal(counts.open, 1);
   await client.put("a/1", "v");
@@ -299,27 +288,30 @@ t.test("watches share one poll, which ends with them, and their number is limite
   t.ok(counts.polls < 25, `${counts.polls} polls`);
   first.end();
   t.same(eventTexts(await second.next()), ["PUT a/1=v"]);
-  t.equal((await second.create(under("a"))).canceled, undefined, "the ended stream no longer counts");
+  t.equal((await second.create(under("a"))).canceled, false, "the ended stream no longer counts");
   second.end();
   await client.ping();
   t.equal(counts.open, 0);
 });
 
-t.test("watches of ascending keys seldom restart the poll, and get only their own keys", async (t) => {
-  const { client } = await sharedDoor(t);
-  const { open, counts } = localService(t, client);
-  const stream = open();
-  for (let key = 100; key < 150; key++) await stream.create({ key: bytesOf(`a/${key}`) });
-  t.ok(counts.polls < 25, `${counts.polls} polls`);
-  for (const key of ["a/150", "a/149"]) await client.put(key, "v");
-  t.same(eventTexts(await stream.next()), ["PUT a/149=v"]);
-});
+localTest(
+  "watches of ascending keys seldom restart the poll, and get only their own keys",
+  async (t, door) => {
+    const { client } = door;
+    const { open, counts } = localService(t, door);
+    const stream = open();
+    for (let key = 100; key < 150; key++) await stream.create({ key: bytesOf(`a/${key}`) });
+    t.ok(counts.polls < 25, `${counts.polls} polls`);
+    for (const key of ["a/150", "a/149"]) await client.put(key, "v");
+    t.same(eventTexts(await stream.next()), ["PUT a/149=v"]);
+  },
+);
 
-t.test(
+localTest(
   "a slow watcher holds nobody up, and later gets its events from the history, if that has them",
-  async (t) => {
-    const { client } = await sharedDoor(t);
-    const { open } = localService(t, client);
+  async (t, door) => {
+    const { client } = door;
+    const { open } = localService(t, door);
     const [fast, slow, slowest] = [open(), open(), open()];
     for (const stream of [fast, slow, slowest]) await stream.create(under("a"));
     const keys = Array.from({ length: 10 }, (_, index) => `a/${index}`);
@@ -381,15 +373,14 @@ t.test("a principal watches only its keys until it is revoked, and sharded keys 
   );
 });
 
-t.test("a watch keeps no view of its request's bytes", async (t) => {
-  const { client } = await sharedDoor(t);
-  const stream = localService(t, client, { progressMs: 600_000 }).open();
+localTest("a watch keeps no view of its request's bytes", async (t, door) => {
+  const { client } = door;
+  const stream = localService(t, door, { progressMs: 600_000 }).open();
   const received = Buffer.from("a/a0");
   await stream.create({ key: received.subarray(0, 2), rangeEnd: received.subarray(2) });
   received.write("b/b0");
   // A second watch restarts the poll, with the bounds that the first one has kept.
   await stream.create(under("c"));
   await client.put("a/1", "x");
-  await client.put("c/1", "y");
   t.same(eventTexts(await stream.next()), ["PUT a/1=x"]);
 });

@@ -1,11 +1,14 @@
+import { setImmediate } from "node:timers/promises";
 import type { ClientSystem } from "../../../../src/client/calls/links.ts";
 import { Client } from "../../../../src/client/client.ts";
-import { streamClients } from "../../../../src/client/stream-client.ts";
 import { present } from "../../../../src/core/base/assert.ts";
 import { KvdError } from "../../../../src/core/base/errors.ts";
 import type { Address } from "../../../../src/core/base/seams.ts";
 import { Endpoint } from "../../../../src/core/transport/endpoint.ts";
 import type { Credentials } from "../../../../src/core/transport/handshake/keyring.ts";
+import { CallStream } from "../../../../src/front/port/call-stream.ts";
+import { libraryOn } from "../../../../src/front/port/library.ts";
+import { NodePort } from "../../../../src/front/port/node-port.ts";
 import type { Volume } from "../../../../src/lab/disk/volume.ts";
 import { LAB_WINDOW } from "../../../../src/lab/oracles/compaction.ts";
 import { Trace } from "../../../../src/lab/trace.ts";
@@ -46,6 +49,7 @@ export class KeyedCluster {
     CALM,
   );
   readonly #options: Partial<NodeOptions>;
+  readonly #isPlain: boolean;
   #hosts: Host[] = [];
   #sockets = 0;
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
@@ -60,10 +64,12 @@ export class KeyedCluster {
   readonly adminToken = newToken("admin");
   readonly admin: Client;
 
-  constructor(options: Partial<NodeOptions> = {}) {
+  /** With `isPlain` the nodes have no keys after all. */
+  constructor(options: Partial<NodeOptions> = {}, { isPlain = false } = {}) {
+    this.#isPlain = isPlain;
     this.#options = options;
     this.found(this.adminToken);
-    this.admin = this.client({ credentials: credentialsOf(this.adminToken) });
+    this.admin = this.client(isPlain ? {} : { credentials: credentialsOf(this.adminToken) });
   }
 
   /** Starts a new cluster at the same addresses, in the place of the one that was there. `volumeOf` can fill its disks. */
@@ -73,7 +79,10 @@ export class KeyedCluster {
     const pairs = plain.members.map(() => crypto.keyPair(this.#random.bytes(32)));
     const pairAt = (index: number) => present(pairs[index], "each member has a pair");
     const members = plain.members.map((member, index) => ({ ...member, key: pairAt(index).publicKey }));
-    const cluster = { clusterId: this.#random.bytes(32), genesis: { ...plain, members } };
+    const cluster = {
+      clusterId: this.#random.bytes(32),
+      genesis: this.#isPlain ? plain : { ...plain, members },
+    };
     const founder = { id: admin.id, verifier: verifierOf(admin) };
     this.#hosts = members.map(({ id, name, address }, index) => {
       const host = this.#host(name);
@@ -106,8 +115,9 @@ export class KeyedCluster {
               ...this.#seams(host, address),
               storage,
               frontStream,
-              localPrincipal: { id: "(door)", verifier: this.clusterKey },
-              keys: { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
+              keys: this.#isPlain
+                ? undefined
+                : { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
               log: (_level, event) => this.events.push(event),
               isSameHost: () => false,
               disk: () => AMPLE_SPACE,
@@ -141,15 +151,13 @@ export class KeyedCluster {
     return new Client({ endpoints: this.endpoints, timeoutMs: 20_000 }, { ...this.seams(), ...keys });
   }
 
-  door(index: number): Client {
-    return this.front(index).unsharded;
-  }
-
-  /** The clients of a node's front. They replace any earlier ones. */
+  /** What the front of a node has. It replaces any earlier front of that node. */
   front(index: number) {
-    const [stream, system] = [present(this.frontStreams[index], "the node exists"), this.seams()];
-    stream.timers = system.timers;
-    return streamClients(stream, present(this.endpoints[index], "the node exists"), system);
+    const [end, seams] = [present(this.frontStreams[index], "the node exists"), this.seams()];
+    end.timers = seams.timers;
+    const stream = new CallStream(end, seams);
+    const client = libraryOn(stream, present(this.endpoints[index], "the node exists"), seams);
+    return { port: new NodePort(stream, seams), client, clock: seams.clock, timers: seams.timers };
   }
 
   /** Creates a principal that may read and write below `prefix`, and returns its client. */
@@ -162,8 +170,11 @@ export class KeyedCluster {
   }
 
   async runFor(ms: number, isDone = () => false): Promise<void> {
-    for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= 20)
+    for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= 20) {
+      // Node's streams take several turns to pass something on, and virtual time must not run ahead of them.
+      await setImmediate();
       await this.#scheduler.run(this.#scheduler.nowMs + 20, settledPromises, () => false);
+    }
   }
 
   /** Lets virtual time pass until the call has ended. */

@@ -1,7 +1,7 @@
 import { unreachable } from "../../../base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import { isOneKey, type KeyAccess, keyAccess, writeAccess } from "../../access/key-access.ts";
-import type { Change, Choice, Compare, TxnStep } from "../../arguments/operation-parts.ts";
+import type { Change, Choice, Compare, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
 
 /** The work of finding the first key of a range, in keys. The search may have to pass many that were just deleted. */
 const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
@@ -102,4 +102,19 @@ function stepAccess(step: TxnStep): KeyAccess | readonly KeyAccess[] {
     default:
       return unreachable(step);
   }
+}
+
+/** Whether a step has changed a key. A `modify` counts, although it may have left its key as it was. */
+export function hasChanged(answer: StepAnswer): boolean {
+  if (answer.kind === "txn") return answer.answers.some(hasChanged);
+  if (answer.kind === "delete") return answer.deleted;
+  return answer.kind === "put" || (answer.kind === "delete-range" && answer.count > 0);
+}
+
+/** The revision that the compares of a transaction without a `modify` have seen. */
+export function revisionBefore(result: {
+  readonly revision: number;
+  readonly answers: readonly StepAnswer[];
+}): number {
+  return result.revision - (result.answers.some(hasChanged) ? 1 : 0);
 }

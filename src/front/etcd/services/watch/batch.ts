@@ -1,10 +1,10 @@
 import { pause } from "../../../../client/calls/pause.ts";
 import { failure, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
+import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import type { DoorCall } from "../service.ts";
-import { type Change, type Cursor, changeBytes } from "./cursor.ts";
+import { type Cursor, changeBytes, LAG_MS } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
-import { LAG_MS, readPage } from "./pages.ts";
 
 /** A batch ends with the revision that passes this size. Many clients take messages of 4 MiB at most. */
 const BATCH_BYTES = 2 ** 20;
@@ -13,7 +13,7 @@ const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
 
 /** Changes of whole revisions. With them, the cursor has all of its changes below `next`. */
 export interface WatchBatch {
-  readonly changes: readonly Change[];
+  readonly changes: readonly EtcdChange[];
   readonly next: number;
 }
 
@@ -21,7 +21,7 @@ export interface WatchBatch {
 export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): WatchBatch | undefined {
   if (cursor.next < recent.oldest) return undefined;
   const last = Math.min(upTo, cursor.last);
-  const changes: Change[] = [];
+  const changes: EtcdChange[] = [];
   let bytes = 0;
   for (const change of recent.between(cursor.interval, cursor.next, last)) {
     if (bytes >= BATCH_BYTES && change.revision !== changes.at(-1)?.revision)
@@ -45,12 +45,12 @@ export async function pastBatch(
   source: PastSource,
 ): Promise<WatchBatch> {
   const { call, timers, revisionBytesMax } = source;
-  const { client, signal } = call;
+  const { port, signal } = call;
   const { scope, next: from } = cursor;
-  const changes: Change[] = [];
+  const changes: EtcdChange[] = [];
   let bytes = 0;
   for (let skip = 0; ; ) {
-    const page = await readPage(client, scope, { from, skip, signal, requester: call.options.requester });
+    const page = await port.follow({ ...scope, from, skip, waits: false }, { ...call.options, signal });
     changes.push(...page.changes);
     if (page.next > from) {
       const next = Math.min(page.next, upTo + 1);
@@ -69,7 +69,7 @@ export async function catchUpBatch(
   upTo: number,
   source: PastSource,
 ): Promise<WatchBatch> {
-  const changes: Change[] = [];
+  const changes: EtcdChange[] = [];
   let bytes = 0;
   for (let from = next; ; ) {
     const batch = await pastBatch({ scope, next: from }, upTo, source);

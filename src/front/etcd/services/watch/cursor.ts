@@ -1,21 +1,26 @@
-import type { ChangesPage } from "../../../../client/replies.ts";
-import type { KvdError } from "../../../../core/base/errors.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
 import type { TextInterval } from "../../../../core/kv/interval-index.ts";
 import type { KeyInterval } from "../../../../core/kv/key-record.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
+import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 
-export type Change = ChangesPage["changes"][number];
+/** The pause after an empty page from a node that has not applied the wanted revision yet. */
+export const LAG_MS = 5;
+
+/** Turns a failed request into a value. Any other error is a bug, and is thrown again. */
+export function asKvdError(error: unknown): KvdError {
+  if (error instanceof KvdError) return error;
+  throw error;
+}
 
 /** The changes that a watch or a feed needs. `previous` says whether it needs the replaced records too. */
 export interface Scope extends KeyInterval {
   readonly previous: boolean;
 }
 
-/** The size of a change in a response. The constant is a generous bound on its numbers and field tags. */
-export function changeBytes(change: Change, hasPrevious: boolean): number {
-  const value = change.kind === "put" ? change.record.value.length : 0;
-  const previous = hasPrevious && change.previous ? change.key.length + change.previous.value.length : 0;
-  return 128 + change.key.length + value + previous;
+/** The size of a change in a response. The constant is a generous bound on its tag and length. */
+export function changeBytes({ event, previous }: EtcdChange, hasPrevious: boolean): number {
+  return 16 + event.length + (hasPrevious ? previous.length : 0);
 }
 
 /**

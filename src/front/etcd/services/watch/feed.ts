@@ -1,14 +1,13 @@
 import { pauseForOutage } from "../../../../client/calls/outages.ts";
 import { pause } from "../../../../client/calls/pause.ts";
-import type { ChangesPage } from "../../../../client/replies.ts";
-import { WAIT_MS } from "../../../../client/watches/watch-poll.ts";
+import { assert } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
-import type { Door } from "../service.ts";
-import type { Cursor, Scope } from "./cursor.ts";
-import { asKvdError, LAG_MS, readPage } from "./pages.ts";
+import type { Changes } from "../../../../core/wire/port-codec.ts";
+import { type Door, OWN } from "../service.ts";
+import { asKvdError, type Cursor, LAG_MS, type Scope } from "./cursor.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
 export interface FeedListener {
@@ -78,19 +77,14 @@ export class Feed {
   }
 
   async #run(): Promise<void> {
-    const { client, timers } = this.#door;
-    const onPart = (part: ChangesPage): void => this.#take(part);
+    const { port, timers } = this.#door;
+    const onPart = (part: Changes): void => this.#take(part);
     while (this.cursors.size > 0) {
       if (this.#poll.signal.aborted) this.#poll = new AbortController();
       const { signal } = this.#poll;
       const from = this.revision + 1;
-      const waitMs = this.#wanted >= from ? 0 : WAIT_MS;
-      const page = await readPage(
-        client,
-        this.scope,
-        { from, skip: this.#skip, waitMs, signal },
-        onPart,
-      ).catch(asKvdError);
+      const followed = { ...this.scope, from, skip: this.#skip, waits: this.#wanted < from };
+      const page = await port.follow(followed, { ...OWN, signal }, onPart).catch(asKvdError);
       if (signal.aborted) continue;
       if (page instanceof KvdError) {
         await pauseForOutage(timers);
@@ -100,8 +94,10 @@ export class Feed {
     }
   }
 
-  #take({ changes, next, skip }: ChangesPage): void {
+  #take({ changes, next, skip }: Changes): void {
+    assert(next > this.revision, "a feed never goes back");
     for (const change of changes) {
+      assert(change.revision > this.revision, "a feed gets each change once, and in order");
       const key = keyText(change.key);
       this.recent.add(key, change);
       this.#index.visit(key, (cursor) => {

@@ -1,12 +1,14 @@
-import { present } from "../../../../core/base/assert.ts";
+import { assert, present } from "../../../../core/base/assert.ts";
 import { compareBytes, EMPTY_BYTES, prefixEnd } from "../../../../core/base/bytes.ts";
 import { failure, KvdError } from "../../../../core/base/errors.ts";
+import { decodeShape } from "../../../../core/base/shape.ts";
 import { shownKey } from "../../../../core/kv/key-text.ts";
 import { overlapsPrefix } from "../../../../core/kv/shards/location.ts";
-import type { Door } from "../service.ts";
-import type { Cursor, Scope } from "./cursor.ts";
+import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
+import { LINEARIZABLE } from "../../../../core/wire/request-messages.ts";
+import { type Door, OWN } from "../service.ts";
+import { asKvdError, type Cursor, type Scope } from "./cursor.ts";
 import { Feed, type FeedListener } from "./feed.ts";
-import { asKvdError } from "./pages.ts";
 
 /** The feeds of one door. No poll can span a sharded prefix, so there is a feed for each gap between them: usually one. */
 export class Feeds implements FeedListener {
@@ -35,6 +37,7 @@ export class Feeds implements FeedListener {
 
   /** Adds a cursor whose keys the node has served at `revision`, a moment ago. */
   add(cursor: Cursor, revision: number): void {
+    assert(!this.#feedOf.has(cursor), "a cursor has one feed");
     this.#sharded = this.#sharded.filter((prefix) => !overlapsPrefix(cursor.scope, prefix));
     const feed =
       [...this.#feeds].find(({ scope }) => this.#shardedIn(hullOf(scope, cursor.scope)) === undefined) ??
@@ -73,17 +76,18 @@ export class Feeds implements FeedListener {
    * the gap by itself, and so finds out whether it has lost changes.
    */
   async onBroken(feed: Feed): Promise<void> {
-    const { client } = this.#door;
-    const found = await Promise.all([client.shards.view(), client.floor()]).catch(asKvdError);
+    const question = { kind: "map", known: 0, consistency: LINEARIZABLE } as const;
+    const found = await this.#door.port.read(question, OWN).catch(asKvdError);
     if (found instanceof KvdError) return;
-    const [{ map }, { revision }] = found;
-    this.#sharded = map.prefixes.map(({ prefix }) => prefix);
+    const view = decodeShape(SHARD_VIEW, found.content);
+    assert(typeof view !== "string", "the front can read the map of its own node");
+    this.#sharded = view.map.prefixes.map(({ prefix }) => prefix);
     const cursors = [...feed.cursors];
     for (const cursor of cursors) this.remove(cursor);
     for (const cursor of cursors) {
       cursor.skipTo(feed.revision + 1);
       const prefix = this.#shardedIn(cursor.scope);
-      if (prefix === undefined) this.add(cursor, revision);
+      if (prefix === undefined) this.add(cursor, found.revision);
       else {
         const message = `${shownKey(prefix)} is now sharded, so etcd's clients cannot watch its keys`;
         cursor.failure = new KvdError(failure("cross_shard", "not_applied", message));

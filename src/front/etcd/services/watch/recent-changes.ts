@@ -1,5 +1,7 @@
+import { assert } from "../../../../core/base/assert.ts";
 import type { TextInterval } from "../../../../core/kv/interval-index.ts";
-import { type Change, changeBytes } from "./cursor.ts";
+import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
+import { changeBytes } from "./cursor.ts";
 
 /** Several pages of the largest changes fit, so a watcher that keeps up never has to ask the node. */
 const RECENT_BYTES_MAX = 8 * 2 ** 20;
@@ -8,7 +10,7 @@ const ENTRY_BYTES = 512;
 
 interface Entry {
   readonly key: string;
-  readonly change: Change;
+  readonly change: EtcdChange;
 }
 
 /** The latest changes of a feed, in order, within a bound on their memory. */
@@ -23,14 +25,15 @@ export class RecentChanges {
   }
 
   /** `key` is the `keyText` of the change's key. */
-  add(key: string, change: Change): void {
+  add(key: string, change: EtcdChange): void {
+    assert(change.revision >= (this.#entries.at(-1)?.change.revision ?? 0), "recent changes ascend");
     this.#entries.push({ key, change });
     this.#bytes += ENTRY_BYTES + changeBytes(change, true);
     if (this.#bytes > RECENT_BYTES_MAX) this.#dropOlderHalf();
   }
 
   /** The changes within the interval, from revision `from` up to and including `upTo`. */
-  *between({ start, end }: TextInterval, from: number, upTo: number): Generator<Change, void, undefined> {
+  *between({ start, end }: TextInterval, from: number, upTo: number): Generator<EtcdChange, void, undefined> {
     for (let index = this.#indexOf(from); ; index++) {
       const entry = this.#entries[index];
       if (entry === undefined || entry.change.revision > upTo) return;

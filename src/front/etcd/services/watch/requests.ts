@@ -3,14 +3,13 @@ import { throughOutages } from "../../../../client/calls/outages.ts";
 import { copyBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
-import { boundsOf, intervalOf } from "../../../../system/etcd-protocol/intervals.ts";
+import { intervalOf } from "../../../../system/etcd-protocol/intervals.ts";
 import type {
   WatchCreateRequest,
   WatchRequest,
 } from "../../../../system/etcd-protocol/messages.generated.ts";
 import type { DoorCall } from "../service.ts";
-import type { Scope } from "./cursor.ts";
-import { asKvdError } from "./pages.ts";
+import { asKvdError, type Scope } from "./cursor.ts";
 
 /** A client that reconnects creates all of its watches again. This many share a round trip to the node. */
 const CHECKS_AT_ONCE = 64;
@@ -62,18 +61,18 @@ function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRe
 }
 
 async function askNode(settings: Settings, scope: Scope | undefined, call: DoorCall): Promise<Creation> {
-  const { client, signal } = call;
-  // As in etcd, a watch begins at the node's revision and needs no leader.
-  const local = { consistency: call.serializable, signal, requester: call.options.requester };
-  // The feed has every right. So one key is read with the caller's rights, which also finds a sharded range.
+  const { port, signal, serializable: consistency } = call;
+  const options = { ...call.options, signal };
+  // As in etcd, a watch begins at the node's revision and needs no leader. The feed has every right. So one key is read
+  // with the caller's rights, which also finds a sharded range.
+  const page = { kind: "range", limit: 1, bytesMax: 1, keysOnly: true, consistency } as const;
   const trial =
-    scope &&
-    (await client.range({ ...boundsOf(scope), ...local, limit: 1, keysOnly: true }).catch(asKvdError));
+    scope && (await port.read({ ...page, start: scope.start, end: scope.end }, options).catch(asKvdError));
   const isRefused = trial instanceof KvdError;
   if (isRefused && trial.failure.retryable) throw trial;
   const creation = { kind: "create", ...settings, scope: isRefused ? trial : scope } as const;
   if (trial !== undefined && !isRefused && settings.startRevision === 0)
     return { ...creation, revision: trial.revision, oldest: 0, floor: 0 };
-  const { floor, compacted, revision } = await client.floor(local);
+  const { floor, compacted, revision } = await port.read({ kind: "floor", consistency }, options);
   return { ...creation, revision, floor, oldest: Math.max(floor, compacted + 1) };
 }

@@ -1,15 +1,17 @@
 import { pauseForOutage, throughOutages } from "../../../../client/calls/outages.ts";
+import { assert } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timer } from "../../../../core/base/seams.ts";
+import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
+import { LINEARIZABLE } from "../../../../core/wire/request-messages.ts";
+import type { Encoded } from "../../../../system/etcd-protocol/codec.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../../../system/etcd-protocol/errors.ts";
-import { keyValueOf } from "../../../../system/etcd-protocol/key-value.ts";
 import type { Event, WatchResponse } from "../../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../system/etcd-protocol/schema.ts";
 import type { Door, DoorCall } from "../service.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
-import { type Change, Cursor, changeBytes } from "./cursor.ts";
+import { asKvdError, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
-import { asKvdError } from "./pages.ts";
 import type { CheckedRequest, Creation } from "./requests.ts";
 
 /** The id in a response that concerns no single watch. */
@@ -214,20 +216,21 @@ export class WatchStream {
       this.#due.add(watch);
       return await pauseForOutage(this.#door.timers, this.#call.signal);
     }
+    assert(batch.next <= upTo + 1, "a watch never passes its feed, or a progress report that waits");
     cursor.next = batch.next;
     if (cursor.next <= cursor.last) this.#due.add(watch);
     yield* this.#events(watch, batch.changes);
   }
 
-  *#events(watch: Watch, all: readonly Change[]): Generator<Response, void, undefined> {
+  *#events(watch: Watch, all: readonly EtcdChange[]): Generator<Response, void, undefined> {
     const { id: watchId, filters, cursor } = watch;
     const { previous } = cursor.scope;
-    const changes = all.filter(({ kind }) => !filters.includes(kind === "put" ? "NOPUT" : "NODELETE"));
+    const changes = all.filter(({ isPut }) => !filters.includes(isPut ? "NOPUT" : "NODELETE"));
     const last = changes.at(-1);
     if (last === undefined) return;
     watch.isQuiet = false;
     const header = this.#header(last.revision);
-    let events: Sparse<Event>[] = [];
+    let events: (Sparse<Event> & Encoded)[] = [];
     let bytes = 0;
     for (const change of changes) {
       bytes += changeBytes(change, previous);
@@ -236,7 +239,8 @@ export class WatchStream {
         events = [];
         bytes = changeBytes(change, previous);
       }
-      events.push(eventOf(change, previous && change.revision > watch.floor));
+      const hasPrevious = previous && change.revision > watch.floor;
+      events.push({ encoded: hasPrevious ? [change.event, change.previous] : [change.event] });
     }
     yield { header, watchId, events };
   }
@@ -246,8 +250,10 @@ export class WatchStream {
    * there, so no later event may come before it.
    */
   async *#reportProgress(): Responses {
-    const { client, signal } = this.#call;
-    const { revision } = await throughOutages(() => client.floor({ signal }), this.#door.timers, signal);
+    const { port, signal } = this.#call;
+    const ask = () =>
+      port.read({ kind: "floor", consistency: LINEARIZABLE }, { ...this.#call.options, signal });
+    const { revision } = await throughOutages(ask, this.#door.timers, signal);
     const target = Math.max(revision, this.#revision);
     await this.#reach(target);
     for (const watch of [...this.#due]) {
@@ -302,13 +308,6 @@ export class WatchStream {
     this.#progressTimer?.cancel();
     this.#wake();
   }
-}
-
-function eventOf(change: Change, hasPrevious: boolean): Sparse<Event> {
-  const { key, revision, previous } = change;
-  const prevKv = hasPrevious && previous !== undefined ? keyValueOf(key, previous) : undefined;
-  if (change.kind === "put") return { kv: keyValueOf(key, change.record), prevKv };
-  return { type: "DELETE", kv: { key, modRevision: revision }, prevKv };
 }
 
 function cancellationOf(error: KvdError): Pick<Response, "compactRevision" | "cancelReason"> {

@@ -46,8 +46,6 @@ export class WatchPage {
   /** These two include the parts that were taken. */
   #count = 0;
   #bytes = 0;
-  /** Where the last part has ended. */
-  #continuesAt: number | undefined;
   /** The page continues after all events below this revision, and the first `#skip` of it. */
   #revision: number;
   #skip: number;
@@ -110,19 +108,10 @@ export class WatchPage {
 
   /** Takes the events so far as a part of the answer. Call only between two revisions. */
   takePart(): ReplyBody {
-    const part = Object.assign(this.answer(), { events: this.#events.splice(0), isPart: true });
-    this.#continuesAt = this.#revision;
-    return part;
+    return Object.assign(this.answer(), { events: this.#events.splice(0), isPart: true });
   }
 
   answer(): AnswerOf<"events"> {
-    const continuesAt = this.#continuesAt;
-    return {
-      kind: "events",
-      events: this.#events,
-      next: this.#revision,
-      skip: this.#skip,
-      ...(continuesAt && { continuesAt }),
-    };
+    return { kind: "events", events: this.#events, next: this.#revision, skip: this.#skip };
   }
 }

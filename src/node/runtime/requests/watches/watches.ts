@@ -15,7 +15,6 @@ import type { KeyRecord } from "../../../../core/kv/key-record.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import { isInScope } from "../../../../core/kv/shards/shard.ts";
 import type { LinkId } from "../../../../core/transport/service.ts";
-import { isStreamLink } from "../../../../core/transport/stream-transport.ts";
 import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
@@ -236,8 +235,8 @@ export class Watches {
   #push(watch: Watch, upTo: number): void {
     const { origin, request, page } = watch;
     page.passed(upTo);
-    // Only a stream keeps the parts in order.
-    if (request.inParts && isStreamLink(origin.link)) this.#context.replies.answer(origin, page.takePart());
+    // Only the front's port keeps the parts in order.
+    if (request.inParts && origin.call?.head.forEtcd) this.#context.replies.answer(origin, page.takePart());
     else this.#answer(watch);
   }
 
@@ -280,7 +279,7 @@ export class Watches {
 
   /** A watch that does not wait has passed the queue, and the front has only a few that take parts. */
   #awaitsFront({ origin, request }: Watch): boolean {
-    if (!isStreamLink(origin.link) || request.waitMs === 0 || request.inParts) return false;
+    if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
     return (this.#context.frontStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
   }
 

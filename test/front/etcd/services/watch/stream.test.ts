@@ -1,13 +1,13 @@
 // The rules of a stream of watches, in simulated time. So a missing response fails a test instead of stalling it.
 import { PassThrough } from "node:stream";
 import t, { type Test } from "tap";
+import { failure } from "../../../../../src/core/base/errors.ts";
 import { watchService } from "../../../../../src/front/etcd/services/watch-service.ts";
 import type {
   WatchRequest,
   WatchResponse,
 } from "../../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../../src/system/etcd-protocol/schema.ts";
-import { refusal } from "../../../../client/world.ts";
 import { bytes, SimulatedDoor, sent } from "../simulated-door.ts";
 import { eventTexts, under } from "../watcher.ts";
 
@@ -15,25 +15,24 @@ function linesOf(response: Sparse<WatchResponse>): string[] {
   const { created, canceled, cancelReason, compactRevision, events, header } = response;
   if (canceled) return [cancelReason || `compacted below ${compactRevision}`];
   if (created) return ["created"];
-  return events ? eventTexts(response) : [`progress ${header?.revision}`];
+  return events?.length ? eventTexts(response) : [`progress ${header?.revision}`];
 }
 
 /** Returns a function that sends requests, lets a moment pass, and returns all that has arrived since its last call. */
 function openStream(t: Test, door: SimulatedDoor) {
-  const { world } = door.store;
   const ending = new AbortController();
   t.teardown(() => ending.abort());
   const input = new PassThrough({ objectMode: true });
-  const service = watchService({ client: door.client, clock: world, timers: world });
+  const service = watchService(door.front);
   const lines: string[] = [];
   const read = async (): Promise<void> => {
     for await (const response of service.Watch(input, { ...door.call(), signal: ending.signal }))
-      lines.push(...linesOf(response));
+      lines.push(...linesOf(sent("WatchResponse", response)));
   };
   read().catch((error: Error) => lines.push(`ended: ${error.message}`));
   return async (...requests: Sparse<WatchRequest>[]): Promise<string[]> => {
     for (const request of requests) input.write(sent("WatchRequest", request));
-    await world.run(2000);
+    await door.cluster.runFor(2000);
     return lines.splice(0);
   };
 }
@@ -62,33 +61,30 @@ t.test("a watch starts at the floor, but not below it", async (t) => {
 
 t.test("a watch needs the right to read its keys", async (t) => {
   const door = await SimulatedDoor.with(t);
-  door.caller = door.client.limitedTo({ id: "app", role: "read-only", prefix: bytes("a/") });
+  door.rights = { id: "app", role: "read-only", prefix: bytes("a/") };
   t.match(await openStream(t, door)({ createRequest: under("b") }), ["permission denied"]);
 });
 
 t.test("progress waits for the events up to its revision", async (t) => {
   const door = await SimulatedDoor.with(t);
-  const { nodes } = door.store;
   const exchange = openStream(t, door);
-  for (const node of nodes)
-    node.intercept = ({ kind }) =>
-      kind === "watch" ? refusal("overloaded", "not_applied", "busy") : undefined;
+  door.intercept = ({ kind }) =>
+    kind === "watch" ? failure("overloaded", "not_applied", "busy") : undefined;
   await exchange({ createRequest: under("a") });
   await door.wait(door.client.put("a/1", "1"));
   t.same(await exchange({ progressRequest: {} }), []);
-  for (const node of nodes) node.intercept = () => undefined;
+  door.intercept = () => undefined;
   t.same(await exchange(), ["PUT a/1=1", "progress 2"]);
 });
 
 for (const code of ["no_leader", "overloaded"] as const) {
   t.test(`a stream outlasts a long time of ${code}`, async (t) => {
     const door = await SimulatedDoor.with(t, "a/1=1");
-    const { nodes, world } = door.store;
     const exchange = openStream(t, door);
-    for (const node of nodes) node.intercept = () => refusal(code, "not_applied", "not now");
+    door.intercept = () => failure(code, "not_applied", "not now");
     await exchange({ progressRequest: {} }, { createRequest: { ...under("a"), startRevision: 2 } });
-    await world.run(12_000);
-    for (const node of nodes) node.intercept = () => undefined;
+    await door.cluster.runFor(12_000);
+    door.intercept = () => undefined;
     t.same(await exchange(), ["progress 2", "created", "PUT a/1=1"]);
   });
 }

@@ -1,30 +1,39 @@
 // The calls of the front process to its own node. The stream between the two loses nothing, and the node repeats what
-// fails for a passing reason (`node/runtime/requests/front-calls.ts`). So this side sends a request once and waits for its
+// fails for a passing reason (`node/runtime/requests/front-port.ts`). So this side sends a request once and waits for its
 // answer. The node's queue decides what begins, and tells the front's callers apart. This side keeps the deadline, since a
 // frozen node would not.
 
+import {
+  type CallOptions,
+  type CallRecord,
+  CLOSED,
+  givenUp,
+  timeUp,
+  verdict,
+} from "../../client/calls/call.ts";
+import { ClusterTime } from "../../client/calls/cluster-time.ts";
+import type { Requester } from "../../client/options.ts";
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
-import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
-import type { Slot } from "../../core/base/ids.ts";
-import type { Address, Clock, MessageStream, Timer, Timers } from "../../core/base/seams.ts";
+import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
+import type { Clock, MessageStream, Timer, Timers } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
-import { HELLO, PAYLOAD, UNSENT_BYTES_MAX, WELCOME } from "../../core/transport/stream-transport.ts";
-import { decodeReply, encodeRequest } from "../../core/wire/client-codec.ts";
-import { BEGUN, encodeCallHead } from "../../core/wire/clients/call-codec.ts";
-import { routedPayload } from "../../core/wire/clients/shard-codec.ts";
-import { decodeHelloReply, encodeHello } from "../../core/wire/members/hello-codec.ts";
-import type { Reply } from "../../core/wire/reply-messages.ts";
-import type { Requester } from "../options.ts";
-import { type Call, type CallOptions, CLOSED, givenUp, newCall, SHARDED, timeUp, verdict } from "./call.ts";
-import type { Calls } from "./calls.ts";
-import { ClusterTime } from "./cluster-time.ts";
-import { Directory } from "./directory.ts";
+import { encodeRequest } from "../../core/wire/client-codec.ts";
+import {
+  type Answer,
+  BEGUN,
+  type Changes,
+  decodeNodeMessage,
+  encodeCallHead,
+  HELLO,
+  NO_PAGES,
+  type Page,
+  type PageQueries,
+  UNSENT_BYTES_MAX,
+} from "../../core/wire/port-codec.ts";
 import { LongWrites } from "./long-writes.ts";
-import { MapFetcher } from "./map-fetcher.ts";
-import { MOVED_RETRY_MS } from "./sections.ts";
-import { groupOfTarget } from "./target.ts";
 
 /** The open calls are checked at most this often, and at least this often while some may wait in the node's queue. */
 const SWEEP_MS = 50;
@@ -33,31 +42,52 @@ const FIRST_MS = 5_000;
 /** The largest time-out that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
 const FULL = failure("overloaded", "not_applied", "the node does not keep up with reading; try again later");
+/** Clocks drift, so an older sample of cluster time gives way to any new one. */
+const TIME_AGE_MS_MAX = 60_000;
+const OWN_HEAD = encodeCallHead({
+  timeoutMs: 0,
+  sender: "",
+  connection: BEGUN,
+  forEtcd: false,
+  pages: NO_PAGES,
+});
 
-interface StreamCall extends Call {
+/** Describes a call. The stream calls `settle` or `fail`, exactly once. */
+export interface Sending
+  extends Pick<CallOptions, "changes" | "timeoutMs" | "giveUpMs" | "requester" | "request" | "fail"> {
+  /** Set for a call of the door, whose keys and changes come in etcd's encoding. */
+  readonly pages?: PageQueries;
+  /** Gets each page that `pages` has asked for, and each part of the changes. */
+  onPart?(part: Page | Changes): void;
+  /** When to send a new request that escapes this refusal. Undefined if there is none. */
+  repeatInMs?(refusal: Failure, answer: Answer): number | undefined;
+  settle(answer: Answer): void;
+}
+
+interface StreamCall extends CallRecord {
+  readonly options: Sending;
   /** Under this id it is open; 0 once it has ended. */
   id: number;
   /** Whether the node has it. */
   isSent: boolean;
   isCancelled: boolean;
-  readonly directory: Directory;
-  /** Undefined if its client refuses sharded keys. */
-  readonly maps: MapFetcher | undefined;
 }
 
-/** The front's end of the stream, which its clients share. */
+/** The front's end of the stream, which the door and the library share. */
 export class CallStream {
+  readonly time = new ClusterTime();
+  /** The highest applied slot in any answer. */
+  token = 0 as Slot;
+  /** Empty before the node's welcome. */
+  clusterId: Uint8Array = EMPTY_BYTES;
   readonly #stream: MessageStream;
   readonly #clock: Clock;
   readonly #timers: Timers;
-  readonly #time = new ClusterTime();
   readonly #open = new SerialMap<StreamCall>();
   readonly #numbers = new WeakMap<object, number>();
   readonly #longWrites: LongWrites<StreamCall>;
   #lastId = 0;
   #lastNumber = BEGUN;
-  #token = 0 as Slot;
-  #clusterId: Uint8Array = EMPTY_BYTES;
   #sweeping: { readonly timer: Timer; readonly atMs: number } | undefined;
   #reportedMs = Number.NEGATIVE_INFINITY;
   #isFlushDue = false;
@@ -70,45 +100,23 @@ export class CallStream {
     this.#longWrites = new LongWrites(stream);
     stream.onMessage((message) => this.#onMessage(message));
     stream.onDrain?.(() => this.#sendLongWrites());
-    this.#write(Uint8Array.of(HELLO), encodeHello({ kind: "client", clusterId: EMPTY_BYTES }));
+    this.#write(HELLO, EMPTY_BYTES);
   }
 
-  /** The calls of one client. They all go to the node at the other end, which has this address. */
-  calls(address: Address, { onlyUnsharded }: { readonly onlyUnsharded: boolean }): Calls {
-    const directory = new Directory([address]);
-    const stream = this;
-    const calls: Calls = {
-      directory,
-      time: this.#time,
-      get token() {
-        return stream.#token;
-      },
-      get clusterId() {
-        return stream.#clusterId;
-      },
-      // A node is restored only while it is stopped, and its front ends with it.
-      restoreListeners: new Set(),
-      start: (options) => this.#start(options, directory, maps),
-      abandon: (call: StreamCall, reason) => this.#abandon(call, reason),
-      noteWait: (sender, waitedMs) => this.#noteWait(sender, waitedMs),
-      close: () => this.#close(),
-    };
-    const maps = onlyUnsharded ? undefined : new MapFetcher(calls);
-    return calls;
-  }
-
-  #start(options: CallOptions, directory: Directory, maps: MapFetcher | undefined): StreamCall {
-    const call = Object.assign(newCall(options), {
+  start(options: Sending): StreamCall {
+    const call = {
+      options,
       id: 0,
+      group: HOME_GROUP,
       isSent: false,
       isCancelled: false,
-      directory,
-      maps,
-    });
+      isDoubtful: false,
+      lastFailure: undefined,
+    };
     this.#reopen(call);
     if (this.#isClosed) this.#fail(call, CLOSED);
     // A write needs cluster time, which comes with the welcome.
-    else if (this.#time.isKnown) this.#send(call);
+    else if (this.time.isKnown) this.#send(call);
     this.#sweepBy(options.giveUpMs);
     return call;
   }
@@ -121,11 +129,11 @@ export class CallStream {
   }
 
   #send(call: StreamCall, isDue = false): void {
+    assert(call.id > 0 && !call.isSent, "the node has one request of an open call at most");
     const { options } = call;
-    const { target, reader, requester } = options;
+    const { requester, pages } = options;
     const nowMs = this.#clock.nowMs();
     const timeoutMs = Math.max(1, Math.ceil(options.giveUpMs - nowMs));
-    const group = groupOfTarget(target, call.directory.shards.map);
     const request = options.request(call.id, timeoutMs);
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     if (!isDue && this.#longWrites.keepsBack(call, bytes)) {
@@ -133,11 +141,16 @@ export class CallStream {
       return this.#sweepBy(nowMs + SWEEP_MS);
     }
     if (this.#stream.unsentBytes > UNSENT_BYTES_MAX) return this.#fail(call, verdict(call, FULL));
-    const payload = routedPayload(encodeRequest(request), { group, scope: target.scope, reader });
-    call.group = group;
+    call.group = request.group ?? HOME_GROUP;
     call.isSent = true;
-    const connection = requester === undefined ? BEGUN : this.#connectionOf(requester, nowMs);
-    this.#writeCall(payload, Math.min(timeoutMs, TIMEOUT_MS_MAX), requester?.sender, connection);
+    const head = encodeCallHead({
+      timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX),
+      sender: requester?.sender ?? "",
+      connection: requester === undefined ? BEGUN : this.#connectionOf(requester, nowMs),
+      forEtcd: pages !== undefined,
+      pages: pages ?? NO_PAGES,
+    });
+    this.#write(head, encodeRequest(request));
   }
 
   #sendLongWrites(): void {
@@ -168,13 +181,6 @@ export class CallStream {
     return this.#lastNumber;
   }
 
-  #writeCall(payload: Uint8Array, timeoutMs = 0, sender = "", connection = BEGUN): void {
-    this.#write(
-      concatBytes([Uint8Array.of(PAYLOAD), encodeCallHead({ timeoutMs, sender, connection })]),
-      payload,
-    );
-  }
-
   #write(head: Uint8Array, body: Uint8Array): void {
     this.#stream.send(head, body);
     if (this.#isFlushDue) return;
@@ -187,63 +193,46 @@ export class CallStream {
 
   #onMessage(message: Uint8Array): void {
     // The node has ended, and this process is about to.
-    if (message.length === 0) return this.#close();
-    const body = message.subarray(1);
-    if (message[0] === WELCOME) return this.#onWelcome(body);
-    const reply = decodeReply(body);
-    assert(typeof reply !== "string", "the front can read the replies of its own node");
-    if (reply.applied > this.#token) this.#token = reply.applied;
-    const call = this.#open.get(reply.id);
-    if (call !== undefined) this.#onReply(call, reply);
-  }
-
-  #onWelcome(body: Uint8Array): void {
-    const welcome = decodeHelloReply(body);
-    assert(typeof welcome !== "string" && welcome.kind === "welcome", "a node welcomes its own front");
-    this.#clusterId = welcome.clusterId;
-    this.#time.learn(welcome.timeMs, this.#clock.nowMs(), welcome.leader?.name === welcome.node);
+    if (message.length === 0) return this.close();
+    const read = decodeNodeMessage(message);
+    const [nowMs, body] = [this.#clock.nowMs(), "answer" in read ? read.answer.body : undefined];
+    // A message may have waited in the stream, so an earlier time seldom proves that the estimate is ahead.
+    const isAhead = body?.kind === "failure" && body.failure.code === "deadline_too_far";
+    this.time.learn(read.timeMs, nowMs, isAhead || this.time.ageMs(nowMs) > TIME_AGE_MS_MAX);
+    if ("answer" in read) return this.#onAnswer(read.answer);
+    this.clusterId = read.clusterId;
     for (const call of this.#open.values()) if (call.id > 0 && !call.isSent) this.#send(call);
   }
 
-  #onReply(call: StreamCall, reply: Reply): void {
-    const { options, directory } = call;
-    const { body, leader } = reply;
-    // Only home's replies have `applied`. HTTP names the leader in each answer.
-    if (reply.applied > 0 && leader?.name !== directory.leader?.name)
-      directory.leader = leader && Object.assign(directory.add(leader), { name: leader.name });
-    if (body.kind === "failure") return this.#onRefusal(call, body.failure);
-    if (body.kind === "events" && body.isPart && options.takesPart?.(body)) return;
+  #onAnswer(answer: Answer): void {
+    if (answer.applied > this.token) this.token = answer.applied;
+    const call = this.#open.get(answer.id);
+    if (call === undefined) return;
+    assert(call.isSent, "the node answers only the calls that it has");
+    const [{ options }, { body }] = [call, answer];
+    if (body.kind === "failure") return this.#onRefusal(call, body.failure, answer);
+    if (body.kind === "page" ? options.pages !== NO_PAGES : body.kind === "changes" && body.isPart)
+      return options.onPart?.(body as Page | Changes);
     if (options.requester !== undefined) options.requester.begunMs ??= this.#clock.nowMs();
     this.#end(call);
-    options.settle(reply);
+    options.settle(answer);
   }
 
   /** A refusal is the node's last word on a request. Only another request can do better: to a new owner, or with a new id. */
-  #onRefusal(call: StreamCall, refusal: Failure): void {
-    const { options, maps } = call;
+  #onRefusal(call: StreamCall, refusal: Failure, answer: Answer): void {
     const { code } = refusal;
     call.isSent = false;
     call.isDoubtful ||= refusal.outcome === "unknown";
     call.lastFailure = refusal;
     this.#reopen(call);
-    if (maps === undefined && (code === "moved" || code === "cross_shard"))
-      return this.#fail(call, verdict(call, failure("bad_request", refusal.outcome, SHARDED)));
-    if (options.renewAfter?.(refusal)) return this.#send(call);
-    if (code === "moved") maps?.fetch(this.#clock.nowMs());
-    if (code === "moved" && typeof options.target.group === "function")
-      return void this.#timers.after(MOVED_RETRY_MS, () => call.id > 0 && this.#send(call));
+    const pauseMs = call.options.repeatInMs?.(refusal, answer);
+    if (pauseMs !== undefined) return void this.#timers.after(pauseMs, () => call.id > 0 && this.#send(call));
     // The node has repeated any other request until just before the deadline, and the call then ends as a time-out.
-    if (
-      !refusal.retryable ||
-      call.isCancelled ||
-      code === "moved" ||
-      code === "overloaded" ||
-      code === "no_space"
-    )
+    if (!refusal.retryable || call.isCancelled || ["moved", "overloaded", "no_space"].includes(code))
       this.#fail(call, verdict(call, refusal));
   }
 
-  #abandon(call: StreamCall, reason: string): void {
+  abandon(call: StreamCall, reason: string): void {
     if (call.id === 0) return;
     this.#cancel(call);
     this.#fail(call, givenUp(call, reason, call.isSent));
@@ -253,23 +242,24 @@ export class CallStream {
   #cancel(call: StreamCall): void {
     const { id, group, isSent } = call;
     call.isCancelled = isSent;
-    if (isSent && !this.#isClosed) this.#writeCall(encodeRequest({ kind: "cancel", id, group }));
+    if (isSent && !this.#isClosed) this.#write(OWN_HEAD, encodeRequest({ kind: "cancel", id, group }));
   }
 
   /** Tells the node, so that it can raise the alarm. */
-  #noteWait(overloadedBy: string, waitedMs: number): void {
+  noteWait(overloadedBy: string, waitedMs: number): void {
     if (waitedMs < OVERLOAD_MS || this.#clock.nowMs() - this.#reportedMs < OVERLOAD_MS) return;
     this.#reportedMs = this.#clock.nowMs();
-    this.#writeCall(encodeRequest({ kind: "ping", id: 0, overloadedBy }));
+    this.#write(OWN_HEAD, encodeRequest({ kind: "ping", id: 0, overloadedBy }));
   }
 
-  #close(): void {
+  close(): void {
     this.#isClosed = true;
     this.#sweeping?.timer.cancel();
-    for (const call of this.#open.values()) this.#abandon(call, "the client was closed");
+    for (const call of this.#open.values()) this.abandon(call, "the client was closed");
   }
 
   #end(call: StreamCall): void {
+    assert(call.id > 0, "a call ends once");
     this.#open.delete(call.id);
     call.id = 0;
   }
@@ -300,7 +290,7 @@ export class CallStream {
       if (nowMs >= giveUpMs) {
         this.#cancel(call);
         this.#fail(call, timeUp(call, "", call.isSent));
-      } else if (requester?.isOver && !changes) this.#abandon(call, "the caller has gone");
+      } else if (requester?.isOver && !changes) this.abandon(call, "the caller has gone");
       else {
         // A change stays open, because its caller may have to finish what the change has begun.
         if (requester?.isOver && !call.isCancelled) this.#cancel(call);

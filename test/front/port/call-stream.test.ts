@@ -2,7 +2,9 @@ import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
-import { UNSENT_BYTES_MAX } from "../../../src/core/transport/stream-transport.ts";
+import { UNSENT_BYTES_MAX } from "../../../src/core/wire/port-codec.ts";
+import { STALE } from "../../../src/core/wire/request-messages.ts";
+import { OWN } from "../../../src/front/etcd/services/service.ts";
 import { SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
@@ -17,7 +19,7 @@ async function openFront() {
   await cluster.ended(cluster.admin.floor());
   const leader = cluster.nodes.findIndex((node) => node.status().role === "leader");
   const [follower, other] = [(leader + 1) % 3, (leader + 2) % 3];
-  const { client, unsharded } = cluster.front(follower);
+  const { client, port } = cluster.front(follower);
   await cluster.ended(client.floor());
   const stream = present(cluster.frontStreams[follower], "it has a stream");
   stream.sent.length = 0;
@@ -27,7 +29,7 @@ async function openFront() {
       () => undefined,
       (error: unknown) => (error instanceof KvdError ? error.failure : undefined),
     );
-  return { cluster, client, unsharded, stream, ended, failureOf, leader, follower, other };
+  return { cluster, client, port, stream, ended, failureOf, leader, follower, other };
 }
 
 t.test("calls are sent once and executed once, although the leader dies under them", async (t) => {
@@ -56,15 +58,18 @@ t.test("a call ends at its deadline although its node is silent", async (t) => {
   t.match(await failureOf(client.get("k")), { code: "unavailable", outcome: "not_applied" });
 });
 
-t.test("one client follows a shard's move, and the other refuses sharded keys", async (t) => {
-  const { cluster, client, unsharded, ended, failureOf } = await openFront();
+t.test("the library follows a shard's move, and the port refuses sharded keys", async (t) => {
+  const { cluster, client, port, ended, failureOf } = await openFront();
   await ended(cluster.admin.shards.spread("s/", 2));
   const keys = Array.from({ length: 20 }, (_, index) => `s/${10 + index}`);
   for (const key of keys) await ended(client.put(key, key));
   await ended(cluster.admin.shards.settled());
   t.equal((await ended(client.count({ prefix: "s/" }))).count, keys.length);
   t.ok((await ended(client.get("s/17"))).record);
-  t.match(await failureOf(unsharded.get("s/17")), { code: "bad_request", message: /sharded prefix/ });
+  t.match(await failureOf(port.read({ kind: "get", key: Buffer.from("s/17"), consistency: STALE }, OWN)), {
+    code: "bad_request",
+    message: /sharded prefix/,
+  });
 });
 
 t.test("the node begins little work while its front has not read the earlier answers", async (t) => {

@@ -1,0 +1,181 @@
+// All that the door asks of its node: execute an operation, read, and follow changes. Operations and questions are those of
+// the wire, and keys and changes come back in etcd's encoding. So nothing is translated twice.
+
+import { SHARDED } from "../../client/calls/call.ts";
+import { repeatableMsOf, senderOf, Writer } from "../../client/calls/writer.ts";
+import type { RequestOptions } from "../../client/options.ts";
+import { assert } from "../../core/base/assert.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
+import type { Clock, Random } from "../../core/base/seams.ts";
+import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
+import { CLIENT_BYTES, isAudited, type Operation, type Result } from "../../core/kv/command.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import {
+  type Answer,
+  type Changes,
+  NO_PAGES,
+  type Page,
+  type PageQueries,
+} from "../../core/wire/port-codec.ts";
+import type { AnswerOf } from "../../core/wire/reply-messages.ts";
+import {
+  type Consistency,
+  LINEARIZABLE,
+  type Request,
+  type RequestOf,
+} from "../../core/wire/request-messages.ts";
+import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
+import type { CallStream, Sending } from "./call-stream.ts";
+
+/** How long the node waits for a change before it reports that there was none. */
+const WAIT_MS = 5_000;
+const WATCH = {
+  kind: "watch",
+  limit: EVENTS_PAGE_MAX,
+  bytesMax: EVENTS_PAGE_BYTES_MAX,
+  consistency: LINEARIZABLE,
+} as const;
+
+/** For whom the door asks, and how long it waits. */
+export interface PortOptions extends RequestOptions {
+  readonly timeoutMs: number;
+  /** Undefined: all rights. */
+  readonly rights: Rights | undefined;
+  /** The caller's IP address, for the audit trail. */
+  readonly source?: string;
+}
+
+/** The answer to each kind of question. */
+interface Answers {
+  readonly get: Page;
+  readonly range: Page;
+  readonly watch: Changes;
+  readonly floor: AnswerOf<"floor">;
+  readonly leases: AnswerOf<"leases">;
+  readonly principals: AnswerOf<"principals">;
+  readonly map: AnswerOf<"shards">;
+  readonly status: AnswerOf<"status">;
+  readonly ping: AnswerOf<"pong">;
+}
+
+type Question = { [Kind in keyof Answers]: Omit<RequestOf<Kind>, "id" | "timeoutMs"> }[keyof Answers];
+
+/** `revision` is the store's. `pages` has the first of the pages that were asked for, or all. */
+type Answered<Body> = Body & { readonly revision: number; readonly pages: readonly Page[] };
+
+/** The changes of an interval from a revision on, without the first `skip`. `previous` adds the replaced records. */
+export interface Followed extends KeyInterval {
+  readonly previous: boolean;
+  readonly from: number;
+  readonly skip: number;
+  /** Whether the node waits a while if there are none. */
+  readonly waits: boolean;
+}
+
+/** Each method makes one call, and rejects with a KvdError. Sharded keys are refused, because etcd has one order of revisions. */
+export class NodePort {
+  readonly #stream: CallStream;
+  readonly #clock: Clock;
+  readonly #writer: Writer;
+
+  constructor(stream: CallStream, { clock, random }: { readonly clock: Clock; readonly random: Random }) {
+    this.#stream = stream;
+    this.#clock = clock;
+    this.#writer = new Writer(random.bytes(CLIENT_BYTES), stream.time, clock);
+  }
+
+  /** A read with this consistency sees all that this front has seen, and needs no leader. */
+  get sequential(): Consistency {
+    return { level: "sequential", token: this.#stream.token };
+  }
+
+  /** Executes the operation at most once. The leader refuses it if it is invalid. */
+  async execute<Asked extends Operation>(
+    wanted: Asked,
+    options: PortOptions,
+    pages = NO_PAGES,
+  ): Promise<Answered<Extract<Result, { kind: Asked["kind"] }>>> {
+    const { rights, source, timeoutMs } = options;
+    const operation = rights === undefined ? wanted : narrowed(rights, wanted);
+    // In a plain cluster only the door has callers with rights.
+    const forbidden = rights && forbiddenChange(rights, operation);
+    if (forbidden !== undefined) throw new KvdError(forbidden);
+    const writer = this.#writer;
+    const mutation = writer.begin(operation, repeatableMsOf(timeoutMs), {});
+    const audited = source !== undefined && isAudited(operation) && { source };
+    try {
+      const reply = await this.#call(options, pages, {
+        request: (id, leftMs) =>
+          Object.assign(writer.request(mutation, id, leftMs, rights && senderOf(rights)), audited),
+        // The refusal has corrected the front's cluster time.
+        repeatInMs: (refusal) => (writer.resetDeadline(mutation, refusal) ? 0 : undefined),
+        changes: true,
+      });
+      writer.finish(mutation, "answered");
+      assert(
+        reply.kind === "result" && reply.result.kind === wanted.kind,
+        "a result has its operation's kind",
+      );
+      return Object.assign(reply.result as Extract<Result, { kind: Asked["kind"] }>, { pages: reply.pages });
+    } catch (error) {
+      if (error instanceof KvdError) writer.finish(mutation, error.failure.outcome);
+      throw error;
+    }
+  }
+
+  read<Asked extends Question>(
+    question: Asked,
+    options: PortOptions & { readonly onPart?: Sending["onPart"] },
+    pages = NO_PAGES,
+  ): Promise<Answered<Answers[Asked["kind"]]>> {
+    const { rights, onPart } = options;
+    const reader = rights && senderOf(rights);
+    const request = (id: number, timeoutMs: number) =>
+      Object.assign({ id, timeoutMs, reader }, question as Question) as Request;
+    const forbidden = rights && forbiddenRequest(rights, request(0, 0));
+    if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
+    return this.#call(options, pages, {
+      request,
+      changes: false,
+      ...(onPart && { onPart }),
+    }) as Promise<never>;
+  }
+
+  /** One page of changes. While the node waits, `onPart` gets each change at once, and the answer has only the rest. */
+  follow({ waits, ...followed }: Followed, options: PortOptions, onPart?: (part: Changes) => void) {
+    const waitMs = waits ? WAIT_MS : 0;
+    const question = { ...WATCH, ...followed, waitMs, ...(onPart && { inParts: true as const }) };
+    return this.read(question, { ...options, timeoutMs: waitMs + options.timeoutMs, onPart });
+  }
+
+  #call(
+    { timeoutMs, requester, signal }: PortOptions,
+    queries: PageQueries,
+    call: Pick<Sending, "changes" | "request" | "repeatInMs" | "onPart">,
+  ): Promise<Answered<Answer["body"]>> {
+    const pages: Page[] = [];
+    return new Promise((resolve, reject) => {
+      const abort = (): void => this.#stream.abandon(open, "aborted by the caller");
+      const open = this.#stream.start({
+        timeoutMs,
+        giveUpMs: this.#clock.nowMs() + timeoutMs,
+        requester,
+        pages: queries,
+        onPart: (page: Page) => pages.push(page),
+        settle({ body, revision }) {
+          signal?.removeEventListener("abort", abort);
+          resolve(Object.assign(body, { revision, pages }));
+        },
+        fail(final) {
+          signal?.removeEventListener("abort", abort);
+          const isSharded = final.code === "moved" || final.code === "cross_shard";
+          reject(new KvdError(isSharded ? failure("bad_request", final.outcome, SHARDED) : final));
+        },
+        ...call,
+      });
+      if (signal?.aborted) abort();
+      else if (open.id > 0) signal?.addEventListener("abort", abort);
+    });
+  }
+}

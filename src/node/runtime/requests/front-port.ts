@@ -1,0 +1,212 @@
+// The node's end of its port for the front (`front/port/`). The front sends each call once. So the node does for it what a
+// client does for itself: when a request is refused for a passing reason, such as an election, the node holds it and tries
+// it again until just before its deadline. Each attempt of a write carries the same command, which the state machine
+// executes once. A call remembers whether an attempt may have been executed, so its last refusal never claims that nothing
+// has happened.
+//
+// A call may also ask for pages of keys, which this node reads from its own history once it has the answer. So the records
+// that etcd's replies show never enter the log or cross the network, and a repeated write gets them too.
+
+import { assert } from "../../../core/base/assert.ts";
+import { afterDoubt, type Failure, failure } from "../../../core/base/errors.ts";
+import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
+import { revisionBefore } from "../../../core/kv/operations/txn/txn-steps.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import {
+  type CallHead,
+  encodeAnswer,
+  encodeWelcome,
+  UNSENT_BYTES_MAX,
+} from "../../../core/wire/port-codec.ts";
+import type { Reply } from "../../../core/wire/reply-messages.ts";
+import type { Request } from "../../../core/wire/request-messages.ts";
+import { forbiddenRequest } from "../../../core/wire/request-rights.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { AnswerObserver } from "../node-recorder.ts";
+
+/** The pause before a repeat doubles. Elections take a few hundred ms, so a longer one would only add to an outage. */
+const BACK_OFF_MS = { min: 10, max: 250 };
+/** The last attempt begins this long before the deadline, so that its refusal arrives in time. */
+const NOTICE_MS = 50;
+/** The pages of one call end at this size, or when the front has this much to read. It asks for the rest by itself. */
+const PAGES_BYTES_MAX = 2 ** 20;
+
+export const CALLER_GONE = failure("timeout", "not_applied", "the caller has gone");
+
+interface Home {
+  readonly time: { readonly offeredMs: number };
+  /** Makes a request with all rights. */
+  readonly ask: (request: Request, onAnswer: AnswerObserver) => void;
+}
+
+/** The stream to the front, and the calls that wait for their next attempt. The front bounds their number and their bytes. */
+export class FrontPort {
+  readonly context: Pick<NodeContext, "clock" | "frontStream" | "identity" | "rights" | "sources">;
+  readonly home: Home;
+  /** Each front process gets a new one, so it never sees an answer for the one before. */
+  link = (OWN_LINK - 1) as LinkId;
+  readonly #held = new Map<number, { readonly call: FrontCall; readonly untilMs: number }>();
+  #leader: NodeId = NOBODY;
+
+  constructor(context: FrontPort["context"], home: Home) {
+    this.context = context;
+    this.home = home;
+  }
+
+  get isWaiting(): boolean {
+    return this.#held.size > 0;
+  }
+
+  get unreadBytes(): number {
+    return this.context.frontStream?.unsentBytes ?? 0;
+  }
+
+  /** Call when a front has said hello, or has ended. Returns the link that is down now. */
+  reset(isHello: boolean): LinkId {
+    const { sources, frontStream, identity } = this.context;
+    const former = this.link--;
+    this.#held.clear();
+    sources.onDown(former as LinkId);
+    if (isHello) {
+      sources.onUp(this.link, { host: "127.0.0.1", port: 0 });
+      frontStream?.send(...encodeWelcome(identity.clusterId, this.home.time.offeredMs));
+    }
+    return former as LinkId;
+  }
+
+  hold(call: FrontCall, untilMs: number): void {
+    assert(
+      !call.isFinal && untilMs < call.deadlineMs,
+      "a held call gets another attempt before its deadline",
+    );
+    if (call.link === this.link) this.#held.set(call.request.id, { call, untilMs });
+  }
+
+  /** Removes the call with this id, if it is held. */
+  take(id: number): FrontCall | undefined {
+    const held = this.#held.get(id);
+    this.#held.delete(id);
+    return held?.call;
+  }
+
+  /** Removes the calls whose next attempt is due. A new leader makes them all due. */
+  takeDue(nowMs: number, leader: NodeId): readonly FrontCall[] {
+    const isNew = leader !== this.#leader && leader !== NOBODY;
+    this.#leader = leader;
+    const due = [...this.#held.values()].filter(({ untilMs }) => isNew || untilMs <= nowMs);
+    for (const { call } of due) this.take(call.request.id);
+    return due.map(({ call }) => call);
+  }
+}
+
+/** A request of the front, through all its attempts. */
+export class FrontCall {
+  readonly link: LinkId;
+  readonly head: CallHead;
+  request: Request;
+  readonly bytes: number;
+  readonly deadlineMs: number;
+  /** Set when the next refusal is the last word, whatever its reason. */
+  isFinal = false;
+  readonly #port: FrontPort;
+  #attempts = 1;
+  #isDoubtful = false;
+  #sentBytes = 0;
+
+  constructor(port: FrontPort, head: CallHead, request: Request, bytes: number) {
+    this.#port = port;
+    this.link = port.link;
+    this.head = head;
+    this.request = request;
+    this.bytes = bytes;
+    this.deadlineMs = port.context.clock.nowMs() + head.timeoutMs;
+  }
+
+  /** The request of a later attempt, which has less time. */
+  repeatAt(nowMs: number): Request {
+    const { request } = this;
+    if (!("timeoutMs" in request)) return request;
+    const timeoutMs = Math.max(1, Math.ceil(this.deadlineMs - nowMs));
+    if (request.kind !== "watch") return { ...request, timeoutMs };
+    return { ...request, timeoutMs, waitMs: Math.max(0, request.waitMs - (request.timeoutMs - timeoutMs)) };
+  }
+
+  /** Takes the reply to an attempt, and tells `onSent` the bytes that the front got for it. False if the stream is full. */
+  answer(reply: Reply, onSent: (bytes: number) => void): boolean {
+    const { body } = reply;
+    this.#sentBytes = 0;
+    if (body.kind === "failure") {
+      const last = this.onRefusal(body.failure);
+      if (last !== undefined)
+        this.#send({ ...reply, body: { kind: "failure", failure: last } }, this.request);
+    } else if (body.kind === "events" && body.isPart) {
+      assert(this.request.kind === "watch", "only a watch is answered in parts");
+      // No part may be missing, so even a full stream takes it. A repeat goes on after it.
+      this.request = { ...this.request, from: body.next, skip: body.skip };
+      this.#send(reply, this.request);
+    } else if (this.#port.unreadBytes < UNSENT_BYTES_MAX) {
+      this.#sendWithPages(reply, 0, onSent);
+      return true;
+    } else {
+      onSent(0);
+      return false;
+    }
+    onSent(this.#sentBytes);
+    return true;
+  }
+
+  /** What to tell the front of this refusal. Undefined if the call is held for another attempt. */
+  onRefusal(refusal: Failure): Failure | undefined {
+    const { code, retryable, outcome } = refusal;
+    const [nowMs, lastMs] = [this.#port.context.clock.nowMs(), this.deadlineMs - NOTICE_MS];
+    this.#isDoubtful ||= outcome === "unknown";
+    // A full store outlasts any time-out. Only a write that may have been applied still has something to learn.
+    const isLasting = !retryable || code === "moved" || (code === "no_space" && !this.#isDoubtful);
+    if (isLasting || this.isFinal || nowMs >= lastMs) return this.#isDoubtful ? afterDoubt(refusal) : refusal;
+    const { min, max } = BACK_OFF_MS;
+    const pauseMs = code === "overloaded" ? max : Math.min(max, min * 2 ** (this.#attempts - 1));
+    this.#attempts++;
+    this.#port.hold(this, Math.min(lastMs, nowMs + pauseMs));
+    return undefined;
+  }
+
+  /** Sends the pages from `index` on until one cannot be had, and then the reply. */
+  #sendWithPages(reply: Reply, index: number, onSent: (bytes: number) => void): void {
+    const finish = (): void => {
+      this.#send(reply, this.request);
+      onSent(this.#sentBytes);
+    };
+    const request = this.#pageRequest(reply, index);
+    if (request === undefined) return finish();
+    this.#port.home.ask(request, (body) => {
+      if (body.kind === "failure" || this.#port.unreadBytes > PAGES_BYTES_MAX) return finish();
+      this.#send({ ...reply, body }, request);
+      this.#sendWithPages(reply, index + 1, onSent);
+    });
+  }
+
+  #pageRequest({ id, body, revision: current }: Reply, index: number): Request | undefined {
+    const txn = body.kind === "result" && body.result.kind === "txn" ? body.result : undefined;
+    const query = this.head.pages[txn?.succeeded === false ? "failure" : "success"][index];
+    const bytesMax = PAGES_BYTES_MAX - this.#sentBytes;
+    if (query === undefined || bytesMax <= 0) return undefined;
+    const { clock, rights } = this.#port.context;
+    const { counts, isBefore, ...page } = query;
+    const revision = txn && isBefore ? revisionBefore(txn) : (txn?.revision ?? current);
+    const timeoutMs = Math.max(1, this.deadlineMs - NOTICE_MS - clock.nowMs());
+    const consistency = { level: "stale", minRevision: revision } as const;
+    const request = { kind: "range", id, timeoutMs, ...page, bytesMax, revision, consistency } as const;
+    const caller = rights.ofCaller(this.link, this.request);
+    if (caller && forbiddenRequest(caller, request)) return undefined;
+    return counts ? { ...request, alsoCounts: page } : request;
+  }
+
+  #send(reply: Reply, request: Request): void {
+    const { context, home, link } = this.#port;
+    if (this.link !== link) return;
+    const [head, body] = encodeAnswer(reply, home.time.offeredMs, this.head.forEtcd ? request : undefined);
+    context.frontStream?.send(head, body);
+    this.#sentBytes += body.length;
+  }
+}
