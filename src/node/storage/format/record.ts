@@ -116,6 +116,11 @@ export function typeOf(record: Uint8Array): number | undefined {
   return record[TYPE_OFFSET];
 }
 
+/** The length that a record claims to have. */
+export function lengthOf(record: Uint8Array): number {
+  return getU32(record, LENGTH_OFFSET);
+}
+
 /** Reads the checksum in a record's header. */
 export function checksumOf(record: Uint8Array): number {
   return getU32(record, CRC_OFFSET);

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { SYSTEM_FILES } from "../directory/files.ts";
-import { RECORD_HEADER_BYTES } from "../format/record.ts";
+import { lengthOf, RECORD_HEADER_BYTES } from "../format/record.ts";
 import { SNAPSHOT_DIRECTORY_PATTERN } from "../format/schema.ts";
 import { CHUNK_BYTES, openChunk } from "../format/snapshot-chunks.ts";
 import { ValueFile } from "../lmdb/value-file.ts";
@@ -21,6 +21,8 @@ export class NodeSnapshot implements StoredStream {
   readonly manifest: SnapshotManifest;
   readonly #chunks: ValueFile;
   readonly #crypto: Crypto;
+  /** The content of each chunk but the last. It depends on the release that wrote them. */
+  readonly #chunkBytes: number;
   readonly #chunk = new Uint8Array(RECORD_HEADER_BYTES + CHUNK_BYTES);
   #verifiedChunks = 0;
 
@@ -28,6 +30,8 @@ export class NodeSnapshot implements StoredStream {
     this.manifest = manifest;
     this.#chunks = chunks;
     this.#crypto = crypto;
+    // A damaged length fails the check of the first chunk.
+    this.#chunkBytes = Math.max(1, lengthOf(chunks.read(0, 0, this.#chunk)) - RECORD_HEADER_BYTES);
   }
 
   /** Undefined unless the directory has this snapshot, and it can be opened. */
@@ -48,9 +52,12 @@ export class NodeSnapshot implements StoredStream {
 
   read(offset: number, target: Uint8Array): Uint8Array {
     for (let done = 0; done < target.length; ) {
-      const [index, from] = [Math.floor((offset + done) / CHUNK_BYTES), (offset + done) % CHUNK_BYTES];
+      const [index, from] = [
+        Math.floor((offset + done) / this.#chunkBytes),
+        (offset + done) % this.#chunkBytes,
+      ];
       this.#verifyUpTo(index);
-      const part = target.subarray(done, done + CHUNK_BYTES - from);
+      const part = target.subarray(done, done + this.#chunkBytes - from);
       this.#chunks.read(index, RECORD_HEADER_BYTES + from, part);
       done += part.length;
     }
@@ -64,7 +71,7 @@ export class NodeSnapshot implements StoredStream {
   #verifyUpTo(last: number): void {
     for (; this.#verifiedChunks <= last; this.#verifiedChunks++) {
       const index = this.#verifiedChunks;
-      const contentBytes = Math.min(CHUNK_BYTES, this.manifest.bytes - index * CHUNK_BYTES);
+      const contentBytes = Math.min(this.#chunkBytes, this.manifest.bytes - index * this.#chunkBytes);
       const chunk = this.#chunks.read(index, 0, this.#chunk.subarray(0, RECORD_HEADER_BYTES + contentBytes));
       if (openChunk(this.#crypto, index, chunk) === undefined)
         throw damaged(`chunk ${index} fails its check`);
