@@ -18,6 +18,7 @@ const MACHINE = [
   "files",
   "certificates",
   "monitor",
+  "members",
   "backup",
   "migration",
   "dev",

@@ -214,6 +214,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   processes: { folders: ["base", "io"], outside: ["node:*"] },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
+  members: {
+    folders: ["base", "paxos", "wire", "io", "client", "monitor"],
+    files: ["src/node/runtime/members/next-membership.ts"],
+  },
   shards: { folders: ["base", "kv", "wire", "text", "monitor"] },
   backup: {
     layers: ["snapshot", "format", "restore", "run", "recovery"],
@@ -364,6 +368,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "migration",
       "kube",
       "import",
+      "members",
       "shards",
       "processes",
       "diagnosis",

@@ -1,10 +1,11 @@
 import t from "tap";
-import { confirmHalfDone, halfDone } from "../../../../src/cli/kvadm/members/replacement.ts";
+import { confirmHalfDone } from "../../../../src/cli/kvadm/members/replacement.ts";
 import { Arguments, type Run } from "../../../../src/cli/shared/program/command.ts";
 import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { MembersView } from "../../../../src/core/wire/member-messages.ts";
+import { halfDone } from "../../../../src/tools/members/replacement.ts";
 import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

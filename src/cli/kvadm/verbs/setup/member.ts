@@ -12,6 +12,9 @@ import { joinPlan, newKeyPair, nodeFileName } from "../../../../node/settings/cl
 import { formatNodeFile, type NodePlan, plannedMember } from "../../../../node/settings/node-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
+import { changeMembers, memberOfView } from "../../../../tools/members/change.ts";
+import { untilVoter } from "../../../../tools/members/promotion.ts";
+import { lastStepOf, type Replacement } from "../../../../tools/members/replacement.ts";
 import { hasMajority, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
@@ -19,14 +22,14 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf, tokenOf } from "../../../shared/session/cluster-access.ts";
-import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
+import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { inheritanceOf, PAIR_OPTIONS } from "../../members/inheritance.ts";
-import { changeMembers, type MemberResult, withGroupsOf } from "../../members/member-change.ts";
+import { type MemberResult, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
-import { awaitVote, memberOfView } from "../../members/promotion-wait.ts";
-import { confirmHalfDone, type Replacement } from "../../members/replacement.ts";
+import { confirmHalfDone } from "../../members/replacement.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
@@ -240,6 +243,15 @@ async function add(run: Run): Promise<ExitCode> {
   });
 }
 
+async function awaitVote(run: Run, client: Client, name: string): Promise<void> {
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  try {
+    for await (const line of untilVoter(client, name, namedTimeoutOf(run))) progress.show(undefined, line);
+  } finally {
+    progress.clear();
+  }
+}
+
 /** Adds a member, unless it already exists without a vote, and writes its node file. */
 async function addAndWriteFile(
   run: Run,
@@ -399,19 +411,13 @@ async function finishReplacing(
   { old, fresh }: Replacement,
 ): Promise<Result | ExitCode> {
   const dryRun = run.args.flag("dry-run");
-  const view = await client.operator.members();
-  if (memberOfView(view, fresh).role !== "voter") {
+  const removeOld = await lastStepOf(client.operator, { old, fresh });
+  if (removeOld === undefined) {
     const text = `${fresh} does not vote yet; once it does: kvadm member replace ${old} ${fresh}\n`;
     return { kind: "replacement_pending", json: { old, new: fresh }, text, status: EXIT_CODES.negative };
   }
   const wanted: MemberStep = { kind: "remove", name: old };
-  const isGone = view.membership.members.every(({ name }) => name !== old);
-  const { epoch } = view.membership;
-  return removing(run, client, old, async () => {
-    // Use the epoch that was just checked, so that the old node is never removed without its replacement.
-    const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
-    return resultOf(after, { step: wanted, dryRun });
-  });
+  return removing(run, client, old, async () => resultOf(await removeOld(dryRun), { step: wanted, dryRun }));
 }
 
 async function addressOf(run: Run, text: string): Promise<Address> {

@@ -1,10 +1,10 @@
 import t from "tap";
-import { changeMembers } from "../../../../src/cli/kvadm/members/member-change.ts";
-import { failure, KvdError } from "../../../../src/core/base/errors.ts";
-import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
-import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
-import type { MembersView } from "../../../../src/core/wire/member-messages.ts";
-import { genesisOf } from "../../../../src/lab/world/member.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
+import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
+import { withLearner } from "../../../src/core/paxos/membership/membership-step.ts";
+import type { MembersView } from "../../../src/core/wire/member-messages.ts";
+import { genesisOf } from "../../../src/lab/world/member.ts";
+import { changeMembers } from "../../../src/tools/members/change.ts";
 
 const genesis = genesisOf(3, true);
 const STEP = { kind: "remove", name: "n3" } as const;

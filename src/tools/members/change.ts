@@ -1,14 +1,10 @@
-import type { Client } from "../../../client/client.ts";
-import type { Operator } from "../../../client/operator.ts";
-import { failure, hasCode, KvdError } from "../../../core/base/errors.ts";
-import type { Membership } from "../../../core/paxos/membership/membership.ts";
-import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
-import { isAsWanted } from "../../../node/runtime/members/next-membership.ts";
-import { groupsInUse, pollGroups } from "../../../tools/monitor/group-poll.ts";
-import { NODE_TIMEOUT_MS, pollMembers } from "../../../tools/monitor/poll.ts";
-import type { Run } from "../../shared/program/command.ts";
-import type { Json, Result } from "../../shared/program/result.ts";
-import { timeoutOf } from "../../shared/session/session.ts";
+import type { Operator } from "../../client/operator.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
+import type { MemberStep, MembersView } from "../../core/wire/member-messages.ts";
+import { isAsWanted } from "../../node/runtime/members/next-membership.ts";
+import { NODE_TIMEOUT_MS } from "../monitor/poll.ts";
 
 const LOOKS_MAX = 5;
 
@@ -54,26 +50,12 @@ function idIn({ members }: Membership, name: string): number | undefined {
   return members.find((member) => member.name === name)?.id;
 }
 
-/** The result of a change of members. */
-export interface MemberResult extends Result {
-  readonly json: Json;
-  readonly text: string;
-}
-
-/** Runs the removal of a member, and adds to its result what follows for the groups that the member is in. */
-export async function withGroupsOf(
-  run: Run,
-  client: Client,
-  name: string,
-  remove: () => Promise<MemberResult>,
-): Promise<Result> {
-  const poll = await pollGroups(client, await pollMembers(client, timeoutOf(run)));
-  const groups = (poll === undefined ? [] : groupsInUse(poll))
-    .filter(({ replicas }) => replicas.some((replica) => replica.name === name))
-    .map(({ id }) => id);
-  const result = await remove();
-  if (groups.length === 0) return result;
-  const which = `${groups.length === 1 ? "group" : "groups"} ${groups.join(", ")}`;
-  const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and have one copy less until then: see kvadm shard ls\n`;
-  return { ...result, json: { ...result.json, groups }, text: `${result.text}${line}` };
+/** Throws a ProgramError if the member has been removed. */
+export function memberOfView({ membership }: MembersView, name: string): Member {
+  const member = membership.members.find((one) => one.name === name);
+  if (member !== undefined) return member;
+  throw new ProgramError(`${name} is no longer a member`, {
+    reason: "negative",
+    code: "no_member",
+  });
 }

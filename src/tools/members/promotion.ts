@@ -1,0 +1,36 @@
+import type { Client } from "../../client/client.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { pause } from "../../system/io/system-timers.ts";
+import { copyText } from "../monitor/copy-text.ts";
+import { pollMembers } from "../monitor/poll.ts";
+import { memberOfView } from "./change.ts";
+
+const POLL_MS = 200;
+/** The timeout of each poll. */
+const ASK_MS = 5_000;
+
+/** Yields a line about the member's progress until it votes. `limitMs` ends only the wait: the member is still promoted. */
+export async function* untilVoter(client: Client, name: string, limitMs?: number): AsyncIterable<string> {
+  const startMs = performance.now();
+  for (;;) {
+    const view = await client.operator.members({ timeoutMs: ASK_MS });
+    if (memberOfView(view, name).role === "voter" && view.settled) return;
+    yield await stateOf(client, name);
+    if (limitMs !== undefined && performance.now() - startMs >= limitMs) throw lateError(name);
+    await pause(POLL_MS);
+  }
+}
+
+async function stateOf(client: Client, name: string): Promise<string> {
+  const polled = await pollMembers(client, ASK_MS);
+  const { status: own, copy } = polled.find((one) => one.name === name) ?? {};
+  if (copy !== undefined) return `${name} ${copyText(copy)}`;
+  if (own === undefined) return `waiting for ${name}, which does not answer yet`;
+  const newest = Math.max(...polled.map(({ status }) => status?.chosen ?? 0));
+  return `${name} has applied ${own.applied} of ${newest} slots`;
+}
+
+function lateError(name: string): ProgramError {
+  const message = `${name} has no vote yet; it gets one when it has caught up: kvadm member ls`;
+  return new ProgramError(message, { reason: "notApplied", code: "timeout" });
+}

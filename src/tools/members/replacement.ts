@@ -1,0 +1,47 @@
+// A replacement adds the new node, waits until it votes, and removes the old one. Nothing records that one is under way:
+// the membership alone shows how far it has come, so it can be resumed from any machine.
+
+import type { Operator } from "../../client/operator.ts";
+import type { MembersView } from "../../core/wire/member-messages.ts";
+import { memberOfView } from "./change.ts";
+
+/** The names of the outgoing node and its replacement. */
+export interface Replacement {
+  readonly old: string;
+  readonly fresh: string;
+}
+
+/**
+ * Whether the membership shows a half-finished replacement. `likely`: it looks exactly like one. `doubtful`: the
+ * new node joined later, but perhaps for another reason. `impossible`: it did not join after the old one.
+ */
+export type HalfDone = "likely" | "doubtful" | "impossible";
+
+/** Throws a ProgramError if the new node is not a member. */
+export function halfDone(view: MembersView, { old, fresh }: Replacement): HalfDone {
+  const { membership, genesis } = view;
+  const left = membership.members.find(({ name }) => name === old);
+  const come = memberOfView(view, fresh);
+  if (left === undefined) return "likely";
+  // Ids follow the order of joining, except among founders.
+  const isFounder = genesis.members.some(({ id }) => id === come.id);
+  if (isFounder || come.id < left.id) return "impossible";
+  if (come.role !== "voter") return "likely";
+  const isNewest = come.id === membership.nextNodeId - 1;
+  const voters = membership.members.filter(({ role }) => role === "voter").length;
+  // A cluster normally has an odd number of voters, and an even number during a replacement.
+  return isNewest && voters % 2 === 0 ? "likely" : "doubtful";
+}
+
+/** The last step, which removes the old node unless it is gone. Undefined while the new node has no vote. */
+export async function lastStepOf(
+  operator: Pick<Operator, "members" | "changeMembers">,
+  { old, fresh }: Replacement,
+): Promise<((dryRun: boolean) => Promise<MembersView>) | undefined> {
+  const view = await operator.members();
+  if (memberOfView(view, fresh).role !== "voter") return undefined;
+  const { members, epoch } = view.membership;
+  if (members.every(({ name }) => name !== old)) return async () => view;
+  // The epoch is the one that was just checked, so the old node is never removed without its replacement.
+  return (dryRun) => operator.changeMembers({ epoch, step: { kind: "remove", name: old }, dryRun });
+}
