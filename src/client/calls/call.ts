@@ -1,5 +1,6 @@
 import type { Job, Ticket } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
+import { doubledPauseMs } from "../../core/base/back-off.ts";
 import {
   ANSWERS_OF_THE_LOG,
   afterDoubt,
@@ -16,10 +17,6 @@ import type { Requester } from "../options.ts";
 import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
 import type { IdOptions } from "./writer.ts";
-
-const BACK_OFF_BASE_MS = 10;
-/** Elections take a few hundred ms: waiting longer than this would only add to an outage. */
-const BACK_OFF_MS_MAX = 250;
 
 export const CLOSED = failure("unavailable", "not_applied", "the client is closed");
 export const SHARDED =
@@ -180,8 +177,7 @@ export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failu
  * so that clients which failed together do not come back together. In [1, 250] ms.
  */
 export function backOffMs(attempt: number, random: Random): number {
-  const ceiling = Math.min(BACK_OFF_MS_MAX, BACK_OFF_BASE_MS * 2 ** Math.min(attempt, 10));
-  return 1 + random.below(ceiling);
+  return 1 + random.below(doubledPauseMs(attempt));
 }
 
 /** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */

@@ -8,6 +8,7 @@
 // that etcd's replies show never enter the log or cross the network, and a repeated write gets them too.
 
 import { assert } from "../../../core/base/assert.ts";
+import { BACK_OFF_MS_MAX, doubledPauseMs } from "../../../core/base/back-off.ts";
 import { afterDoubt, type Failure, failure } from "../../../core/base/errors.ts";
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { revisionBefore } from "../../../core/kv/operations/txn/txn-steps.ts";
@@ -25,8 +26,6 @@ import { OWN_LINK } from "../access/link-rights.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 
-/** The pause before a repeat doubles. Elections take a few hundred ms, so a longer one would only add to an outage. */
-const BACK_OFF_MS = { min: 10, max: 250 };
 /** The last attempt begins this long before the deadline, so that its refusal arrives in time. */
 const NOTICE_MS = 50;
 /** The pages of one call end at this size, or when the front has this much to read. It asks for the rest by itself. */
@@ -164,8 +163,7 @@ export class FrontCall {
     // A full store outlasts any time-out. Only a write that may have been applied still has something to learn.
     const isLasting = !retryable || code === "moved" || (code === "no_space" && !this.#isDoubtful);
     if (isLasting || this.isFinal || nowMs >= lastMs) return this.#isDoubtful ? afterDoubt(refusal) : refusal;
-    const { min, max } = BACK_OFF_MS;
-    const pauseMs = code === "overloaded" ? max : Math.min(max, min * 2 ** (this.#attempts - 1));
+    const pauseMs = code === "overloaded" ? BACK_OFF_MS_MAX : doubledPauseMs(this.#attempts - 1);
     this.#attempts++;
     this.#port.hold(this, Math.min(lastMs, nowMs + pauseMs));
     return undefined;
