@@ -13,7 +13,14 @@ import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Calls } from "./calls.ts";
-import { type AskOptions, Change, type ExchangeContext, expectBody, Get, Question } from "./exchange.ts";
+import {
+  type AskOptions,
+  type ExchangeContext,
+  expectBody,
+  Get,
+  Question,
+  WriteExchange,
+} from "./exchange.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
 import { repeatableMsOf, senderOf, type Writer } from "./writer.ts";
@@ -123,7 +130,9 @@ export class Caller {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
     const repeatableMs = this.#session.options.repeatableMs ?? repeatableMsOf(timeoutMs);
     const mutation = this.#session.writer.begin(operation, repeatableMs, options);
-    return new Change(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(nowMs);
+    return new WriteExchange(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(
+      nowMs,
+    );
   }
 
   #inGroup(target: Target): Target {

@@ -174,7 +174,7 @@ export class Get extends Exchange<Reply> {
 }
 
 /** Asks the cluster to execute an operation. */
-export class Change extends Exchange<Result & Answered> {
+export class WriteExchange extends Exchange<Result & Answered> {
   readonly changes = true;
   readonly #mutation: Mutation;
   readonly #named: IdOptions;

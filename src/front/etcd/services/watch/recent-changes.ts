@@ -8,14 +8,14 @@ const RECENT_BYTES_MAX = 8 * 2 ** 20;
 /** The objects around a change in memory, roughly. */
 const ENTRY_BYTES = 512;
 
-interface Entry {
+interface KeptChange {
   readonly key: string;
   readonly change: EtcdChange;
 }
 
 /** The latest changes of a feed, in order, within a bound on their memory. */
 export class RecentChanges {
-  readonly #entries: Entry[] = [];
+  readonly #entries: KeptChange[] = [];
   #bytes = 0;
   /** No change of this revision or a later one was dropped. */
   oldest: number;
@@ -45,7 +45,7 @@ export class RecentChanges {
     let [low, high] = [0, this.#entries.length];
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#entries[middle] as Entry).change.revision < revision) low = middle + 1;
+      if ((this.#entries[middle] as KeptChange).change.revision < revision) low = middle + 1;
       else high = middle;
     }
     return low;
