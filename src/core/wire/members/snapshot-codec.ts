@@ -15,6 +15,12 @@ export interface OfferedDraft {
   readonly bytesMax: number;
 }
 
+/**
+ * A member asks for this hash to report that it has all slots below `least`. The answer "none" ends its reports. Releases
+ * before 0.6.0 give that answer at once.
+ */
+export const NO_SNAPSHOT = new Uint8Array(SNAPSHOT_HASH_BYTES);
+
 /** Messages between members about snapshots. The hash of its manifest identifies a snapshot, and so does the id of its draft. */
 export type SnapshotMessage =
   /** Asks for a snapshot that covers at least the slots below `least`, because no log has them any more. */

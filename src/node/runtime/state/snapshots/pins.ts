@@ -1,12 +1,14 @@
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import type { GroupContext } from "../../group-context.ts";
 
-/** After its last request a member has this long to build its state and to fetch the log that follows. */
+/** After its last request a member has this long to restart, or to fetch the log that follows. */
 const PIN_MS = 60_000;
 /** A member that has asked for nothing for this long is not fetching any more. */
 const FETCHING_MS = 10_000;
 /** A member that catches up from the log asks for its next page well within this time. */
 export const LOG_PIN_MS = 2_000;
+
+type Context = Pick<GroupContext, "consensus" | "space" | "roster" | "state">;
 
 /** A member's claim on the snapshot and the log. */
 interface Pin {
@@ -20,10 +22,10 @@ interface Pin {
 
 /** Remembers what this node has to keep for the members that are catching up. */
 export class Pins {
-  readonly #context: Pick<GroupContext, "consensus" | "space">;
+  readonly #context: Context;
   readonly #pins = new Map<NodeId, Pin>();
 
-  constructor(context: Pick<GroupContext, "consensus" | "space">) {
+  constructor(context: Context) {
     this.#context = context;
   }
 
@@ -54,6 +56,14 @@ export class Pins {
     this.#pins.set(from, { from: wanted, untilMs: Math.max(untilMs, readingUntilMs), fetchingUntilMs });
   }
 
+  /** The member needs no snapshot any more, and has all slots below `reached`. Returns whether the log is still kept for it. */
+  onReached(member: NodeId, reached: Slot): boolean {
+    const pin = this.#pins.get(member);
+    if (pin === undefined || reached >= this.#context.state.durable) this.#pins.delete(member);
+    else this.#pins.set(member, { from: reached, untilMs: pin.untilMs, fetchingUntilMs: 0 });
+    return this.#pins.has(member);
+  }
+
   /** Whether a member is fetching the snapshot, which must not be replaced meanwhile. */
   isFetched(nowMs: number): boolean {
     for (const { fetchingUntilMs } of this.#pins.values()) if (nowMs < fetchingUntilMs) return true;
@@ -64,7 +74,8 @@ export class Pins {
   neededFrom(nowMs: number): Slot | undefined {
     let lowest: Slot | undefined;
     for (const [node, { from, untilMs }] of this.#pins) {
-      if (nowMs >= untilMs) this.#pins.delete(node);
+      if (nowMs >= untilMs || !this.#context.roster.members.some(({ id }) => id === node))
+        this.#pins.delete(node);
       else if (lowest === undefined || from < lowest) lowest = from;
     }
     return lowest;

@@ -1,7 +1,7 @@
 import { assert, present, unreachable } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
-import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
 import {
   BUILD_CHUNKS,
   type BuiltState,
@@ -31,6 +31,8 @@ const SILENCE_MS_MAX = 60_000;
 const SILENCE_FACTOR = 4;
 /** While the state is being built, the sender is asked this often, so that it keeps the log that follows. */
 const REMIND_MS = 5000;
+/** Afterwards the members are told this often how far this node has caught up. */
+const REPORT_MS = 500;
 /** The log shows the progress of a transfer this often. */
 const PROGRESS_MS = 5000;
 /** An operator is told when no member has given or begun to make a snapshot for this long. */
@@ -118,6 +120,9 @@ export class SnapshotFetch {
   #least: Slot | undefined;
   /** The member that was asked last. */
   #asked: NodeId | undefined;
+  /** The members that were asked, and may still keep their snapshot and their log for this node. */
+  readonly #keepers = new Set<NodeId>();
+  #reportedMs = Number.NEGATIVE_INFINITY;
   /** How many more members to ask for the same snapshot that is partly received. */
   #asksForSame: number | undefined;
   /** The id of the draft that is partly received. */
@@ -166,8 +171,10 @@ export class SnapshotFetch {
     if (isOver || this.#isTooShort(state)) return this.#abandon();
     switch (state.kind) {
       case "idle":
-        if (least === undefined) this.#dropOvertaken();
-        if (least !== undefined && nowMs >= state.untilMs) this.#askNext(nowMs);
+        if (least === undefined) {
+          this.#dropOvertaken();
+          this.#report(nowMs);
+        } else if (nowMs >= state.untilMs) this.#askNext(nowMs);
         return;
       case "asking":
         if (state.isMaking && nowMs - state.sentMs >= POLL_MS) this.#ask(state.source, nowMs);
@@ -186,6 +193,7 @@ export class SnapshotFetch {
 
   onOffer(from: NodeId, offer: Offer, nowMs: number): void {
     const state = this.#state;
+    if (this.#least === undefined && offer.answer === "none") this.#keepers.delete(from);
     if (!("source" in state) || state.source !== from || this.#least === undefined) return;
     const offered = this.#read(offer);
     if (state.kind === "receiving") return this.#onNews(state, offer, offered, nowMs);
@@ -346,6 +354,16 @@ export class SnapshotFetch {
     if (watermark !== undefined && watermark <= consensus.view.chosen) this.#abandon();
   }
 
+  #report(nowMs: number): void {
+    if (this.#keepers.size === 0 || nowMs - this.#reportedMs < REPORT_MS) return;
+    this.#reportedMs = nowMs;
+    const least = this.#context.consensus.view.chosen;
+    for (const member of this.#keepers) {
+      if (!this.#peerSender.linked.includes(member)) this.#keepers.delete(member);
+      else this.#peerSender.sendSnapshot(member, { kind: "snapshot-ask", least, hash: NO_SNAPSHOT });
+    }
+  }
+
   #abandon(): void {
     this.#context.snapshotStorage.receiving?.abandon();
     this.#state = IDLE;
@@ -400,6 +418,7 @@ export class SnapshotFetch {
 
   #ask(source: NodeId, nowMs: number): void {
     this.#asked = source;
+    this.#keepers.add(source);
     this.#state = { kind: "asking", source, sentMs: nowMs, isMaking: false };
     const { receiving } = this.#context.snapshotStorage;
     const isForSame = receiving !== undefined && (this.#asksForSame ?? 0) > 0;

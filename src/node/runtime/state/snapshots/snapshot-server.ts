@@ -1,7 +1,7 @@
 import { copyBytes, equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId } from "../../../../core/base/ids.ts";
 import type { SentCopy } from "../../../../core/wire/disk-figures.ts";
-import type { SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
+import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
 import type { SnapshotDraft } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
@@ -64,6 +64,12 @@ export class SnapshotServer {
   }
 
   onAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "snapshot-ask" }>, nowMs: number): void {
+    if (ask.hash !== undefined && equalBytes(ask.hash, NO_SNAPSHOT)) {
+      this.#transfers.delete(from);
+      if (!this.#pins.onReached(from, ask.least))
+        this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
+      return;
+    }
     const { state, consensus } = this.#context;
     const { firstKept, chosen, needed } = consensus.view;
     const least = ask.least > firstKept ? ask.least : firstKept;

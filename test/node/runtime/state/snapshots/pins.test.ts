@@ -1,13 +1,16 @@
 import t from "tap";
 import { nodeId, slot } from "../../../../../src/core/base/ids.ts";
 import { LOG_PIN_MS, Pins } from "../../../../../src/node/runtime/state/snapshots/pins.ts";
+import { IDENTITY } from "../../../../contract/storage-fixture.ts";
 import { fakeContext } from "../../fake-context.ts";
 
 const N2 = nodeId(2);
 
 function setUp() {
   const space = { isLogCheap: true };
-  return { space, pins: new Pins(fakeContext({ consensus: { view: { firstKept: slot(30) } }, space })) };
+  const roster = { members: IDENTITY.genesis.members.map((member) => ({ ...member, id: N2 })) };
+  const consensus = { view: { firstKept: slot(30) } };
+  return { space, roster, pins: new Pins(fakeContext({ consensus, space, roster })) };
 }
 
 t.test("the log is kept under a member that reads it, while that is cheaper than a snapshot", async (t) => {
@@ -28,4 +31,12 @@ t.test("a member that has its snapshot gives the log after it up as it reads", a
   pins.onServed(N2, slot(40), 0);
   pins.onLogFetch(N2, slot(70), 20_000);
   t.equal(pins.neededFrom(50_000), 70);
+});
+
+t.test("nothing is kept for a member that was removed", async (t) => {
+  const { pins, roster } = setUp();
+  pins.onServed(N2, slot(40), 0);
+  roster.members = [];
+  t.equal(pins.neededFrom(1), undefined);
+  t.equal(pins.isFetched(1), false);
 });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { NOBODY, type NodeId, nodeId, type Slot } from "../../../../../src/core/base/ids.ts";
-import type { SnapshotMessage } from "../../../../../src/core/wire/members/snapshot-codec.ts";
+import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../../src/core/wire/members/snapshot-codec.ts";
 import {
   type FetchNotice,
   SnapshotFetch,
@@ -31,7 +31,7 @@ class Bench {
     this.fetch = new SnapshotFetch(
       fakeContext({
         clock: { nowMs: () => this.nowMs },
-        consensus: { view: { leader: NOBODY } },
+        consensus: { view: { leader: NOBODY, chosen: at(25) } },
         space: { hasSpaceFor: (bytes) => bytes <= this.freeBytes },
         snapshotStorage: snapshots,
       }),
@@ -115,6 +115,26 @@ t.test("a snapshot that is needed is asked for, pulled, built, and ready", async
     { kind: "snapshot-fetching", source: N2, bytes: manifest.bytes, percent: 0 },
     { kind: "snapshot-installed", watermark: 20 },
   ]);
+});
+
+t.test("each member that was asked hears how far this node has come, until it keeps nothing", async (t) => {
+  const bench = new Bench();
+  bench.run(10);
+  bench.answer(N2, "none");
+  const manifest = manifestAt(20, 3);
+  bench.offer(N3, manifest);
+  bench.serve(manifest);
+  bench.fetch.installed();
+  bench.needed = undefined;
+  const message = { kind: "snapshot-ask", least: 25, hash: NO_SNAPSHOT };
+  for (const keepers of [[N2, N3], [N3], []]) {
+    bench.run(500);
+    t.strictSame(
+      bench.take(),
+      keepers.map((to) => ({ to, message })),
+    );
+    bench.answer(keepers[0] ?? N2, "none");
+  }
 });
 
 t.test("one that is being made is waited for, one that reaches too short is not taken", async (t) => {

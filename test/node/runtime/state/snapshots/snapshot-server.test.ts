@@ -1,9 +1,10 @@
 import t from "tap";
 import { nodeId, type Slot } from "../../../../../src/core/base/ids.ts";
-import type { SnapshotMessage } from "../../../../../src/core/wire/members/snapshot-codec.ts";
+import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../../src/core/wire/members/snapshot-codec.ts";
 import { Pins } from "../../../../../src/node/runtime/state/snapshots/pins.ts";
 import type { SnapshotMaker } from "../../../../../src/node/runtime/state/snapshots/snapshot-maker.ts";
 import { SnapshotServer } from "../../../../../src/node/runtime/state/snapshots/snapshot-server.ts";
+import { IDENTITY } from "../../../../contract/storage-fixture.ts";
 import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
@@ -18,6 +19,7 @@ function setUp(firstKept: number, needed?: Slot) {
     state: { durable: at(90) },
     consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
     snapshotStorage: snapshots,
+    roster: { members: IDENTITY.genesis.members.map((member) => ({ ...member, id: N2 })) },
   });
   const pins = new Pins(context);
   const maker: Pick<SnapshotMaker, "want" | "begun" | "bytesMax"> = {
@@ -66,6 +68,16 @@ t.test("a partial receiver is offered the same snapshot, or learns that it is go
   t.match(ask(10, 0, manifestAt(40, 3, 9).hash), { answer: "none" });
   t.match(ask(10, 0, manifestAt(40).hash), { answer: "offered" });
   t.same(wanted, [], "nothing is made for the sake of a question like that");
+});
+
+t.test("the log is kept from where a member has come, until it has what the state has", async (t) => {
+  const { snapshots, ask, pins } = setUp(1);
+  snapshots.latest = manifestAt(40);
+  ask(10);
+  t.equal(ask(89, 1, NO_SNAPSHOT), undefined);
+  t.strictSame([pins.neededFrom(1), pins.isFetched(1)], [89, false]);
+  t.strictSame(ask(90, 2, NO_SNAPSHOT), { kind: "snapshot-offer", answer: "none" });
+  t.equal(pins.neededFrom(2), undefined);
 });
 
 t.test("chunks are of the snapshot that was asked for, or none", async (t) => {

@@ -39,6 +39,29 @@ t.test("a watch at a member that installs a snapshot gets every change once, in 
   watch.close();
 });
 
+t.test("the logs can be truncated as soon as a member has caught up from a snapshot", async (t) => {
+  const { cluster, client, ended, node, leader } = virtualCluster(3);
+  await cluster.runFor(2000);
+  const behind = node((leader().id % 3) + 1);
+  const others = cluster.members.filter((member) => member !== behind);
+  const putAndTruncate = async (): Promise<readonly number[]> => {
+    for (let count = 0; count < PUTS; count++) await ended(client.put("k", "v"));
+    await cluster.runFor(6000);
+    const kept = [];
+    for (const { address } of others) {
+      const below = await ended(client.operator.shortenLog(address, 0));
+      await cluster.runFor(500);
+      kept.push(below - (await ended(client.operator.status(address))).firstKept);
+    }
+    return kept;
+  };
+  for (const { name } of others) cluster.network.cut(name, behind.name);
+  await putAndTruncate();
+  for (const { name } of others) cluster.network.mend(name, behind.name);
+  await cluster.runFor(5000);
+  t.same(await putAndTruncate(), [0, 0]);
+});
+
 t.test("a snapshot with forgotten changes is renewed after a day, also on an idle member", async (t) => {
   const DAY_MS = 24 * 3_600_000;
   const snapshotStorage = new FakeSnapshots();
