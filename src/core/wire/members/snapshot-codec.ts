@@ -36,6 +36,8 @@ export type SnapshotMessage =
       readonly answer: "offered";
       readonly manifest: Uint8Array;
       readonly draftId?: Uint8Array | undefined;
+      /** The size of the sender's own state. Releases before 0.6.0 do not tell it. */
+      readonly stateBytes?: number | undefined;
     }
   | { readonly kind: "snapshot-offer"; readonly answer: "making"; readonly draft?: OfferedDraft | undefined }
   | { readonly kind: "snapshot-offer"; readonly answer: "none" }
@@ -97,7 +99,8 @@ export function decodeSnapshotMessage(payload: Uint8Array): InGroup<SnapshotMess
 }
 
 function offerBody(offer: Offer): kvd.SnapshotOffer.$Properties {
-  if (offer.answer === "offered") return { manifest: offer.manifest, draft: offer.draftId ?? null };
+  if (offer.answer === "offered")
+    return { manifest: offer.manifest, draft: offer.draftId ?? null, bytesMax: offer.stateBytes ?? null };
   if (offer.answer === "none" || offer.draft === undefined) return {};
   const { id, chunks, bytesMax } = offer.draft;
   return { draft: id, chunks, bytesMax };
@@ -112,5 +115,5 @@ function offerField(body: kvd.SnapshotOffer): Offer {
   if (answer === "making")
     return { kind, answer, draft: id && { id, chunks, bytesMax: amountField(body.bytesMax, "size") } };
   if (manifest.length === 0) malformed("an offer without a manifest");
-  return { kind, answer, manifest, draftId: id };
+  return { kind, answer, manifest, draftId: id, stateBytes: amountField(body.bytesMax, "size") || undefined };
 }

@@ -26,6 +26,7 @@ const message: fc.Arbitrary<SnapshotMessage> = fc.oneof(
     answer: fc.constant("offered" as const),
     manifest: bytes,
     draftId: fc.option(hash, { nil: undefined }),
+    stateBytes: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   }),
   fc.record({
     kind: fc.constant("snapshot-offer" as const),

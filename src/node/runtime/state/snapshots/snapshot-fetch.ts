@@ -37,7 +37,7 @@ const REPORT_MS = 500;
 const PROGRESS_MS = 5000;
 /** An operator is told when no member has given or begun to make a snapshot for this long. */
 const VAIN_MS = 10_000;
-/** The space that is needed, in sizes of the snapshot: the pages of a state take up to twice its rows. */
+/** The pages of a state take up to twice its rows. */
 const SPACE_FACTOR = 2;
 /** Pause before members are asked again after the disk had no space. */
 const NO_SPACE_MS = 1000;
@@ -78,6 +78,8 @@ interface Offered {
   readonly chunks: number;
   /** For a draft, an estimate of its final size. */
   readonly bytes: number;
+  /** An estimate of the state that it gives. */
+  readonly stateBytes: number;
 }
 
 interface Receiving {
@@ -246,16 +248,24 @@ export class SnapshotFetch {
     if (offer.answer === "none") return undefined;
     if (offer.answer === "making") {
       const { draft } = offer;
-      return draft && { name: draft.id, manifest: undefined, chunks: draft.chunks, bytes: draft.bytesMax };
+      if (draft === undefined) return undefined;
+      // This estimate already counts whole pages.
+      const { id: name, chunks, bytesMax: bytes } = draft;
+      return { name, manifest: undefined, chunks, bytes, stateBytes: bytes };
     }
     const manifest = this.#context.snapshotStorage.manifestOf(offer.manifest);
     if (manifest === undefined) return undefined;
     const { hash, chunks, bytes } = manifest;
-    return { name: offer.draftId ?? hash, manifest, chunks, bytes };
+    // The sender's state may have grown or shrunk since the snapshot.
+    const stateBytes = Math.min(
+      SPACE_FACTOR * bytes,
+      Math.max(bytes, offer.stateBytes ?? SPACE_FACTOR * bytes),
+    );
+    return { name: offer.draftId ?? hash, manifest, chunks, bytes, stateBytes };
   }
 
   /** A snapshot that is received in part has got its space already. */
-  #fits({ name, manifest, bytes }: Offered): boolean {
+  #fits({ name, manifest, stateBytes }: Offered): boolean {
     const { space, snapshotStorage } = this.#context;
     const { receiving } = snapshotStorage;
     const isSame = (one?: Uint8Array, other?: Uint8Array) =>
@@ -263,7 +273,7 @@ export class SnapshotFetch {
     const isBegun =
       receiving !== undefined &&
       (isSame(this.#draftId, name) || isSame(receiving.manifest?.hash, manifest?.hash));
-    return isBegun || space.hasSpaceFor(SPACE_FACTOR * bytes);
+    return isBegun || space.hasSpaceFor(stateBytes);
   }
 
   #begin(source: NodeId, offered: Offered, nowMs: number): void {

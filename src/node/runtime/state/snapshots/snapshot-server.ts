@@ -133,7 +133,7 @@ export class SnapshotServer {
   }
 
   #latest(): Servable | undefined {
-    const { snapshotStorage } = this.#context;
+    const { snapshotStorage, state } = this.#context;
     const { latest } = snapshotStorage;
     if (latest === undefined) return undefined;
     const { begun } = this.#maker;
@@ -145,7 +145,13 @@ export class SnapshotServer {
       watermarkMin: latest.watermark,
       readChunk: (index) => snapshotStorage.readChunk(index),
       names: draftId === undefined ? [latest.hash] : [latest.hash, draftId],
-      offer: { kind: "snapshot-offer", answer: "offered", manifest: latest.encoded, draftId },
+      offer: {
+        kind: "snapshot-offer",
+        answer: "offered",
+        manifest: latest.encoded,
+        draftId,
+        stateBytes: state.bytes,
+      },
     };
   }
 }

@@ -367,6 +367,29 @@ t.test("a snapshot that does not fit on the disk is not begun, and asked for aga
   t.notOk(bench.fetch.lacksSpace);
 });
 
+t.test(
+  "a snapshot needs only as much space as the sender's state, within the bounds of its own size",
+  async (t) => {
+    const manifest = manifestAt(20, 3);
+    const isFetched = (freeBytes: number, stateBytes: number | "draft"): boolean => {
+      const bench = new Bench();
+      bench.freeBytes = freeBytes;
+      bench.run(10);
+      const offer = { kind: "snapshot-offer", answer: "offered", manifest: manifest.encoded } as const;
+      if (stateBytes === "draft") bench.offerDraft(N2, 1);
+      else bench.fetch.onOffer(N2, { ...offer, stateBytes }, bench.nowMs);
+      return bench.serve(manifest).length > 0;
+    };
+    for (const [stateBytes, neededBytes] of [
+      [3500, 3500],
+      [10, 3000],
+      [50_000, 6000],
+      ["draft", 9000],
+    ] as const)
+      t.same([isFetched(neededBytes - 1, stateBytes), isFetched(neededBytes, stateBytes)], [false, true]);
+  },
+);
+
 t.test("a path on which a chunk takes long is given ever more time, and late chunks count", async (t) => {
   const manifest = manifestAt(12);
   const bench = new Bench();
