@@ -11,6 +11,9 @@ import {
 } from "../format/snapshot-chunks.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
+/** A step waits for its chunks in memory, where a restart loses them. So it is at most this part of what is built. */
+const STEP_PART_MAX = 1 / 4;
+
 /** The next chunks of a snapshot. */
 export interface BuildStep {
   readonly progress: StreamProgress;
@@ -45,7 +48,7 @@ export function joinChunks(
 export interface NewState {
   readonly number: number;
   remove(): Promise<void>;
-  /** The number of chunks that the next step waits for, unless the snapshot ends before. */
+  /** The most chunks that the next step should have. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a later callback. */
   write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
@@ -111,10 +114,8 @@ export class StateBuild {
     if (progress === undefined) return onEnd(false);
     const { manifest, readyChunks } = snapshot;
     if (manifest !== undefined && progress.chunks >= manifest.chunks) return this.#end(progress, manifest);
-    const length = Math.min(
-      state.stepChunks(),
-      (manifest?.chunks ?? Number.POSITIVE_INFINITY) - progress.chunks,
-    );
+    const left = (manifest?.chunks ?? Number.POSITIVE_INFINITY) - progress.chunks;
+    const length = Math.min(state.stepChunks(), 1 + Math.floor(STEP_PART_MAX * progress.chunks), left);
     if (readyChunks < progress.chunks + length) {
       this.#waitingAt = progress;
       return;
