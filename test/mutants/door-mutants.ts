@@ -51,11 +51,7 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
     breaks: "a watch is created although its caller may not read its keys",
     ...STREAM,
     apply() {
-      override(
-        NodePort.prototype,
-        "read",
-        (read) => (question, options, pages) => read(question, { ...options, rights: undefined }, pages),
-      );
+      override(NodePort.prototype, "with", (bind) => (options) => bind({ ...options, rights: undefined }));
     },
   },
   {

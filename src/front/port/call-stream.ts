@@ -12,6 +12,8 @@ import {
   verdict,
 } from "../../client/calls/call.ts";
 import { ClusterTime } from "../../client/calls/cluster-time.ts";
+import { Writer } from "../../client/calls/writer.ts";
+import type { Seams } from "../../client/client.ts";
 import type { Requester } from "../../client/options.ts";
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
@@ -20,6 +22,7 @@ import { type Failure, failure } from "../../core/base/errors.ts";
 import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Clock, MessageStream, Timer, Timers } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
+import { CLIENT_BYTES } from "../../core/kv/command.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
 import {
   type Answer,
@@ -76,12 +79,14 @@ interface StreamCall extends CallRecord {
 /** The front's end of the stream, which the door and the library share. */
 export class CallStream {
   readonly time = new ClusterTime();
+  readonly clock: Clock;
+  /** Names the writes of the door. */
+  readonly writer: Writer;
   /** The highest applied slot in any answer. */
   token = 0 as Slot;
   /** Empty before the node's welcome. */
   clusterId: Uint8Array = EMPTY_BYTES;
   readonly #stream: MessageStream;
-  readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #open = new SerialMap<StreamCall>();
   readonly #numbers = new WeakMap<object, number>();
@@ -93,10 +98,11 @@ export class CallStream {
   #isFlushDue = false;
   #isClosed = false;
 
-  constructor(stream: MessageStream, { clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
+  constructor(stream: MessageStream, { clock, timers, random }: Seams) {
     this.#stream = stream;
-    this.#clock = clock;
+    this.clock = clock;
     this.#timers = timers;
+    this.writer = new Writer(random.bytes(CLIENT_BYTES), this.time, clock);
     this.#longWrites = new LongWrites(stream);
     stream.onMessage((message) => this.#onMessage(message));
     stream.onDrain?.(() => this.#sendLongWrites());
@@ -132,7 +138,7 @@ export class CallStream {
     assert(call.id > 0 && !call.isSent, "the node has one request of an open call at most");
     const { options } = call;
     const { requester, pages } = options;
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.clock.nowMs();
     const timeoutMs = Math.max(1, Math.ceil(options.giveUpMs - nowMs));
     const request = options.request(call.id, timeoutMs);
     const bytes = request.kind === "mutate" ? request.command.length : 0;
@@ -157,7 +163,7 @@ export class CallStream {
     for (const call of this.#longWrites.due()) {
       const { giveUpMs, timeoutMs, requester } = call.options;
       // One that has lost half its time would end too late. It is refused at its deadline, which slows its sender down.
-      if (call.id === 0 || requester?.isOver || giveUpMs - this.#clock.nowMs() < timeoutMs / 2) continue;
+      if (call.id === 0 || requester?.isOver || giveUpMs - this.clock.nowMs() < timeoutMs / 2) continue;
       call.lastFailure = undefined;
       this.#send(call, true);
     }
@@ -195,7 +201,7 @@ export class CallStream {
     // The node has ended, and this process is about to.
     if (message.length === 0) return this.close();
     const read = decodeNodeMessage(message);
-    const [nowMs, body] = [this.#clock.nowMs(), "answer" in read ? read.answer.body : undefined];
+    const [nowMs, body] = [this.clock.nowMs(), "answer" in read ? read.answer.body : undefined];
     // A message may have waited in the stream, so an earlier time seldom proves that the estimate is ahead.
     const isAhead = body?.kind === "failure" && body.failure.code === "deadline_too_far";
     this.time.learn(read.timeMs, nowMs, isAhead || this.time.ageMs(nowMs) > TIME_AGE_MS_MAX);
@@ -213,7 +219,7 @@ export class CallStream {
     if (body.kind === "failure") return this.#onRefusal(call, body.failure, answer);
     if (body.kind === "page" ? options.pages !== NO_PAGES : body.kind === "changes" && body.isPart)
       return options.onPart?.(body as Page | Changes);
-    if (options.requester !== undefined) options.requester.begunMs ??= this.#clock.nowMs();
+    if (options.requester !== undefined) options.requester.begunMs ??= this.clock.nowMs();
     this.#end(call);
     options.settle(answer);
   }
@@ -247,8 +253,8 @@ export class CallStream {
 
   /** Tells the node, so that it can raise the alarm. */
   noteWait(overloadedBy: string, waitedMs: number): void {
-    if (waitedMs < OVERLOAD_MS || this.#clock.nowMs() - this.#reportedMs < OVERLOAD_MS) return;
-    this.#reportedMs = this.#clock.nowMs();
+    if (waitedMs < OVERLOAD_MS || this.clock.nowMs() - this.#reportedMs < OVERLOAD_MS) return;
+    this.#reportedMs = this.clock.nowMs();
     this.#write(OWN_HEAD, encodeRequest({ kind: "ping", id: 0, overloadedBy }));
   }
 
@@ -270,7 +276,7 @@ export class CallStream {
   }
 
   #sweepBy(dueMs: number): void {
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.clock.nowMs();
     const atMs = this.#open.size > LIGHT.openMax ? Math.min(dueMs, nowMs + SWEEP_MS) : dueMs;
     if (this.#isClosed || atMs >= (this.#sweeping?.atMs ?? Number.POSITIVE_INFINITY)) return;
     this.#sweeping?.timer.cancel();
@@ -280,7 +286,7 @@ export class CallStream {
   }
 
   #sweep(): void {
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.clock.nowMs();
     let dueMs = Number.POSITIVE_INFINITY;
     this.#sweeping?.timer.cancel();
     this.#sweeping = undefined;

@@ -2,14 +2,13 @@
 // the wire, and keys and changes come back in etcd's encoding. So nothing is translated twice.
 
 import { SHARDED } from "../../client/calls/call.ts";
-import { repeatableMsOf, senderOf, Writer } from "../../client/calls/writer.ts";
+import { repeatableMsOf, senderOf } from "../../client/calls/writer.ts";
 import type { RequestOptions } from "../../client/options.ts";
 import { assert } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
-import type { Clock, Random } from "../../core/base/seams.ts";
+import { DEFAULT_TIMEOUT_MS, EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
-import { CLIENT_BYTES, isAudited, type Operation, type Result } from "../../core/kv/command.ts";
+import { isAudited, type Operation, type Result } from "../../core/kv/command.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import {
   type Answer,
@@ -30,12 +29,7 @@ import type { CallStream, Sending } from "./call-stream.ts";
 
 /** How long the node waits for a change before it reports that there was none. */
 const WAIT_MS = 5_000;
-const WATCH = {
-  kind: "watch",
-  limit: EVENTS_PAGE_MAX,
-  bytesMax: EVENTS_PAGE_BYTES_MAX,
-  consistency: LINEARIZABLE,
-} as const;
+const WATCH = { kind: "watch", limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX } as const;
 
 /** For whom the door asks, and how long it waits. */
 export interface PortOptions extends RequestOptions {
@@ -59,7 +53,10 @@ interface Answers {
   readonly ping: AnswerOf<"pong">;
 }
 
-type Question = { [Kind in keyof Answers]: Omit<RequestOf<Kind>, "id" | "timeoutMs"> }[keyof Answers];
+/** A request of the wire. It is linearizable unless it names another consistency. */
+type Question = {
+  [Kind in keyof Answers]: Omit<RequestOf<Kind>, "id" | "timeoutMs" | "consistency">;
+}[keyof Answers] & { readonly consistency?: Consistency | undefined };
 
 /** `revision` is the store's. `pages` has the first of the pages that were asked for, or all. */
 type Answered<Body> = Body & { readonly revision: number; readonly pages: readonly Page[] };
@@ -76,13 +73,20 @@ export interface Followed extends KeyInterval {
 /** Each method makes one call, and rejects with a KvdError. Sharded keys are refused, because etcd has one order of revisions. */
 export class NodePort {
   readonly #stream: CallStream;
-  readonly #clock: Clock;
-  readonly #writer: Writer;
+  readonly #options: PortOptions;
 
-  constructor(stream: CallStream, { clock, random }: { readonly clock: Clock; readonly random: Random }) {
+  /** By default it has every right. That is for the door's own questions, never for a caller's keys. */
+  constructor(
+    stream: CallStream,
+    options: PortOptions = { timeoutMs: DEFAULT_TIMEOUT_MS, rights: undefined },
+  ) {
     this.#stream = stream;
-    this.#clock = clock;
-    this.#writer = new Writer(random.bytes(CLIENT_BYTES), stream.time, clock);
+    this.#options = options;
+  }
+
+  /** The same port with some other options, such as those of a caller. */
+  with(options: Partial<PortOptions>): NodePort {
+    return new NodePort(this.#stream, { ...this.#options, ...options });
   }
 
   /** A read with this consistency sees all that this front has seen, and needs no leader. */
@@ -93,19 +97,18 @@ export class NodePort {
   /** Executes the operation at most once. The leader refuses it if it is invalid. */
   async execute<Asked extends Operation>(
     wanted: Asked,
-    options: PortOptions,
     pages = NO_PAGES,
   ): Promise<Answered<Extract<Result, { kind: Asked["kind"] }>>> {
-    const { rights, source, timeoutMs } = options;
+    const { rights, source, timeoutMs } = this.#options;
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     // In a plain cluster only the door has callers with rights.
     const forbidden = rights && forbiddenChange(rights, operation);
     if (forbidden !== undefined) throw new KvdError(forbidden);
-    const writer = this.#writer;
+    const { writer } = this.#stream;
     const mutation = writer.begin(operation, repeatableMsOf(timeoutMs), {});
     const audited = source !== undefined && isAudited(operation) && { source };
     try {
-      const reply = await this.#call(options, pages, {
+      const reply = await this.#call(pages, {
         request: (id, leftMs) =>
           Object.assign(writer.request(mutation, id, leftMs, rights && senderOf(rights)), audited),
         // The refusal has corrected the front's cluster time.
@@ -126,16 +129,17 @@ export class NodePort {
 
   read<Asked extends Question>(
     question: Asked,
-    options: PortOptions & { readonly onPart?: Sending["onPart"] },
     pages = NO_PAGES,
+    onPart?: Sending["onPart"],
   ): Promise<Answered<Answers[Asked["kind"]]>> {
-    const { rights, onPart } = options;
+    const { rights } = this.#options;
     const reader = rights && senderOf(rights);
+    const consistency = question.consistency ?? LINEARIZABLE;
     const request = (id: number, timeoutMs: number) =>
-      Object.assign({ id, timeoutMs, reader }, question as Question) as Request;
+      Object.assign({}, question as Question, { id, timeoutMs, reader, consistency }) as Request;
     const forbidden = rights && forbiddenRequest(rights, request(0, 0));
     if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
-    return this.#call(options, pages, {
+    return this.#call(pages, {
       request,
       changes: false,
       ...(onPart && { onPart }),
@@ -143,23 +147,23 @@ export class NodePort {
   }
 
   /** One page of changes. While the node waits, `onPart` gets each change at once, and the answer has only the rest. */
-  follow({ waits, ...followed }: Followed, options: PortOptions, onPart?: (part: Changes) => void) {
+  follow({ waits, ...followed }: Followed, onPart?: (part: Changes) => void) {
     const waitMs = waits ? WAIT_MS : 0;
     const question = { ...WATCH, ...followed, waitMs, ...(onPart && { inParts: true as const }) };
-    return this.read(question, { ...options, timeoutMs: waitMs + options.timeoutMs, onPart });
+    return this.with({ timeoutMs: waitMs + this.#options.timeoutMs }).read(question, NO_PAGES, onPart);
   }
 
   #call(
-    { timeoutMs, requester, signal }: PortOptions,
     queries: PageQueries,
     call: Pick<Sending, "changes" | "request" | "repeatInMs" | "onPart">,
   ): Promise<Answered<Answer["body"]>> {
+    const { timeoutMs, requester, signal } = this.#options;
     const pages: Page[] = [];
     return new Promise((resolve, reject) => {
       const abort = (): void => this.#stream.abandon(open, "aborted by the caller");
       const open = this.#stream.start({
         timeoutMs,
-        giveUpMs: this.#clock.nowMs() + timeoutMs,
+        giveUpMs: this.#stream.clock.nowMs() + timeoutMs,
         requester,
         pages: queries,
         onPart: (page: Page) => pages.push(page),

@@ -73,7 +73,7 @@ async function open(setup: FrontSetup): Promise<void> {
   // Operators' scripts find the door by this title.
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
   const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system);
-  const ways = { port: new NodePort(stream, system), client: libraryOn(stream, address, system) };
+  const ways = { port: new NodePort(stream), client: libraryOn(stream, address, system) };
   // This read also starts Node's pool of threads. If that failed later, it would end the process while it serves.
   const shares = connectionShares(setup, (await kernelFigures("self")).filesMax);
   const onSurplus = surplusAlarm(shares);

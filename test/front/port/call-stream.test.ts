@@ -3,8 +3,6 @@ import { present } from "../../../src/core/base/assert.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
 import { UNSENT_BYTES_MAX } from "../../../src/core/wire/port-codec.ts";
-import { STALE } from "../../../src/core/wire/request-messages.ts";
-import { OWN } from "../../../src/front/etcd/services/service.ts";
 import { SlowCluster } from "../../../src/lab/overload/cluster.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
@@ -66,7 +64,7 @@ t.test("the library follows a shard's move, and the port refuses sharded keys", 
   await ended(cluster.admin.shards.settled());
   t.equal((await ended(client.count({ prefix: "s/" }))).count, keys.length);
   t.ok((await ended(client.get("s/17"))).record);
-  t.match(await failureOf(port.read({ kind: "get", key: Buffer.from("s/17"), consistency: STALE }, OWN)), {
+  t.match(await failureOf(port.read({ kind: "get", key: Buffer.from("s/17") })), {
     code: "bad_request",
     message: /sharded prefix/,
   });

@@ -101,11 +101,7 @@ function userMethods(store: Store): Methods<"User"> {
     async UserDelete({ name }, call) {
       if ((await store.readAsAdmin(call)).get(name) === undefined) throw etcdError("userNotFound");
       if (name === ROOT) await store.protectRoot(call);
-      return store.settle(
-        call,
-        call.port.execute({ kind: "principal-revoke", id: name }, call.options),
-        OF_USER,
-      );
+      return store.settle(call, call.port.execute({ kind: "principal-revoke", id: name }), OF_USER);
     },
     async UserChangePassword({ name: id, password, hashedPassword }, call) {
       const user = (await store.readAsAdmin(call)).get(id);
@@ -219,7 +215,7 @@ class Store {
   }
 
   change(call: DoorCall, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
-    return this.settle(call, call.port.execute({ kind: "change-access", change }, call.options), errors);
+    return this.settle(call, call.port.execute({ kind: "change-access", change }), errors);
   }
 
   /** Answers once every door goes by the change. */

@@ -4,7 +4,6 @@ import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
 import type { Timers } from "../../../core/base/seams.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { matchesPassword } from "../../../system/io/passwords.ts";
@@ -23,7 +22,7 @@ import {
   isGood,
 } from "../../gateway/access/authenticator.ts";
 import type { NodePort } from "../../port/node-port.ts";
-import { type Door, OWN } from "../services/service.ts";
+import type { Door } from "../services/service.ts";
 import type { LocalNode } from "./local-node.ts";
 import { loginOf, loginToken } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
@@ -78,7 +77,7 @@ export class Callers {
   readonly #trusted = new WeakMap<Peer, DoorCaller>();
 
   constructor({ port, clock, timers }: Door, node: LocalNode, options: CallersOptions) {
-    this.#port = port;
+    this.#port = port.with({ timeoutMs: CONFIRM_MS });
     this.#node = node;
     this.#timers = timers;
     this.#options = options;
@@ -244,7 +243,7 @@ export class Callers {
   /** Brings the table up to date, or joins the attempt that is under way. */
   #confirm(): Promise<void> {
     this.#confirming ??= this.#port
-      .read({ kind: "principals", consistency: LINEARIZABLE }, { ...OWN, timeoutMs: CONFIRM_MS })
+      .read({ kind: "principals" })
       .then(async () => void (await this.#node.lookAgain()))
       .finally(() => {
         this.#confirming = undefined;

@@ -2,14 +2,18 @@ import type { Server } from "node:http";
 import type { Client } from "../../../client/client.ts";
 import type { Intake } from "../../../core/admission/intake.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { TlsPair } from "../../../system/certificates/trust.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { exposition, type Metric } from "../../gateway/monitoring/exposition.ts";
 import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
+import { electionService } from "../services/election-service.ts";
 import { kvService } from "../services/kv-service.ts";
-import { type Door, OWN, type Service } from "../services/service.ts";
+import { leaseService } from "../services/lease-service.ts";
+import { lockService } from "../services/lock-service.ts";
+import type { Door, Service } from "../services/service.ts";
+import { watchService } from "../services/watch-service.ts";
+import { authService } from "./auth-service.ts";
 import { Callers, type CallersOptions } from "./callers.ts";
 import { Calls } from "./calls.ts";
 import { FirstRevision } from "./first-revision.ts";
@@ -18,9 +22,8 @@ import type { ReportOptions } from "./json-gateway.ts";
 import { SILENT_MS } from "./limits.ts";
 import { type ConnectionLimit, Listener } from "./listener.ts";
 import { hasLeader, isLearner, isQuarantined, type LocalNode } from "./local-node.ts";
-import { maintenanceService } from "./member-services.ts";
+import { clusterService, healthService, maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
-import { openServices } from "./services.ts";
 
 /** How often the door checks the view of its node, and the deadlines of its calls. */
 const TICK_MS = 500;
@@ -67,13 +70,20 @@ export class DoorServer {
     const { node, intake, connectionsMax, onSurplus } = options;
     const firstRevision = new FirstRevision(port, node);
     const callers = new Callers(door, node, options);
-    const services = openServices(door, node, callers, {
+    const services = {
       KV: kvService(options.txnOperationsMax),
+      Lease: leaseService(),
+      Watch: watchService(door),
+      Lock: lockService(door),
+      Election: electionService(door),
+      Cluster: clusterService(node),
+      Auth: authService(node, callers),
+      Health: healthService(node),
       Maintenance: {
         ...maintenanceService(node, options.version, () => this.#measuredStatus(), options.address),
         Snapshot: options.snapshot,
       },
-    });
+    };
     const calls = new Calls({ ...options, services, callers, firstRevision, clock, port });
     this.#reports = {
       version: options.version,
@@ -167,13 +177,13 @@ export class DoorServer {
   }
 
   async #measuredStatus(): Promise<NodeStatus> {
-    return (await this.#door.port.read({ kind: "status" }, { ...OWN, timeoutMs: SILENT_MS })).status;
+    return (await this.#door.port.with({ timeoutMs: SILENT_MS }).read({ kind: "status" })).status;
   }
 
   async #healthProblem(check: HealthCheck): Promise<string | undefined> {
-    const [{ port }, options] = [this.#door, { ...OWN, timeoutMs: PROBE_MS }];
+    const port = this.#door.port.with({ timeoutMs: PROBE_MS });
     try {
-      await port.read({ kind: "ping" }, options);
+      await port.read({ kind: "ping" });
       const { view } = this.#node;
       if (check === "space" && view?.isFull) return "ALARM NOSPACE";
       if (check === "data_corruption" && view && isQuarantined(view.status))
@@ -181,7 +191,7 @@ export class DoorServer {
       if (check === "non_learner" && view && isLearner(view)) return "not supported for learner";
       if (check !== "linearizable_read") return undefined;
       if (this.#node.isLeaderless) return "RAFT NO LEADER";
-      await port.read({ kind: "principals", consistency: LINEARIZABLE }, options);
+      await port.read({ kind: "principals" });
       if (!this.#firstRevision.isSpent) await this.#firstRevision.spend();
       return undefined;
     } catch {

@@ -1,5 +1,4 @@
 import type { NodePort } from "../../port/node-port.ts";
-import { OWN } from "../services/service.ts";
 import { REQUEST_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
@@ -10,7 +9,7 @@ export class FirstRevision {
   #spending: Promise<void> | undefined;
 
   constructor(port: NodePort, node: LocalNode) {
-    this.#port = port;
+    this.#port = port.with({ timeoutMs: REQUEST_MS });
     this.#node = node;
   }
 
@@ -30,7 +29,7 @@ export class FirstRevision {
   async #spend(): Promise<void> {
     await this.#node.look();
     if (this.isSpent) return;
-    await this.#port.execute({ kind: "advance-revision", to: 1 }, { ...OWN, timeoutMs: REQUEST_MS });
+    await this.#port.execute({ kind: "advance-revision", to: 1 });
     await this.#node.lookAgain();
   }
 }

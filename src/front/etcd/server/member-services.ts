@@ -103,8 +103,7 @@ export function maintenanceService(
 /** kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. */
 async function discardHidden(call: DoorCall): Promise<void> {
   const { floor, compacted } = await readable(call);
-  if (floor > Math.max(1, compacted))
-    await call.port.execute({ kind: "compact", revision: floor }, call.options);
+  if (floor > Math.max(1, compacted)) await call.port.execute({ kind: "compact", revision: floor });
 }
 
 function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {

@@ -85,7 +85,7 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   get port(): NodePort {
-    return this.#context.port;
+    return this.#context.port.with(this.options);
   }
 
   get operator(): DoorCall["operator"] {
@@ -141,7 +141,7 @@ export class OpenCall implements DoorCall, Requester {
 
   /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */
   get serializable(): DoorCall["serializable"] {
-    return this.#context.node.hasLeader ? this.port.sequential : STALE;
+    return this.#context.node.hasLeader ? this.#context.port.sequential : STALE;
   }
 
   header(revision: number): ResponseHeader {

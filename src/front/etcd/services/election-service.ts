@@ -63,6 +63,5 @@ function asLeader(leader: LeaderKey | undefined, call: DoorCall, step: (key: Uin
   // An absent key would match revision 0, and none matches the largest.
   return call.port.execute(
     ifCreatedAt(key, rev > 0 && Number.isSafeInteger(rev) ? rev : Number.MAX_SAFE_INTEGER, step(key)),
-    call.options,
   );
 }

@@ -1,5 +1,5 @@
 import type { PageQueries } from "../../../core/wire/port-codec.ts";
-import { type Consistency, LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import type { Consistency } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { DoorCall } from "./service.ts";
 
@@ -11,8 +11,8 @@ export interface Readable {
 }
 
 /** Asks the store each time, because a Compact may have come through another door. */
-export async function readable(call: DoorCall, consistency: Consistency = LINEARIZABLE, pages?: PageQueries) {
-  const answer = await call.port.read({ kind: "floor", consistency }, call.options, pages);
+export async function readable(call: DoorCall, consistency?: Consistency, pages?: PageQueries) {
+  const answer = await call.port.read({ kind: "floor", consistency }, pages);
   return { ...answer, oldest: Math.max(answer.floor, answer.compacted) };
 }
 

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { LINEARIZABLE, STALE } from "../../../core/wire/request-messages.ts";
 import type { HashKVResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { checkRevision, readable } from "./floor.ts";
 import type { DoorCall } from "./service.ts";
@@ -12,7 +11,7 @@ import { ALL, View } from "./view.ts";
  */
 export async function hashKeys(wanted: number, call: DoorCall): Promise<HashKVResponse> {
   // A follower may not know of the last write yet, and would seem to differ. Without a leader it cannot find out.
-  const revisions = await readable(call, call.serializable.level === "stale" ? STALE : LINEARIZABLE);
+  const revisions = await readable(call, call.serializable.level === "stale" ? call.serializable : undefined);
   checkRevision(wanted, revisions);
   const revision = wanted > 0 ? wanted : revisions.revision;
   const view = new View(call, [{ start: EMPTY_BYTES, end: undefined, revision }]);

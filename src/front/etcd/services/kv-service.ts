@@ -1,7 +1,6 @@
 import { hasCode } from "../../../core/base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
 import type {
@@ -19,7 +18,7 @@ import { ListCounts } from "./list-counts.ts";
 import { checkAccess, checkPermitted } from "./permissions.ts";
 import { range, rangeParts } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
-import { type DoorCall, OWN, type Service } from "./service.ts";
+import type { DoorCall, Service } from "./service.ts";
 import { txn } from "./txn.ts";
 import { putStep } from "./txn-request.ts";
 
@@ -52,7 +51,7 @@ async function put(request: PutRequest, call: DoorCall): Promise<Sparse<PutRespo
   checkPut(request);
   const step = putStep(request);
   if (step.kind === "put" && !request.prevKv)
-    return { header: call.header((await call.port.execute(step, call.options)).revision) };
+    return { header: call.header((await call.port.execute(step)).revision) };
   try {
     const { header, responsePut } = await alone({ requestPut: request }, call);
     return { ...responsePut, header };
@@ -74,10 +73,11 @@ async function deleteRange(
     return { ...responseDeleteRange, header };
   }
   if (isOneKey(request)) {
-    const { revision, deleted } = await call.port.execute(
-      { kind: "delete", key: request.key, previous: false },
-      call.options,
-    );
+    const { revision, deleted } = await call.port.execute({
+      kind: "delete",
+      key: request.key,
+      previous: false,
+    });
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
   const { revision, count } = await clear(interval, call).catch((error: unknown) => {
@@ -90,32 +90,25 @@ async function deleteRange(
 
 /** Waits until the last key is gone, which spares the caller's next read a long wait. */
 async function clear(interval: KeyInterval, call: DoorCall) {
-  const operation = {
-    kind: "clear-range",
-    ...interval,
-    limit: 0,
-    stepKeys: TXN_KEYS_MAX,
-    scope: undefined,
-  } as const;
-  const result = await call.port.execute(operation, call.rangeDeleteOptions);
-  const { lastKey: key } = result;
+  const all = { limit: 0, stepKeys: TXN_KEYS_MAX, scope: undefined };
+  const result = await call.port
+    .with(call.rangeDeleteOptions)
+    .execute({ kind: "clear-range", ...interval, ...all });
   // The delete has succeeded even if this read fails, so the answer must still come in time.
-  const options = { ...OWN, timeoutMs: Math.ceil(0.8 * call.rangeDeleteOptions.timeoutMs) };
-  if (key)
-    await call.port.read({ kind: "get", key, consistency: LINEARIZABLE }, options).catch(() => undefined);
+  const port = call.port.with({
+    rights: undefined,
+    timeoutMs: Math.ceil(0.8 * call.rangeDeleteOptions.timeoutMs),
+  });
+  if (result.lastKey) await port.read({ kind: "get", key: result.lastKey }).catch(() => undefined);
   return result;
 }
 
 async function deleteInSteps(interval: KeyInterval, call: DoorCall) {
-  const operation = {
-    kind: "delete-range",
-    ...interval,
-    extent: { kind: "up-to", keys: SLOT_KEYS_MAX },
-  } as const;
+  const extent = { kind: "up-to", keys: SLOT_KEYS_MAX } as const;
   for (let count = 0; ; ) {
     // The node drops the requests of a caller that has gone, which would leave the range half deleted.
-    const options = { ...call.rangeDeleteOptions, ...(count > 0 && { requester: undefined }) };
-    const step = await call.port.execute(operation, options).catch((error: unknown) => {
+    const port = call.port.with({ ...call.rangeDeleteOptions, ...(count > 0 && { requester: undefined }) });
+    const step = await port.execute({ kind: "delete-range", ...interval, extent }).catch((error: unknown) => {
       throw count > 0 ? etcdError("timeout") : error;
     });
     count += step.count;
@@ -135,10 +128,7 @@ async function alone(operation: RequestOp, call: DoorCall) {
 async function compact({ revision: wanted }: CompactionRequest, call: DoorCall): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");
-  const { revision, previousFloor } = await call.port.execute(
-    { kind: "raise-floor", revision: wanted },
-    call.options,
-  );
+  const { revision, previousFloor } = await call.port.execute({ kind: "raise-floor", revision: wanted });
   if (wanted > revision) throw etcdError("futureRevision");
   if (previousFloor > 0 && wanted <= previousFloor) throw etcdError("compacted");
   return { header: call.header(revision) };

@@ -4,7 +4,6 @@ import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
 import { leaseOwner, mayRead } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type {
@@ -53,10 +52,7 @@ async function grant(
   const ttlMs = Math.min(Math.max(request.TTL, TTL_SECONDS_MIN) * 1000, TTL_MS_MAX);
   const ID = request.ID || BigInt(nextId());
   try {
-    const { revision } = await call.port.execute(
-      { kind: "lease-grant", ttlMs, ...leaseIdsOf(ID) },
-      call.options,
-    );
+    const { revision } = await call.port.execute({ kind: "lease-grant", ttlMs, ...leaseIdsOf(ID) });
     return { header: call.header(revision), ID, TTL: ttlMs / 1000 };
   } catch (error) {
     if (request.ID === 0n && hasCode(error, "lease_exists")) return grant(request, call, nextId);
@@ -67,7 +63,7 @@ async function grant(
 async function revoke({ ID }: LeaseRevokeRequest, call: DoorCall): Promise<LeaseRevokeResponse> {
   const { leaseId } = leaseIdsOf(ID);
   if (leaseId === 0) throw etcdError("leaseNotFound");
-  const { revision } = await call.port.execute({ kind: "lease-revoke", leaseId }, call.options);
+  const { revision } = await call.port.execute({ kind: "lease-revoke", leaseId });
   return { header: call.header(revision) };
 }
 
@@ -76,10 +72,7 @@ async function renew({ ID }: LeaseKeepAliveRequest, call: DoorCall): Promise<Lea
   const { leaseId } = leaseIdsOf(ID);
   try {
     if (leaseId !== 0) {
-      const { revision, ttlMs } = await call.port.execute(
-        { kind: "lease-keep-alive", leaseId },
-        call.options,
-      );
+      const { revision, ttlMs } = await call.port.execute({ kind: "lease-keep-alive", leaseId });
       return { header: call.header(revision), ID, TTL: secondsOf(ttlMs) };
     }
   } catch (error) {
@@ -104,20 +97,11 @@ async function timeToLive(
 /** The lease with those of its keys that the caller may read. In a plain cluster the node knows no caller's rights. */
 export async function findLease(id: bigint, { port, options }: DoorCall) {
   const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
-  const question = {
-    kind: "leases",
-    from,
-    limit: 1,
-    keysMax: LEASES_PAGE_MAX,
-    consistency: LINEARIZABLE,
-  } as const;
-  const { leases, revision } = await port.read(question, options);
+  const { leases, revision } = await port.read({ kind: "leases", from, limit: 1, keysMax: LEASES_PAGE_MAX });
   const owner = rights && leaseOwner(rights, false);
   const found = leases.find((one) => one.id === from && (owner === undefined || one.owner === owner));
-  return {
-    lease: found && { ...found, keys: found.keys.filter((key) => !rights || mayRead(rights, key)) },
-    revision,
-  };
+  const keys = found?.keys.filter((key) => !rights || mayRead(rights, key)) ?? [];
+  return { lease: found && { ...found, keys }, revision };
 }
 
 /** The store leaves out the keys that a caller may not read. etcd refuses its users instead. */
@@ -137,17 +121,8 @@ async function list(call: DoorCall): Promise<LeaseLeasesResponse> {
   };
   const leases: LeaseStatus[] = [];
   for (let from = 0; ; ) {
-    const question = {
-      kind: "leases",
-      from,
-      limit: LEASES_PAGE_MAX,
-      keysMax: 0,
-      consistency: LINEARIZABLE,
-    } as const;
-    const page = await call.port.read(
-      question,
-      isLimited ? { ...call.options, rights: undefined } : call.options,
-    );
+    const port = isLimited ? call.port.with({ rights: undefined }) : call.port;
+    const page = await port.read({ kind: "leases", from, limit: LEASES_PAGE_MAX, keysMax: 0 });
     if (isLimited) await Readable.from(page.leases).forEach(check, { concurrency: REQUESTS_AT_ONCE });
     call.hold(page.leases.length * LISTED_BYTES);
     leases.push(

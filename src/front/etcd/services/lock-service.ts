@@ -11,7 +11,7 @@ export function lockService(door: Door): Service<"Lock"> {
 
     async Unlock({ key }, call) {
       if (key.length === 0) throw etcdError("emptyKey");
-      const { revision } = await call.port.execute({ kind: "delete", key, previous: false }, call.options);
+      const { revision } = await call.port.execute({ kind: "delete", key, previous: false });
       return { header: call.header(revision) };
     },
   };

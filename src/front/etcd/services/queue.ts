@@ -6,11 +6,10 @@ import type { OperationOf } from "../../../core/kv/command.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { EtcdChange } from "../../../core/wire/clients/etcd-page.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
-import { type Door, type DoorCall, OWN } from "./service.ts";
+import type { Door, DoorCall } from "./service.ts";
 import { ALL, recordsOf, View } from "./view.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
@@ -53,9 +52,8 @@ export class Queue {
       const { key, createRevision } = place;
       // If this fails too, the key goes with its lease.
       const leaving = ifCreatedAt(key, createRevision, { kind: "delete", key, previous: false });
-      await this.#call.port
-        .execute(leaving, { ...OWN, rights: this.#call.options.rights })
-        .catch(() => undefined);
+      const port = this.#door.port.with({ rights: this.#call.options.rights });
+      await port.execute(leaving).catch(() => undefined);
       throw error;
     }
   }
@@ -71,11 +69,12 @@ export class Queue {
 
   /** The changes of a key, or else of all, after a revision. They end with the call, or when the history no longer has them. */
   async *changes(key: Uint8Array | undefined, after: number): AsyncGenerator<EtcdChange, void, undefined> {
-    const { port, options, signal } = this.#call;
+    const { options, signal } = this.#call;
+    const port = this.#door.port.with({ rights: options.rights, signal });
     const keys = { ...(key ? { start: key, end: keyAfter(key) } : this.#keys), previous: false, waits: true };
     try {
       for (let [from, skip] = [after + 1, 0]; !signal.aborted; ) {
-        const poll = () => port.follow({ ...keys, from, skip }, { ...OWN, rights: options.rights, signal });
+        const poll = () => port.follow({ ...keys, from, skip });
         const page = await throughOutages(poll, this.#door.timers, signal);
         yield* page.changes;
         [from, skip] = [page.next, page.skip];
@@ -86,10 +85,9 @@ export class Queue {
   }
 
   async #join(named: bigint, value: Uint8Array | undefined): Promise<ContenderKey> {
-    const { port, options } = this.#call;
     const lease = named || BigInt(randomLeaseId());
     const { leaseId } = leaseIdsOf(lease);
-    if (named === 0n) await port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId }, options);
+    if (named === 0n) await this.#call.port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId });
     const key = concatBytes([this.#keys.start, Buffer.from(lease.toString(16))]);
     for (;;) {
       const record = await this.#get(key);
@@ -98,10 +96,7 @@ export class Queue {
         return { key, createRevision, lease };
       const lifetime = { kind: "lease", leaseId } as const;
       const put = { kind: "put", key, value: value ?? EMPTY_BYTES, previous: false, lifetime } as const;
-      const { succeeded, revision } = await port.execute(
-        ifCreatedAt(key, createRevision, put),
-        this.#call.options,
-      );
+      const { succeeded, revision } = await this.#call.port.execute(ifCreatedAt(key, createRevision, put));
       if (succeeded) return { key, createRevision: createRevision || revision, lease };
     }
   }
@@ -147,7 +142,6 @@ export class Queue {
   }
 
   async #get(key: Uint8Array, revision?: number): Promise<KeyValue | undefined> {
-    const question = { kind: "get", key, consistency: LINEARIZABLE, ...(revision && { revision }) } as const;
-    return recordsOf(await this.#call.port.read(question, this.#call.options))[0];
+    return recordsOf(await this.#call.port.read({ kind: "get", key, ...(revision && { revision }) }))[0];
   }
 }

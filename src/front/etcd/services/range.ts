@@ -1,5 +1,4 @@
 import { keyAfter } from "../../../core/base/bytes.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
 import type { RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -18,8 +17,8 @@ const FIELDS_BYTES_MAX = 64;
 export async function range(request: RangeRequest, call: DoorCall, lists: ListCounts): Promise<Selection> {
   const { key, keysOnly, countOnly, serializable } = request;
   if (isOneKey(request) && request.revision <= 0 && !keysOnly && !countOnly && !isFiltered(request)) {
-    const consistency = serializable ? call.serializable : LINEARIZABLE;
-    const { kvs, count, revision } = await call.port.read({ kind: "get", key, consistency }, call.options);
+    const consistency = serializable ? call.serializable : undefined;
+    const { kvs, count, revision } = await call.port.read({ kind: "get", key, consistency });
     call.hold(kvs.length);
     return { header: call.header(revision), encoded: [kvs], count };
   }
@@ -58,7 +57,7 @@ export async function* rangeParts(
 
 async function open(request: RangeRequest, call: DoorCall, lists: ListCounts, bytesMax?: number) {
   const { revision } = request;
-  const consistency = request.serializable ? call.serializable : LINEARIZABLE;
+  const consistency = request.serializable ? call.serializable : undefined;
   const interval = intervalOf(request);
   const reading = { ...readingOf(request), ...(bytesMax && { bytesMax }) };
   // The store cannot be asked for a revision beyond 2^53.

@@ -1,5 +1,4 @@
 import type { Operator } from "../../../client/operator.ts";
-import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
 import type { Consistency } from "../../../core/wire/request-messages.ts";
@@ -9,13 +8,11 @@ import type { NodePort, PortOptions } from "../../port/node-port.ts";
 
 /** What all calls of one door share. The door makes each service once, from this. */
 export interface Door {
+  /** Has every right. It is for the door's own questions, never for a caller's keys. */
   readonly port: NodePort;
   readonly clock: Clock;
   readonly timers: Timers;
 }
-
-/** For the door's own questions. They have every right, so never use them for a caller's keys. */
-export const OWN: PortOptions = { timeoutMs: DEFAULT_TIMEOUT_MS, rights: undefined };
 
 /** One call of a method, over gRPC or JSON. */
 export interface DoorCall {
@@ -23,12 +20,13 @@ export interface DoorCall {
   readonly rights: Rights | undefined;
   /** The caller's IP address. */
   readonly source: string;
+  /** Asks with `options`. */
   readonly port: NodePort;
   /** For the service Maintenance, with the caller's rights. */
   readonly operator: Operator;
   /**
    * Aborts when the call ends for any reason: the caller left, its deadline passed, or it lost its rights. It is made at
-   * the first use, which is costly, so a method that only waits for the store passes `options` instead.
+   * the first use, which is costly, so a method that only waits for the store does without it.
    */
   readonly signal: AbortSignal;
   /** For the next request to the store: the caller's rights, and the time until the deadline, or the door's own limit if that is less. */

@@ -10,7 +10,6 @@ import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { holds } from "../../../core/kv/operations/txn/compare.ts";
 import { hasChanged } from "../../../core/kv/operations/txn/txn-steps.ts";
 import type { Page, PageQuery } from "../../../core/wire/port-codec.ts";
-import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, isOneKey, overlap } from "../../../system/etcd-protocol/intervals.ts";
 import type {
@@ -49,11 +48,14 @@ export async function txn(request: TxnRequest, call: DoorCall): Promise<Sparse<T
     await dryRun(request, call, new Map());
   const deletesRange = operations.some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
   const [success, failure] = [queriesOf(leavesOf(request.success)), queriesOf(leavesOf(request.failure))];
-  const result = await call.port
-    .execute({ kind: "txn", ...choiceOf(request) }, deletesRange ? call.rangeDeleteOptions : call.options, {
-      success: [...success.values()],
-      failure: [...failure.values()],
-    })
+  const result = await (deletesRange ? call.port.with(call.rangeDeleteOptions) : call.port)
+    .execute(
+      { kind: "txn", ...choiceOf(request) },
+      {
+        success: [...success.values()],
+        failure: [...failure.values()],
+      },
+    )
     .catch((error: unknown) => {
       throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
     });
@@ -101,7 +103,7 @@ async function dryRun(request: TxnRequest, call: DoorCall, ofRanges: Queries) {
     if (interval) queries.set(compare, { ...interval, ...page, keysOnly: compare.target !== "VALUE" });
   }
   for (const [range, query] of ofRanges) queries.set(range, query);
-  const consistency = isSerializable(request) ? call.serializable : LINEARIZABLE;
+  const consistency = isSerializable(request) ? call.serializable : undefined;
   const revisions = await readable(call, consistency, { success: [...queries.values()], failure: [] });
   const state = { ...revisions, first: firstPages(queries, revisions.pages) };
   return { ...state, ...(await choose(request, call, state)) };

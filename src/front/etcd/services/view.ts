@@ -3,7 +3,7 @@ import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import type { Page } from "../../../core/wire/port-codec.ts";
-import { type Consistency, LINEARIZABLE } from "../../../core/wire/request-messages.ts";
+import type { Consistency } from "../../../core/wire/request-messages.ts";
 import { decode } from "../../../system/etcd-protocol/codec.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { checkRevision } from "./floor.ts";
@@ -50,15 +50,12 @@ export class View {
   static async open(
     call: DoorCall,
     { start, end, revision: wanted, ...reading }: Part & Reading,
-    consistency: Consistency = LINEARIZABLE,
+    consistency?: Consistency,
     lists?: ListCounts,
   ): Promise<{ readonly view: View; readonly readAt: number; readonly revision: number }> {
     const counting = lists?.plan({ start, end, revision: wanted }, call.options.rights);
     const page = { ...pageOf({ start, end }, reading), ...(wanted > 0 && { revision: wanted }), consistency };
-    const first = await call.port.read(
-      { ...page, alsoCounts: counting?.counted ?? { start, end } },
-      call.options,
-    );
+    const first = await call.port.read({ ...page, alsoCounts: counting?.counted ?? { start, end } });
     checkRevision(wanted, first);
     const { readAt } = first;
     const view = new View(call, [{ start, end, revision: readAt }], first, counting);
@@ -111,7 +108,7 @@ export class View {
   /** A known revision needs no quorum. */
   #read(page: ReturnType<typeof pageOf>, revision: number): Promise<Page> {
     const consistency = { level: "stale", minRevision: revision } as const;
-    return this.#call.port.read({ ...page, revision, consistency }, this.#call.options);
+    return this.#call.port.read({ ...page, revision, consistency });
   }
 }
 

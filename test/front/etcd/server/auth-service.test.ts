@@ -1,4 +1,5 @@
 import t from "tap";
+import { roleNameProblem } from "../../../../src/core/kv/access/access-change.ts";
 import { sharedDoor } from "../shared-door.ts";
 
 t.test("the role root leaves its users when it is deleted, but not when the delete fails", async (t) => {
@@ -12,4 +13,13 @@ t.test("the role root leaves its users when it is deleted, but not when the dele
   await etcd.call("Auth.RoleDelete", { role: "root" });
   t.strictSame(await roles(), []);
   await etcd.call("Auth.UserDelete", { name: "bob" });
+});
+
+t.test("a name that kvd cannot store is refused with the reason", async (t) => {
+  const { etcd } = await sharedDoor(t);
+  for (const length of [300, 100_000])
+    await t.rejects(etcd.call("Auth.RoleAdd", { name: "r".repeat(length) }), {
+      code: "InvalidArgument",
+      message: `kvd: ${roleNameProblem("r".repeat(length))}`,
+    });
 });

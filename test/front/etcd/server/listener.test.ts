@@ -110,7 +110,10 @@ async function openDoor(
   );
   await node.look();
   const address = { host: "127.0.0.1", port: (await freePorts(1, "tcp"))[0]! };
-  const port = { read: () => Promise.reject(new Error("no leader")) } as unknown as NodePort;
+  const port: NodePort = {
+    with: () => port,
+    read: () => Promise.reject(new Error("no leader")),
+  } as unknown as NodePort;
   const callers = new Callers({ port, clock, timers }, node, { hasKeys });
   const intake = new Intake(timers);
   const calls = new Calls({

@@ -2,9 +2,7 @@
 import t, { type Test } from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { UNSENT_BYTES_MAX } from "../../../../src/core/wire/port-codec.ts";
-import { LINEARIZABLE } from "../../../../src/core/wire/request-messages.ts";
 import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
-import { OWN } from "../../../../src/front/etcd/services/service.ts";
 import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
@@ -233,30 +231,23 @@ t.test(
     await cluster.principal(newToken("app"), "app/");
     const stored = present(cluster.nodes[follower]?.principals().get("app"), "it was created");
     // This door believes that the principal may do everything.
-    const options = { ...OWN, rights: { ...stored, id: "app", prefix: bytes("") } };
-    const { port } = cluster.front(follower);
+    const port = cluster.front(follower).port.with({ rights: { ...stored, id: "app", prefix: bytes("") } });
     const put = (key: string) =>
-      port.execute({ kind: "put", key: bytes(key), value: VALUE, previous: false }, options);
+      port.execute({ kind: "put", key: bytes(key), value: VALUE, previous: false });
     const own = { start: bytes("app/"), end: bytes("app0"), limit: 1, keysOnly: false };
-    const consistency = LINEARIZABLE;
     const list = (end?: Uint8Array) =>
-      port.read({ kind: "range", ...own, bytesMax: 1, consistency, alsoCounts: { ...own, end } }, options);
+      port.read({ kind: "range", ...own, bytesMax: 1, alsoCounts: { ...own, end } });
     t.equal(await cluster.codeOf(put("app/a")), "done");
     t.equal(await cluster.codeOf(list(own.end)), "done");
     t.equal(await cluster.codeOf(put("pods/100")), "forbidden");
-    t.equal(
-      await cluster.codeOf(port.read({ kind: "get", key: bytes("pods/100"), consistency }, options)),
-      "forbidden",
-    );
+    t.equal(await cluster.codeOf(port.read({ kind: "get", key: bytes("pods/100") })), "forbidden");
     t.equal(await cluster.codeOf(list()), "forbidden");
     const success = [own, { ...own, end: undefined }].map((page) => ({
       ...page,
       counts: false,
       isBefore: false,
     }));
-    const { pages } = await cluster.ended(
-      port.read({ kind: "floor", consistency }, options, { success, failure: [] }),
-    );
+    const { pages } = await cluster.ended(port.read({ kind: "floor" }, { success, failure: [] }));
     t.equal(pages.length, 1, "it adds only the pages that the caller may read");
   },
 );

@@ -1,4 +1,7 @@
 import t from "tap";
+import { failure, KvdError } from "../../../../src/core/base/errors.ts";
+import type { Operation } from "../../../../src/core/kv/command.ts";
+import { NodePort } from "../../../../src/front/port/node-port.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-door.ts";
 
 const key = bytes("a");
@@ -61,3 +64,16 @@ t.test(
     t.equal((await door.wait(door.client.get("a", { revision: 2 }))).record?.version, 1);
   },
 );
+
+t.test("a cluster that cannot clear a range by one command deletes it in steps", async (t) => {
+  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3", "d=4");
+  const { execute } = NodePort.prototype;
+  let stepsLeft = 1;
+  t.capture(NodePort.prototype, "execute", async function (this: NodePort, operation: Operation) {
+    if (operation.kind !== "delete-range" || stepsLeft-- === 0)
+      throw new KvdError(failure("bad_request", "not_applied", "a member runs an earlier release"));
+    return execute.call(this, { ...operation, extent: { kind: "up-to", keys: 1 } });
+  });
+  await t.rejects(door.ask("KV.DeleteRange", ALL_KEYS), /timed out/, "an error must not deny the first step");
+  t.match(await door.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3, header: { revision: 9 } });
+});

@@ -4,7 +4,7 @@ import { type Failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
 import { leaseService } from "../../../../src/front/etcd/services/lease-service.ts";
 import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
-import type { NodePort } from "../../../../src/front/port/node-port.ts";
+import { NodePort } from "../../../../src/front/port/node-port.ts";
 import { decode, encode, type MessageName } from "../../../../src/system/etcd-protocol/codec.ts";
 import { toEtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
 import type { RequestOf, ResponseOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
@@ -37,13 +37,14 @@ export function sent<Name extends MessageName>(name: Name, message: Sparse<Messa
 
 /** A call without a deadline or a limit on its memory. */
 export function callOf(port: NodePort, rights?: DoorCall["rights"]): DoorCall {
+  const options = { timeoutMs: 7000, rights };
   return {
-    port,
+    port: port.with(options),
     operator: {} as DoorCall["operator"],
     rights,
     source: "",
     signal: new AbortController().signal,
-    options: { timeoutMs: 7000, rights },
+    options,
     rangeDeleteOptions: { timeoutMs: 600_000, rights },
     serializable: port.sequential,
     header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
@@ -70,21 +71,24 @@ export class SimulatedDoor {
     ...this.leases,
   };
 
-  constructor(cluster: KeyedCluster, role: string) {
+  constructor(t: Test, cluster: KeyedCluster, role: string) {
     this.cluster = cluster;
     this.client = cluster.admin;
     this.node = cluster.nodes.findIndex((node) => node.status().role === role);
     this.front = cluster.front(this.node);
-    const { port } = this.front;
-    const ask = port.read.bind(port) as (...asked: unknown[]) => Promise<object>;
-    const read = async (question: Question, ...rest: unknown[]): Promise<object> => {
-      const asked = this.intercept(question) ?? question;
-      if ("code" in asked) throw new KvdError(asked as Failure);
-      const answer = await ask(asked, ...rest);
-      await this.afterRead(answer);
-      return answer;
-    };
-    Object.assign(port, { read });
+    const door = this;
+    const { read } = NodePort.prototype;
+    t.capture(
+      NodePort.prototype,
+      "read",
+      async function (this: NodePort, question: Question, ...rest: unknown[]) {
+        const asked = door.intercept(question) ?? question;
+        if ("code" in asked) throw new KvdError(asked as Failure);
+        const answer: object = await Reflect.apply(read, this, [asked, ...rest]);
+        await door.afterRead(answer);
+        return answer;
+      },
+    );
   }
 
   /** The node's end of its stream. */
@@ -101,7 +105,7 @@ export class SimulatedDoor {
     const cluster = new KeyedCluster({}, { isPlain: true });
     t.teardown(() => cluster.admin.close());
     await cluster.ended(cluster.admin.advanceRevision(1));
-    const door = new SimulatedDoor(cluster, role);
+    const door = new SimulatedDoor(t, cluster, role);
     await door.ask("KV.Range", { key: bytes("a") });
     for (const [key = "", value = ""] of entries.map((entry) => entry.split("=")))
       await door.ask("KV.Put", { key: bytes(key), value: bytes(value) });

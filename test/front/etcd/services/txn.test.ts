@@ -173,10 +173,10 @@ t.test("a principal's transaction that reads beyond its prefix writes nothing", 
 
 t.test("a transaction that deletes a range may take longer than other requests", async (t) => {
   const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3");
-  const writes = t.capture(door.front.port, "execute", door.front.port.execute);
+  const writes = t.capture(door.front.stream, "start", door.front.stream.start);
   for (const operation of [remove("c"), remove("a", "c")]) await door.ask("KV.Txn", { success: [operation] });
   t.same(
-    writes().map(({ args: [, { timeoutMs }] }) => timeoutMs),
+    writes().map(({ args: [{ timeoutMs }] }) => timeoutMs),
     [7000, 600_000],
   );
 });

@@ -5,6 +5,7 @@ import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { WatchLimits } from "../../../../src/front/etcd/services/watch/stream.ts";
 import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
+import { NodePort } from "../../../../src/front/port/node-port.ts";
 import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {
   WatchCreateRequest,
@@ -38,14 +39,13 @@ function localTest(title: string, story: (t: Test, door: SimulatedDoor) => Promi
 
 /** It counts the polls of the service's feeds. */
 function localService(t: Test, door: SimulatedDoor, limits: Partial<WatchLimits> = {}) {
-  const { port } = door.front;
-  const follow = port.follow.bind(port);
+  const { follow } = NodePort.prototype;
   const counts = { polls: 0, open: 0 };
-  port.follow = (...asked) => {
+  t.capture(NodePort.prototype, "follow", function (this: NodePort, ...asked: Parameters<typeof follow>) {
     counts.polls++;
     counts.open++;
-    return follow(...asked).finally(() => counts.open--);
-  };
+    return follow.apply(this, asked).finally(() => counts.open--);
+  });
   const service = watchService(door.front, {
     streamWatchesMax: 1000,
     doorWatchesMax: 1000,

@@ -157,7 +157,7 @@ export class KeyedCluster {
     end.timers = seams.timers;
     const stream = new CallStream(end, seams);
     const client = libraryOn(stream, present(this.endpoints[index], "the node exists"), seams);
-    return { port: new NodePort(stream, seams), client, clock: seams.clock, timers: seams.timers };
+    return { port: new NodePort(stream), client, stream, clock: seams.clock, timers: seams.timers };
   }
 
   /** Creates a principal that may read and write below `prefix`, and returns its client. */

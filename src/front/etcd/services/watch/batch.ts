@@ -50,7 +50,7 @@ export async function pastBatch(
   const changes: EtcdChange[] = [];
   let bytes = 0;
   for (let skip = 0; ; ) {
-    const page = await port.follow({ ...scope, from, skip, waits: false }, { ...call.options, signal });
+    const page = await port.with({ signal }).follow({ ...scope, from, skip, waits: false });
     changes.push(...page.changes);
     if (page.next > from) {
       const next = Math.min(page.next, upTo + 1);

@@ -6,7 +6,7 @@ import { KvdError } from "../../../../core/base/errors.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { Changes } from "../../../../core/wire/port-codec.ts";
-import { type Door, OWN } from "../service.ts";
+import type { Door } from "../service.ts";
 import { asKvdError, type Cursor, LAG_MS, type Scope } from "./cursor.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
@@ -84,7 +84,7 @@ export class Feed {
       const { signal } = this.#poll;
       const from = this.revision + 1;
       const followed = { ...this.scope, from, skip: this.#skip, waits: this.#wanted < from };
-      const page = await port.follow(followed, { ...OWN, signal }, onPart).catch(asKvdError);
+      const page = await port.with({ signal }).follow(followed, onPart).catch(asKvdError);
       if (signal.aborted) continue;
       if (page instanceof KvdError) {
         await pauseForOutage(timers);

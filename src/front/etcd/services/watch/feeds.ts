@@ -5,8 +5,7 @@ import { decodeShape } from "../../../../core/base/shape.ts";
 import { shownKey } from "../../../../core/kv/key-text.ts";
 import { overlapsPrefix } from "../../../../core/kv/shards/location.ts";
 import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
-import { LINEARIZABLE } from "../../../../core/wire/request-messages.ts";
-import { type Door, OWN } from "../service.ts";
+import type { Door } from "../service.ts";
 import { asKvdError, type Cursor, type Scope } from "./cursor.ts";
 import { Feed, type FeedListener } from "./feed.ts";
 
@@ -76,8 +75,7 @@ export class Feeds implements FeedListener {
    * the gap by itself, and so finds out whether it has lost changes.
    */
   async onBroken(feed: Feed): Promise<void> {
-    const question = { kind: "map", known: 0, consistency: LINEARIZABLE } as const;
-    const found = await this.#door.port.read(question, OWN).catch(asKvdError);
+    const found = await this.#door.port.read({ kind: "map", known: 0 }).catch(asKvdError);
     if (found instanceof KvdError) return;
     const view = decodeShape(SHARD_VIEW, found.content);
     assert(typeof view !== "string", "the front can read the map of its own node");

@@ -61,18 +61,16 @@ function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRe
 }
 
 async function askNode(settings: Settings, scope: Scope | undefined, call: DoorCall): Promise<Creation> {
-  const { port, signal, serializable: consistency } = call;
-  const options = { ...call.options, signal };
+  const [port, consistency] = [call.port.with({ signal: call.signal }), call.serializable];
   // As in etcd, a watch begins at the node's revision and needs no leader. The feed has every right. So one key is read
   // with the caller's rights, which also finds a sharded range.
   const page = { kind: "range", limit: 1, bytesMax: 1, keysOnly: true, consistency } as const;
-  const trial =
-    scope && (await port.read({ ...page, start: scope.start, end: scope.end }, options).catch(asKvdError));
+  const trial = scope && (await port.read({ ...page, start: scope.start, end: scope.end }).catch(asKvdError));
   const isRefused = trial instanceof KvdError;
   if (isRefused && trial.failure.retryable) throw trial;
   const creation = { kind: "create", ...settings, scope: isRefused ? trial : scope } as const;
   if (trial !== undefined && !isRefused && settings.startRevision === 0)
     return { ...creation, revision: trial.revision, oldest: 0, floor: 0 };
-  const { floor, compacted, revision } = await port.read({ kind: "floor", consistency }, options);
+  const { floor, compacted, revision } = await port.read({ kind: "floor", consistency });
   return { ...creation, revision, floor, oldest: Math.max(floor, compacted + 1) };
 }

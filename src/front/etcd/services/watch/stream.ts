@@ -3,7 +3,6 @@ import { assert } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timer } from "../../../../core/base/seams.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
-import { LINEARIZABLE } from "../../../../core/wire/request-messages.ts";
 import type { Encoded } from "../../../../system/etcd-protocol/codec.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../../../system/etcd-protocol/errors.ts";
 import type { Event, WatchResponse } from "../../../../system/etcd-protocol/messages.generated.ts";
@@ -251,8 +250,7 @@ export class WatchStream {
    */
   async *#reportProgress(): Responses {
     const { port, signal } = this.#call;
-    const ask = () =>
-      port.read({ kind: "floor", consistency: LINEARIZABLE }, { ...this.#call.options, signal });
+    const ask = () => port.with({ signal }).read({ kind: "floor" });
     const { revision } = await throughOutages(ask, this.#door.timers, signal);
     const target = Math.max(revision, this.#revision);
     await this.#reach(target);
