@@ -6,6 +6,7 @@ import type { Slot } from "../../core/base/ids.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
+import { TickTimer } from "../../core/base/tick-timer.ts";
 import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
@@ -38,7 +39,6 @@ import { MapFetcher } from "./map-fetcher.ts";
 import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
 import { groupOfTarget } from "./target.ts";
-import { TickTimer } from "./tick-timer.ts";
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
 export const OUTSTANDING_MAX = 65_536;

@@ -157,7 +157,7 @@ export const FLUSH_BYTES_MAX = 8 * MIB;
  */
 export const OVERLAY_BYTES_MAX = 64 * MIB;
 
-/** The period at which the protocol checks its time-outs. Every wait below is a multiple of it. */
+/** The least time between two ticks, which check the time-outs. Every wait below is a multiple of it. */
 export const TICK_MS = 10;
 export const HEARTBEAT_MS = 50;
 /** How long a member may be silent before it is suspected, unless the node's `election_timeout` says otherwise. */

@@ -79,11 +79,17 @@ export interface Progress {
   readonly lacksState?: true;
 }
 
+/**
+ * The round of an *announcement*: a heartbeat that only says what is chosen, and gets no answer. A member before 0.6.0
+ * answers it all the same, and that answer confirms nothing.
+ */
+export const NO_ROUND = 0;
+
 /** Heartbeats are never sent again. A round that a quorum has answered confirms reads. */
 export interface HeartbeatMessage {
   readonly kind: "heartbeat";
   readonly ballot: Ballot;
-  /** Rises by one with each round of this ballot. */
+  /** Rises by one with each round of this ballot, from 1 on; or NO_ROUND. */
   readonly round: number;
   /** The leader's chosen watermark, and its chain digest over all slots below. */
   readonly chosen: Slot;

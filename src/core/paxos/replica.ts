@@ -31,17 +31,18 @@ import type { ChangeRefusal } from "./membership/change-refusal.ts";
 import { Configuration } from "./membership/configuration.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { MembershipCodec } from "./membership/membership-entry.ts";
-import type {
-  AcceptMessage,
-  HandOverMessage,
-  HeartbeatAckMessage,
-  HeartbeatMessage,
-  Message,
-  PrepareMessage,
-  PreVoteMessage,
-  PreVoteReplyMessage,
-  Progress,
-  RejectMessage,
+import {
+  type AcceptMessage,
+  type HandOverMessage,
+  type HeartbeatAckMessage,
+  type HeartbeatMessage,
+  type Message,
+  NO_ROUND,
+  type PrepareMessage,
+  type PreVoteMessage,
+  type PreVoteReplyMessage,
+  type Progress,
+  type RejectMessage,
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
@@ -160,6 +161,13 @@ export class Replica {
     const effects = this._outbox.take();
     if (effects.urgent && effects.writeSequence > 0) this._writeAge.onWrites(effects.writeSequence, nowMs);
     return effects;
+  }
+
+  /** When a tick is due: at the next heartbeat, or when that is overdue. A node that waits for more gives a past time. */
+  get dueMs(): number {
+    const lacksSlots = this._log.damagedCount > 0 || this._peers.isAnyAbove(this._log.learned);
+    if (lacksSlots) return this._nowMs;
+    return this._proposer.leadership?.dueMs ?? this._election.overdueMs;
   }
 
   /** Whether a batch of `bytes` fits the window now. If not, the caller keeps the batch and may add to it. */
@@ -447,6 +455,7 @@ export class Replica {
       });
     this._truncation.onEverywhere(message.durableEverywhere);
     this._configuration.onSettled(message.settled);
+    if (message.round === NO_ROUND) return;
     this._outbox.send(from, {
       kind: "heartbeat-ack",
       ballot: message.ballot,

@@ -289,8 +289,9 @@ export class Link {
     const isEliciting = kind === "eliciting";
     this.#tally.onReceived(isBehindGap, datagram.length);
     this.#acknowledger.onReceived(number, { bytes: datagram.length, isEliciting }, nowMs);
+    const reason = this.#deliver(payload, frames);
     if (this.#acknowledger.isDue(nowMs)) this.#context.wantsFlush(this);
-    return this.#deliver(payload, frames);
+    return reason;
   }
 
   /** When a tick has work, unless the link sends or receives before. Leaves out the time-outs that take seconds. */
@@ -449,7 +450,6 @@ export class Link {
   }
 
   #deliver(packet: Uint8Array, frames: number): DownReason | undefined {
-    const { handler } = this.#context;
     const { buffer, byteOffset } = packet;
     for (let at = frames; at < packet.length && this.#state === "up"; ) {
       const end = frameEnd(packet, at);
@@ -458,17 +458,17 @@ export class Link {
           if (this.#inbox.isNewWhole(readU48(packet, at + WHOLE_OFFSET.id))) {
             // The constructor is cheaper than `subarray`, and a packet may hold hundreds of messages.
             const start = at + WHOLE_OFFSET.body;
-            handler.onPayload(this.id, new Uint8Array(buffer, byteOffset + start, end - start));
+            this.#onMessage(new Uint8Array(buffer, byteOffset + start, end - start));
           }
           break;
         case FRAME_TYPE.fragment: {
           const body = packet.subarray(at + FRAGMENT_OFFSET.body, end);
           const message = this.#inbox.onFragment(readFragmentPosition(packet, at), body);
-          if (message !== undefined) handler.onPayload(this.id, message);
+          if (message !== undefined) this.#onMessage(message);
           break;
         }
         case FRAME_TYPE.datagram:
-          handler.onPayload(this.id, packet.subarray(at + DATAGRAM_OFFSET.body, end));
+          this.#context.handler.onPayload(this.id, packet.subarray(at + DATAGRAM_OFFSET.body, end));
           break;
         case FRAME_TYPE.abandon:
           this.#inbox.onAbandon(readU48(packet, at + ABANDON_OFFSET.id));
@@ -481,6 +481,11 @@ export class Link {
       at = end;
     }
     return undefined;
+  }
+
+  #onMessage(message: Uint8Array): void {
+    this.#acknowledger.onMessage();
+    this.#context.handler.onPayload(this.id, message);
   }
 
   /** Call when an MTU probe was acknowledged. */

@@ -1,12 +1,10 @@
 // A process that was paused has heard nothing, so each peer looks silent and each request overdue. The answers probably wait
-// in its socket. So whatever judges time-outs first asks how late its own tick is, and after a pause it reads before it judges.
+// in its socket. So whatever judges time-outs first asks how late its own tick is.
 
 import { TICK_MS } from "../base/limits.ts";
-import type { Timers } from "../base/seams.ts";
 
 /** A tick that is later than this shows a pause. The more a remedy delays, the longer a pause it needs. */
 export const TOLERANCES_MS = {
-  clientTimer: 2 * TICK_MS,
   usual: 4 * TICK_MS,
   clientCalls: 9 * TICK_MS,
 } as const;
@@ -25,12 +23,6 @@ export class Pauses {
   /** The pause that a tick this late shows; 0 if it shows none. */
   lengthMs(lateMs: number): number {
     return Math.max(0, lateMs - this.#toleranceMs);
-  }
-
-  /** Runs a tick. Node may run timer after timer without reading a socket, so after a pause it lets the inputs in first. */
-  runTick(lateMs: number, timers: Pick<Timers, "soon">, tick: () => void): void {
-    if (this.lengthMs(lateMs) > 0) timers.soon(tick);
-    else tick();
   }
 
   /** Whether a tick must leave the time-outs to the next one. Two in a row never do, or a slow process would never time out. */

@@ -194,7 +194,7 @@ export interface TransportService {
    * sender down. Returns whether the hello is worth keeping.
    */
   screen(hello: Uint8Array, from: Address, nowMs: number): boolean;
-  /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
+  /** Time-outs, probes, keep-alives, hellos: call at `tickDueMs`, and every few seconds; a late call is harmless. */
   tick(nowMs: number): void;
   /** When a tick is needed next, as of the last flush. Infinite if one every few seconds is enough. */
   tickDueMs(): number;

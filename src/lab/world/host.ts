@@ -243,7 +243,9 @@ export class Host implements Clock, Timers {
   }
 
   #onDue(timer: HostTimer): void {
-    if (timer.isCancelled || timer.life !== this.#life) return;
+    // A stream in memory still calls a killed process, which may then set a timer.
+    const isKilled = this.#state === "down" && this.#life > 0;
+    if (timer.isCancelled || timer.life !== this.#life || isKilled) return;
     const action = (): unknown => timer.isCancelled || timer.action();
     if (this.#state === "paused") this.#heldTimers.push(action);
     else this.iterate(action, "callback");

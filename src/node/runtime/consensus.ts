@@ -51,6 +51,12 @@ export class Consensus implements LogReader {
     return this.#view;
   }
 
+  /** The time until the replica needs a tick; 0 or less if it needs one now. */
+  get dueInMs(): number {
+    const inMs = this.#replica.dueMs - this.clock.nowMs();
+    return inMs > 0 ? inMs + this.clock.leftMs : inMs;
+  }
+
   get membership(): Membership {
     return this.#replica.membership;
   }

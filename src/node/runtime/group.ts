@@ -159,13 +159,12 @@ export class Group {
     return leader !== NOBODY && chosen === end && damaged === 0 && needed === undefined;
   }
 
-  /** Checks all time-outs. True when this node leads and has sent its heartbeat. */
-  tick(): boolean {
+  /** Checks all time-outs. */
+  tick(): void {
     const effects = this.#take({ kind: "tick" });
     this.#applier.isPaused = false;
     this.#follow(effects);
     this.keepHouse();
-    return effects.messages.some(({ message }) => message.kind === "heartbeat");
   }
 
   /** The part of a tick that goes on while the protocol is quiescent: time-outs of reads, snapshots, and the state on disk. */

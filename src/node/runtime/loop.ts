@@ -1,27 +1,27 @@
 import { assert } from "../../core/base/assert.ts";
 import { HEARTBEAT_MS, TICK_MS } from "../../core/base/limits.ts";
 import type { Address, Clock, Timers } from "../../core/base/seams.ts";
-import { Ticker } from "../../core/base/ticker.ts";
+import { TickTimer } from "../../core/base/tick-timer.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { principalOfHello } from "../../core/transport/handshake/sealed-handshake.ts";
-import { Pauses } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { isCall } from "../../core/wire/port-codec.ts";
 import type { PrincipalsCopy } from "./access/known-principals.ts";
 import type { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
-import { Demultiplexer, type QuickMessage } from "./demultiplexer.ts";
+import { Demultiplexer } from "./demultiplexer.ts";
 import type { Groups } from "./groups/groups.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "./groups/home-quiescence.ts";
 import { Mover } from "./groups/mover.ts";
 import { LogWriter } from "./log-writer.ts";
 import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Router } from "./requests/router.ts";
 
-/** An idle leader wakes for its heartbeats. The margin is for timers that fire early. */
-const LEADER_IDLE_MS = HEARTBEAT_MS + TICK_MS / 2;
-/** An idle follower ticks with each heartbeat, and wakes by itself only when one is overdue. */
-const FOLLOWER_IDLE_MS = LEADER_IDLE_MS + 2 * TICK_MS;
+/** A wake-up for the transport alone ticks the other parts too after this long, which spares them one of their own. */
+const TICK_ALONG_MS = HEARTBEAT_MS - 2 * TICK_MS;
+/** Node's timers fire up to this much too early. */
+const EARLY_MS = 1;
 /** One pass of the event loop reads at most 32 datagrams. After this many with requests, more are probably waiting. */
 export const BURST_DATAGRAMS = 8;
 /** An iteration ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
@@ -60,19 +60,24 @@ interface LoopParts {
  *
  * While packets of clients wait, a scheduled iteration goes on for up to `DRAIN_MS`, and a tick does not end it.
  * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onIterationDue`.
+ *
+ * The node has one timer, and each iteration brings it forward to the earliest deadline. A part that waits for something
+ * is due at once, and so gets a tick every TICK_MS. The next heartbeat is always a deadline, and a tick asks every part.
+ * So slow time-outs need no deadline, and a forgotten one makes its work late by a heartbeat, but cannot stall it.
  */
 export class Loop {
   readonly #context: NodeContext;
   readonly #parts: LoopParts;
   readonly #groups: Groups;
-  readonly #ticker: Ticker;
+  readonly #timer: TickTimer;
   readonly #datagrams: DatagramQueue;
   readonly #iterations: IterationSchedule;
   readonly #demultiplexer: Demultiplexer;
   readonly #mover: Mover;
   readonly #logWriter: LogWriter;
-  /** The last quick message in the datagram that is being received, or "work" once it has held any other payload. */
-  #received: QuickMessage | "work" | undefined;
+  /** Whether the datagram that is being received has held only quick messages; undefined before its first payload. */
+  #isQuick: boolean | undefined;
+  #tickedMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(context: NodeContext, parts: LoopParts) {
@@ -80,10 +85,7 @@ export class Loop {
     this.#context = context;
     this.#parts = parts;
     this.#groups = groups;
-    const pauses = new Pauses();
-    this.#ticker = new Ticker(context, (lateMs) =>
-      pauses.runTick(lateMs, context.timers, () => this.#tick()),
-    );
+    this.#timer = new TickTimer(context, () => this.#onTimer());
     this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
@@ -102,13 +104,12 @@ export class Loop {
     const { network, frontStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
     frontStream?.onMessage((message) => this.#onFrontMessage(message));
-    this.#ticker.start();
     this.#iterations.schedule();
   }
 
   /** Takes no more datagrams or ticks, and begins to write what this node has seen of the other members' disks. */
   stop(): void {
-    this.#ticker.stop();
+    this.#timer.stop();
     this.#isStopped = true;
     this.#parts.members.disks.save(this.#context.clock.nowMs(), true);
     this.#logWriter.begin();
@@ -150,15 +151,13 @@ export class Loop {
     const nowMs = this.#context.clock.nowMs();
     this.#context.transport.receive(datagram, from, nowMs);
     if (this.#demultiplexer.endDatagram()) this.#iterations.onRequests();
-    const quick = this.#received;
-    this.#received = undefined;
-    if (quick === undefined) this.#ticker.wake();
-    if (quick === undefined || quick === "work") return this.#iterations.schedule();
+    const isQuick = this.#isQuick;
+    this.#isQuick = undefined;
+    // The iteration may now go on for DRAIN_MS, and ticks must acknowledge the packets meanwhile.
+    if (this.#datagrams.isBehind) this.#planTick();
+    if (!isQuick) return this.#iterations.schedule();
     // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
     if (!this.#iterations.isScheduled) this.#context.transport.flush(nowMs);
-    const { leftMs } = this.#context.quiescence;
-    if (quick === "heartbeat" && !this.#groups.home.isLeading) this.#ticker.follow(leftMs + FOLLOWER_IDLE_MS);
-    if (quick === "heartbeat-ack" && leftMs > 0) this.#ticker.quiesce(leftMs + LEADER_IDLE_MS);
     this.#endIterationEarly();
   }
 
@@ -175,7 +174,7 @@ export class Loop {
   onPayload(link: LinkId, payload: Uint8Array): void {
     const quick = this.#demultiplexer.take(link, payload);
     if (quick === undefined || quick === "accepted") this.wake();
-    if (this.#received !== "work") this.#received = quick ?? "work";
+    this.#isQuick = quick !== undefined && this.#isQuick !== false;
   }
 
   /** Nothing can be answered over this link any more. */
@@ -199,24 +198,31 @@ export class Loop {
 
   /** Ends quiescence, also at the other members, so that they can replace a leader that has died meanwhile. */
   wake(): void {
-    this.#ticker.wake();
     if (this.#context.quiescence.end()) this.#groups.home.peerSender.sendWake();
   }
 
-  #tick(): void {
-    if (this.#isStopped) return;
-    const { clock, storage, space, transport } = this.#context;
-    const { members, router, lifetimes, principalsCopy } = this.#parts;
+  #onTimer(): void {
+    const { clock, transport } = this.#context;
     const nowMs = clock.nowMs();
-    const group = this.#groups.home;
-    if (space.isDue) space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     transport.tick(nowMs);
+    if (nowMs >= Math.min(this.#dueMs(nowMs), this.#tickedMs + TICK_ALONG_MS)) this.#tick(nowMs);
+    else this.#send();
+  }
+
+  #tick(nowMs: number): void {
+    const { storage, space, quiescence } = this.#context;
+    const { members, router, lifetimes, principalsCopy } = this.#parts;
+    const group = this.#groups.home;
+    this.#tickedMs = nowMs;
+    // Applying may take longer than TICK_MS, and should then go on without a gap.
+    if (!group.isIdle) this.#timer.tickBy(nowMs, nowMs);
+    if (space.isDue) space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     lifetimes?.tick(nowMs);
     members.peers.tick(nowMs);
     members.vouching.tick(nowMs);
     members.disks.save(nowMs);
     group.peerSender.withdraw(group.consensus.view);
-    const hasSentHeartbeat = group.tick();
+    group.tick();
     this.change(members.founding.tick());
     // This must follow `withdraw`, which would otherwise drop the held Accepts because their slots are chosen.
     group.peerSender.spare.release();
@@ -227,22 +233,32 @@ export class Loop {
     principalsCopy.tick();
     if (this.#iterations.isDraining) this.#send();
     else this.#endIteration();
-    this.#planTick(hasSentHeartbeat);
+    if (this.#groups.mayQuiesce) quiescence.onQuiet();
+    else if (quiescence.end()) {
+      group.peerSender.sendWake();
+      this.#send();
+    }
   }
 
-  /** Fewer ticks only make time-outs less exact. Elections, writes and transfers of snapshots need exact ones. */
-  #planTick(hasSentHeartbeat: boolean): void {
-    const { home, mayQuiesce, isAwake, shrinker } = this.#groups;
-    if (mayQuiesce) this.#context.quiescence.onQuiet();
-    else if (this.#context.quiescence.end()) {
-      home.peerSender.sendWake();
-      this.#ticker.wake();
+  /** When the parts above the transport need a tick. Only ticks during a commit tell a slow disk from a stalled process. */
+  #dueMs(nowMs: number): number {
+    return this.#context.commits.isWriting || this.#parts.router.isWaiting
+      ? nowMs
+      : this.#groups.dueMs(nowMs);
+  }
+
+  #planTick(): void {
+    const { clock, transport } = this.#context;
+    const nowMs = clock.nowMs();
+    if (!this.#timer.isNear(nowMs)) {
+      const dueMs = Math.min(this.#dueMs(nowMs), transport.tickDueMs()) + EARLY_MS;
+      assert(
+        dueMs < nowMs + 2 * QUIESCENT_HEARTBEAT_MS,
+        "a node always has a heartbeat to send or to expect",
+      );
+      this.#timer.tickBy(dueMs, nowMs);
     }
-    const { leftMs } = this.#context.quiescence;
-    const isBusy = isAwake || shrinker.isBusy || this.#context.commits.isWriting;
-    if (!home.isIdle || isBusy || this.#parts.router.isWaiting) this.#ticker.wake();
-    else if (hasSentHeartbeat || leftMs > 0 || this.#context.roster.members.length === 1)
-      this.#ticker.quiesce(leftMs + (home.isLeading ? LEADER_IDLE_MS : FOLLOWER_IDLE_MS));
+    transport.expectTick(this.#timer.dueMs);
   }
 
   /** Has the leader propose this membership, if there is one. */
@@ -255,9 +271,8 @@ export class Loop {
     const { home, isAwake } = this.#groups;
     const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
     // Applying would hold up the answer to the leader. The end of the commit brings the next iteration.
-    if (!hasBegun || home.queries.isWaiting) return this.#endIteration();
-    this.#context.transport.flush(this.#context.clock.nowMs());
-    this.#context.frontStream?.flush();
+    if (hasBegun && !home.queries.isWaiting) this.#send();
+    else this.#endIteration();
   }
 
   /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
@@ -284,6 +299,7 @@ export class Loop {
     this.#context.transport.flush(this.#context.clock.nowMs());
     this.#context.frontStream?.flush();
     this.#logWriter.begin();
+    this.#planTick();
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Ballot } from "../../../src/core/base/ids.ts";
 import type { Effects } from "../../../src/core/paxos/effects.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
-import type { Message, SlotReport } from "../../../src/core/paxos/messages.ts";
+import { type Message, NO_ROUND, type SlotReport } from "../../../src/core/paxos/messages.ts";
 import { Bench, s } from "./fixtures.ts";
 
 /** A single page with a voter's whole report from a slot on. */
@@ -30,7 +30,8 @@ export class LeaderBench extends Bench {
   }
 
   settleDisk(effects: Effects): Effects {
-    for (const { message } of effects.messages) if (message.kind === "heartbeat") this.round = message.round;
+    for (const { message } of effects.messages)
+      if (message.kind === "heartbeat" && message.round !== NO_ROUND) this.round = message.round;
     if (effects.writeSequence > 0) this.settleDisk(this.durable(effects.writeSequence));
     return effects;
   }

@@ -80,6 +80,11 @@ export class Election {
     return this._detector.trusts(leader, nowMs) ? leader : NOBODY;
   }
 
+  /** When the leader's next heartbeat is overdue. Every time-out of an election ends later. */
+  get overdueMs(): number {
+    return this._detector.overdueMs(nodeOf(this._leaderBallot));
+  }
+
   /** Whether the leader is to be probed now. */
   takeProbe(nowMs: number): boolean {
     return this._detector.takeProbe(this.leader(nowMs), nowMs);

@@ -5,7 +5,7 @@ import type { ChangeRefusal } from "../membership/change-refusal.ts";
 import type { Configuration } from "../membership/configuration.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { MembershipCodec, MembershipEntry } from "../membership/membership-entry.ts";
-import type { HeartbeatAckMessage, Progress, PromiseMessage } from "../messages.ts";
+import { type HeartbeatAckMessage, NO_ROUND, type Progress, type PromiseMessage } from "../messages.ts";
 import type { Value } from "../value.ts";
 import { Followers } from "./followers.ts";
 import { HandOver } from "./hand-over.ts";
@@ -17,6 +17,11 @@ import { type LeaderPosition, ReadIndex } from "./read-index.ts";
 import { Repair } from "./repair.ts";
 import type { SlowDisk } from "./slow-disk.ts";
 import type { WriteAge } from "./write-age.ts";
+
+/** A round that is due within this time takes the place of an announcement. */
+const ROUND_EARLY_MS = 2 * TICK_MS;
+/** Announcements and the answers to Accepts show who is alive. Rounds may then be this far apart, unless they renew a lease. */
+const ROUND_MS_MAX = 3 * HEARTBEAT_MS;
 
 export interface LeadershipDeps extends PhaseTwoDeps {
   readonly truncation: Truncation;
@@ -55,9 +60,11 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   private readonly _change: MembershipChange;
   private readonly _entriesLearned: number;
   private _nowMs: number;
-  private _beatMs = Number.NEGATIVE_INFINITY;
-  /** When a heartbeat or an Accept last told the others what is chosen. */
-  private _announcedMs = Number.NEGATIVE_INFINITY;
+  /** When the last heartbeat of each kind left. */
+  private _announcementMs = Number.NEGATIVE_INFINITY;
+  private _roundMs = Number.NEGATIVE_INFINITY;
+  /** When a heartbeat or an Accept last told the others of newly chosen slots. */
+  private _toldMs = Number.NEGATIVE_INFINITY;
   private _isServingNoticed = false;
 
   constructor(ballot: Ballot, deps: LeadershipDeps, start: LeadershipStart) {
@@ -108,6 +115,11 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.inFlight;
   }
 
+  /** When the next heartbeat is due. */
+  get dueMs(): number {
+    return Math.min(this._roundDueMs(), this._announcementDueMs());
+  }
+
   /** The last heartbeat round sent. */
   get round(): number {
     return this._heartbeats.round;
@@ -152,7 +164,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   propose(value: Value): Slot {
-    if (this._phaseTwo.isUnannounced) this._announcedMs = this._nowMs;
+    if (this._phaseTwo.isUnannounced) this._toldMs = this._nowMs;
     return this._phaseTwo.propose(value, this._nowMs);
   }
 
@@ -212,7 +224,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._phaseTwo.resend(this._nowMs);
     this._reads.expire(this._nowMs - this._deps.electionTimeoutMs);
     this._repair.onTick(this._nowMs);
-    if (this._nowMs - this._beatMs >= HEARTBEAT_MS) this.startRound();
+    if (this._nowMs >= this._roundDueMs()) this.startRound();
     return false;
   }
 
@@ -248,34 +260,20 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     if (this._settleHandOver() === "prepare-again") return "prepare-again";
     this._reads.settle(this);
     this._change.settle(this, this._nowMs);
-    // An idle leader tells the others by a heartbeat what is chosen. A busy one does so with its next Accept.
-    const isQuiet = this._phaseTwo.inFlight === 0 && this._nowMs - this._announcedMs >= TICK_MS;
-    if (isQuiet && this._phaseTwo.isUnannounced) this.startRound();
+    if (this._nowMs >= this._announcementDueMs()) this._announce();
     return "continue";
   }
 
   /** Sends one heartbeat round to all members and returns its number. */
   startRound(): number {
-    const { truncation, log, learner, others, outbox, configuration, grants } = this._deps;
+    const { truncation, configuration, grants } = this._deps;
     const round = this._heartbeats.nextRound();
     const leaseMs = grants.settingMs;
     this._lease.onRound(round, leaseMs, this._nowMs);
     const { others: members } = configuration;
     truncation.onEverywhere(this._followers.stateDurableEverywhere(members, truncation.stateDurable));
-    this._beatMs = this._nowMs;
-    this._announcedMs = this._nowMs;
-    this._phaseTwo.onAnnounced();
-    outbox.broadcast(others, {
-      kind: "heartbeat",
-      ballot: this.ballot,
-      round,
-      chosen: log.learned,
-      digest: learner.digest,
-      durableEverywhere: truncation.everywhere,
-      serving: this.isServing,
-      leaseMs,
-      settled: configuration.settled,
-    });
+    this._roundMs = this._nowMs;
+    this._sendHeartbeat(round, leaseMs);
     return round;
   }
 
@@ -293,6 +291,42 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   /** Call when this leadership is over. Refuses the reads that still wait for an index. */
   end(): void {
     this._reads.refuseAll();
+  }
+
+  private _roundDueMs(): number {
+    const periodMs = this._deps.grants.settingMs > 0 ? HEARTBEAT_MS : ROUND_MS_MAX;
+    return Math.min(Math.max(this._roundMs, this._announcementMs) + HEARTBEAT_MS, this._roundMs + periodMs);
+  }
+
+  /** A busy leader says with its next Accept what is chosen. Any other announces it at once. */
+  private _announcementDueMs(): number {
+    const hasNews = this._phaseTwo.inFlight === 0 && this._phaseTwo.isUnannounced;
+    return hasNews ? this._toldMs + TICK_MS : Number.POSITIVE_INFINITY;
+  }
+
+  private _announce(): void {
+    this._announcementMs = this._nowMs;
+    // A hand-over waits for the target's answer that it has learned everything.
+    const wantsAnswers = this.isHandingOver || this._nowMs >= this._roundDueMs() - ROUND_EARLY_MS;
+    if (wantsAnswers) this.startRound();
+    else this._sendHeartbeat(NO_ROUND, 0);
+  }
+
+  private _sendHeartbeat(round: number, leaseMs: number): void {
+    const { truncation, log, learner, others, outbox, configuration } = this._deps;
+    if (this._phaseTwo.isUnannounced) this._toldMs = this._nowMs;
+    this._phaseTwo.onAnnounced();
+    outbox.broadcast(others, {
+      kind: "heartbeat",
+      ballot: this.ballot,
+      round,
+      chosen: log.learned,
+      digest: learner.digest,
+      durableEverywhere: truncation.everywhere,
+      serving: this.isServing,
+      leaseMs,
+      settled: configuration.settled,
+    });
   }
 
   private _settleHandOver(): LeadershipStep {

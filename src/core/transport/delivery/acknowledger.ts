@@ -1,15 +1,20 @@
 import { AckRanges } from "../packets/ack-ranges.ts";
 import { ACK_DELAY_MS } from "./rtt.ts";
 
+/** The smallest congestion window of a sender. */
+export const WINDOW_DATAGRAMS_MIN = 4;
 /** An acknowledgement goes out at once after this many small packets... */
 const PACKETS_MAX = 10;
-/** ...or this many full ones, so that a sender at its smallest window never waits for a timer. */
-const FULL_PACKETS_MAX = 2;
+/** ...or this many full ones, so that a sender at its smallest window never waits for a timer, even in the background. */
+const FULL_PACKETS_MAX = WINDOW_DATAGRAMS_MIN / 2;
 
 /** Decides when received packets are acknowledged. Source: RFC 9000, 13.2. */
 export class Acknowledger {
   readonly #ranges = new AckRanges();
   readonly #bytesMax: number;
+  /** The sender's packets may have grown. */
+  #longestBytes: number;
+  #mayGetReply = false;
   #packets = 0;
   #bytes = 0;
   #sinceMs = 0;
@@ -20,6 +25,7 @@ export class Acknowledger {
   /** `datagramBytes` is the size of a full packet. */
   constructor(datagramBytes: number) {
     this.#bytesMax = FULL_PACKETS_MAX * datagramBytes;
+    this.#longestBytes = datagramBytes;
   }
 
   /** Whether a packet waits for its acknowledgement. */
@@ -52,12 +58,20 @@ export class Acknowledger {
     if (this.#packets === 0) this.#sinceMs = nowMs;
     this.#packets++;
     this.#bytes += packet.bytes;
+    this.#longestBytes = Math.max(this.#longestBytes, packet.bytes);
+    this.#mayGetReply = false;
+  }
+
+  /** Call when a packet has completed a message. Its reply can take along the acknowledgement of a whole smallest window. */
+  onMessage(): void {
+    this.#mayGetReply = true;
   }
 
   /** Whether the acknowledgement must leave now, even in an otherwise empty packet. */
   isDue(nowMs: number): boolean {
     if (this.#packets === 0) return false;
-    if (this.#isGapSeen || this.#packets >= PACKETS_MAX || this.#bytes >= this.#bytesMax) return true;
+    const bytesMax = this.#mayGetReply ? WINDOW_DATAGRAMS_MIN * this.#longestBytes : this.#bytesMax;
+    if (this.#isGapSeen || this.#packets >= PACKETS_MAX || this.#bytes >= bytesMax) return true;
     return nowMs - this.#sinceMs >= ACK_DELAY_MS;
   }
 

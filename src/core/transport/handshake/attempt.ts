@@ -59,9 +59,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** When a tick is needed next. */
   get tickDueMs(): number {
-    return this.#isOverloaded
-      ? Math.min(this.#dueMs, this.#startedMs + OVERLOADED.timeoutMs)
-      : Number.NEGATIVE_INFINITY;
+    return Math.min(this.#dueMs, this.#startedMs + (this.#isProbed ? this.#timeoutMs() : SUSPECT_MS));
   }
 
   get hasCookie(): boolean {
@@ -77,12 +75,15 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
 
   /** Call once in each tick. */
   isExpired(nowMs: number): boolean {
-    const timeoutMs = this.#isOverloaded ? OVERLOADED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
-    return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= timeoutMs;
+    return ++this.#ticks >= TICKS_MIN && nowMs - this.#startedMs >= this.#timeoutMs();
   }
 
   /** Undefined when the hello was repeated, because the answer may belong to any copy (Karn's rule). */
   roundTripMs(nowMs: number): number | undefined {
     return this.#sentCount === 1 ? nowMs - this.#sentMs : undefined;
+  }
+
+  #timeoutMs(): number {
+    return this.#isOverloaded ? OVERLOADED.timeoutMs : HANDSHAKE_TIMEOUT_MS;
   }
 }

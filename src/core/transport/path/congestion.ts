@@ -1,5 +1,6 @@
+import { WINDOW_DATAGRAMS_MIN } from "../delivery/acknowledger.ts";
+
 const WINDOW_DATAGRAMS_INITIAL = 10;
-const WINDOW_DATAGRAMS_MIN = 4;
 const REDUCTION = 0.7;
 /**
  * Up to this window, loss without queueing delay counts as random. Otherwise 20 % loss would shrink the

@@ -1,5 +1,6 @@
 import type { Ballot, NodeId } from "../../../core/base/ids.ts";
 import type { Effects, Input, ReplicaView } from "../../../core/paxos/effects.ts";
+import { NO_ROUND } from "../../../core/paxos/messages.ts";
 import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
 
 interface Challenge {
@@ -49,7 +50,8 @@ export class HigherPromiseCheck {
   }
 
   #noteRound({ messages }: Effects): void {
-    for (const { message } of messages) if (message.kind === "heartbeat") this.#lastRound = message.round;
+    for (const { message } of messages)
+      if (message.kind === "heartbeat" && message.round !== NO_ROUND) this.#lastRound = message.round;
   }
 
   /** The process is gone. */

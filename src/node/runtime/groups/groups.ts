@@ -106,6 +106,15 @@ export class Groups {
     return this.#awake.size > 0;
   }
 
+  /** When the groups need a tick. While one waits for something, that is `nowMs`. */
+  dueMs(nowMs: number): number {
+    const { home } = this;
+    const isWaiting = !home.isIdle || home.peerSender.spare.isHolding || this.map.groups !== this.#followed;
+    if (isWaiting || this.shrinker.isBusy) return nowMs;
+    const homeMs = nowMs + home.consensus.dueInMs;
+    return this.isAwake ? Math.min(homeMs, this.#tickedMs + GROUP_TICK_MS) : homeMs;
+  }
+
   /** Whether no group needs anything before the next quiescent heartbeat. A leader's lease needs a running clock. */
   get mayQuiesce(): boolean {
     const { isSettled, queries, snapshots, state } = this.home;

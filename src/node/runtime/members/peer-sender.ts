@@ -56,10 +56,9 @@ export class PeerSender {
       rests: group === HOME_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
     });
-    const encoded = { message, payload };
     const nowMs = clock.nowMs();
     if (message.kind === "accept") this.#late?.onAccept(message, nowMs);
-    for (const node of to) this.spare.send(node, encoded, nowMs);
+    this.spare.send(to, { message, payload }, nowMs);
   }
 
   /** Sends messages whose writes are on disk. */

@@ -1,10 +1,10 @@
 import { assert } from "../../../core/base/assert.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { TICK_MS } from "../../../core/base/limits.ts";
-import type { Message } from "../../../core/paxos/messages.ts";
+import { type Message, NO_ROUND } from "../../../core/paxos/messages.ts";
 import type { Roster } from "./roster.ts";
 
-/** Messages that are further apart leave at once, because too few of them would share a tick. */
+/** Messages of a kind that are further apart leave at once, because too few of them would share a tick. */
 const BUSY_MS = TICK_MS / 2;
 /** More than this is worth a commit of its own. */
 const HELD_BYTES_MAX = 128 * 1024;
@@ -24,13 +24,17 @@ class Follower {
   acceptBytes = 0;
   /** Only the last one is kept, because it says all that earlier ones do. */
   heartbeat: EncodedMessage | undefined;
-  busyUntilMs = Number.NEGATIVE_INFINITY;
+  /** The slot of the last Accept that has left, until its Accepted comes or a heartbeat has waited for that in vain. */
+  awaited: Slot | undefined;
 }
 
 /**
  * Holds a busy leader's messages until the next tick, for the followers that the quorum does not need. They then wake
  * and commit once a tick instead of once a batch. When another member stalls, a spare follower's answer is needed, and
- * it gets its messages at once again. To the protocol all this is only a delay in the network.
+ * it gets its messages at once again.
+ *
+ * At a slower pace, only the news that a slot is chosen waits, for the late follower's Accepted. It then takes along the
+ * acknowledgement, which would need a packet of its own. To the protocol all this is only a delay in the network.
  */
 export class SpareFollowers {
   readonly #roster: Pick<Roster, "members">;
@@ -39,26 +43,38 @@ export class SpareFollowers {
   /** The last heartbeat round, and the number of voters that have answered it. */
   #round = 0;
   #answers = 0;
+  /** When the last message of each kind was sent. */
+  readonly #sentMs = new Map<Message["kind"], number>();
 
   constructor(roster: Pick<Roster, "members">, post: (to: NodeId, encoded: EncodedMessage) => void) {
     this.#roster = roster;
     this.#post = post;
   }
 
-  /** Holds the message, or posts it behind those that were held. */
-  send(to: NodeId, encoded: EncodedMessage, nowMs: number): void {
-    if (encoded.message.kind === "heartbeat") {
-      this.#round = encoded.message.round;
+  /** Whether messages wait for `release`. */
+  get isHolding(): boolean {
+    for (const { accepts, heartbeat } of this.#followers.values())
+      if (accepts.length > 0 || heartbeat !== undefined) return true;
+    return false;
+  }
+
+  /** For each member, holds the message, or posts it behind those that were held. */
+  send(members: readonly NodeId[], encoded: EncodedMessage, nowMs: number): void {
+    const { message } = encoded;
+    if (message.kind === "heartbeat" && message.round !== NO_ROUND) {
+      this.#round = message.round;
       this.#answers = 0;
     }
-    const follower = this.#followers.get(to);
-    if (follower !== undefined) {
-      const isBusy = nowMs < follower.busyUntilMs;
-      follower.busyUntilMs = nowMs + BUSY_MS;
-      if (isBusy && hold(follower, encoded)) return;
-      this.#release(to, follower);
+    const isBusy = nowMs - (this.#sentMs.get(message.kind) ?? Number.NEGATIVE_INFINITY) < BUSY_MS;
+    this.#sentMs.set(message.kind, nowMs);
+    for (const to of members) {
+      const follower = this.#followers.get(to);
+      if (follower !== undefined) {
+        if (hold(follower, encoded, isBusy)) continue;
+        this.#release(to, follower);
+      }
+      this.#postTo(to, follower, encoded);
     }
-    this.#post(to, encoded);
   }
 
   /** Notes whether the quorum needed this message. `chosen` is the watermark before the protocol gets it. */
@@ -74,6 +90,9 @@ export class SpareFollowers {
     }
     if (message.kind === "accepted") {
       follower.isSpareForWrites = !isVoter || message.slots.every((slot) => slot < chosen);
+      if (message.slots.at(-1) !== follower.awaited) return;
+      follower.awaited = undefined;
+      if (follower.accepts.length === 0) this.#release(from, follower);
       return;
     }
     const counts = isVoter && message.round === this.#round;
@@ -93,8 +112,15 @@ export class SpareFollowers {
     return follower;
   }
 
+  #postTo(to: NodeId, follower: Follower | undefined, encoded: EncodedMessage): void {
+    if (follower !== undefined && encoded.message.kind === "accept") follower.awaited = encoded.message.slot;
+    this.#post(to, encoded);
+  }
+
   #release(to: NodeId, follower: Follower): void {
-    if (follower.acceptBytes > 0) for (const encoded of follower.accepts.splice(0)) this.#post(to, encoded);
+    if (follower.heartbeat !== undefined) follower.awaited = undefined;
+    if (follower.acceptBytes > 0)
+      for (const encoded of follower.accepts.splice(0)) this.#postTo(to, follower, encoded);
     assert(follower.accepts.length === 0, "every held Accept is counted, so none stays behind");
     if (follower.heartbeat !== undefined) this.#post(to, follower.heartbeat);
     follower.acceptBytes = 0;
@@ -103,14 +129,23 @@ export class SpareFollowers {
 }
 
 /** False when the message must leave now. */
-function hold(follower: Follower, encoded: EncodedMessage): boolean {
+function hold(follower: Follower, encoded: EncodedMessage, isBusy: boolean): boolean {
   const { message, payload } = encoded;
-  if (message.kind === "heartbeat" && follower.isSpareForReads) {
-    follower.heartbeat = encoded;
-    return true;
+  if (message.kind === "heartbeat") {
+    const isLate = follower.awaited !== undefined && follower.awaited < message.chosen;
+    // An announcement can neither replace a round, nor is it one of the rounds that reads cause.
+    const isHeld =
+      message.round === NO_ROUND
+        ? isLate && follower.heartbeat === undefined
+        : isBusy
+          ? follower.isSpareForReads
+          : isLate;
+    if (isHeld) follower.heartbeat = encoded;
+    return isHeld;
   }
+  if (message.kind !== "accept" || !isBusy || !follower.isSpareForWrites) return false;
   const bytes = follower.acceptBytes + payload.length;
-  if (message.kind !== "accept" || !follower.isSpareForWrites || bytes > HELD_BYTES_MAX) return false;
+  if (bytes > HELD_BYTES_MAX) return false;
   follower.accepts.push(encoded);
   follower.acceptBytes = bytes;
   return true;

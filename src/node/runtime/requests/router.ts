@@ -91,7 +91,8 @@ export class Router {
 
   /** Whether requests wait for a tick. */
   get isWaiting(): boolean {
-    return this.front.isWaiting || this.admission.awaitsFront;
+    for (const operator of this.#operators.values()) if (operator.isWaiting) return true;
+    return this.front.isWaiting || this.admission.awaitsFront || this.#relay.isWaiting;
   }
 
   arrivalAt(link: LinkId): Arrival {

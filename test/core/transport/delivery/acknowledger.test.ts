@@ -31,6 +31,22 @@ t.test("it goes at once after two full packets, ten small ones, or a gap", async
   t.ok(gap.isDue(0));
 });
 
+t.test(
+  "the end of a message waits for the reply, unless it fills the sender's smallest window",
+  async (t) => {
+    const isDueAfter = (sizes: readonly number[]): boolean => {
+      const acknowledger = new Acknowledger(1200);
+      for (const [number, bytes] of sizes.entries())
+        acknowledger.onReceived(number, { bytes, isEliciting: true }, 0);
+      acknowledger.onMessage();
+      return acknowledger.isDue(0);
+    };
+    t.notOk(isDueAfter([1200, 1200, 1200, 1100]));
+    t.ok(isDueAfter([1200, 1200, 1200, 1200]));
+    t.notOk(isDueAfter([1452, 1452, 1452, 1200]));
+  },
+);
+
 t.test("packets that ask for nothing get no packet of their own", async (t) => {
   const acknowledger = new Acknowledger(1200);
   acknowledger.onReceived(0, { bytes: 100, isEliciting: false }, 0);

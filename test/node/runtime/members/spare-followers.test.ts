@@ -1,6 +1,6 @@
 import t from "tap";
 import { nodeId, slot } from "../../../../src/core/base/ids.ts";
-import type { Message } from "../../../../src/core/paxos/messages.ts";
+import { type Message, NO_ROUND } from "../../../../src/core/paxos/messages.ts";
 import { SpareFollowers } from "../../../../src/node/runtime/members/spare-followers.ts";
 import { membershipOf } from "../../../core/paxos/fixtures.ts";
 import { virtualCluster } from "../virtual-cluster.ts";
@@ -11,16 +11,18 @@ function leader(members = 3) {
   const spare = new SpareFollowers(membershipOf(members), (to, { payload }) =>
     posted.push(`${to}:${payload[0]}`),
   );
+  const followers = Array.from({ length: members - 1 }, (_, index) => nodeId(index + 2));
   const taken = () => posted.splice(0).join(" ");
   return {
-    send(kind: Message["kind"], number: number, nowMs = 0, bytes = 1) {
+    send(kind: Message["kind"], number: number, nowMs = 0, bytes = 1, chosen = 0) {
       const encoded = {
-        message: { kind, round: number } as Message,
+        message: { kind, round: number, slot: number, chosen } as unknown as Message,
         payload: new Uint8Array(bytes).fill(number),
       };
-      for (let id = 2; id <= members; id++) spare.send(nodeId(id), encoded, nowMs);
+      spare.send(followers, encoded, nowMs);
       return taken();
     },
+    taken,
     release() {
       spare.release();
       return taken();
@@ -66,6 +68,18 @@ t.test("rounds for reads go to the fastest quorum, and the last one to all", asy
   for (const from of [5, 2, 3, 4]) acked(from, 1);
   send("heartbeat", 2);
   t.same([send("heartbeat", 3), send("heartbeat", 4), release()], ["2:3 5:3", "2:4 5:4", "3:4 4:4"]);
+});
+
+t.test("the news of a chosen slot waits for a late follower's Accepted, or for the tick", async (t) => {
+  const { send, release, accepted, taken } = busyLeader();
+  accepted(2, 2, 2);
+  t.equal(send("heartbeat", NO_ROUND, 1, 1, 3), "2:0");
+  accepted(3, 2, 3);
+  t.equal(taken(), "3:0");
+  t.equal(send("accept", 3, 20), "2:3 3:3");
+  accepted(2, 3, 3);
+  t.same([send("heartbeat", 7, 21, 1, 4), release()], ["2:7", "3:7"]);
+  t.equal(send("heartbeat", 8, 71, 1, 4), "2:8 3:8", "a silent follower is awaited only once");
 });
 
 t.test("the death of either follower costs a busy client about one tick of virtual time", async (t) => {

@@ -1,18 +1,16 @@
-import { TICK_MS } from "../../core/base/limits.ts";
-import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
-import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
+import { TICK_MS } from "./limits.ts";
+import type { Clock, Timer, Timers } from "./seams.ts";
 
 /** A tick is put off only by more than this, because a new timer has its cost too. */
 const PUT_OFF_MS_MIN = 200;
 
 /**
- * Ticks only when something is due. A process may hold a thousand clients that wait for a busy node, and a tick of each
- * every TICK_MS would take a whole processor.
+ * The timer of a node or a client. It ticks only when something is due, because a process with little work pays mostly for
+ * waking up. Ticks are at least TICK_MS apart, so near deadlines share one, and a deadline that stays overdue cannot spin.
  */
 export class TickTimer {
   readonly #system: { readonly clock: Clock; readonly timers: Timers };
   readonly #onTick: (lateMs: number) => void;
-  readonly #pauses = new Pauses(TOLERANCES_MS.clientTimer);
   #timer: Timer | undefined;
   /** The time of the next tick. Infinite while none is planned. */
   #dueMs = Number.POSITIVE_INFINITY;
@@ -21,6 +19,15 @@ export class TickTimer {
   constructor(system: { readonly clock: Clock; readonly timers: Timers }, onTick: (lateMs: number) => void) {
     this.#system = system;
     this.#onTick = onTick;
+  }
+
+  get dueMs(): number {
+    return this.#dueMs;
+  }
+
+  /** Whether no deadline could bring the next tick forward. */
+  isNear(nowMs: number): boolean {
+    return this.#dueMs <= nowMs + TICK_MS + 1;
   }
 
   /** Brings the next tick forward to `dueMs`, but no nearer than TICK_MS. Returns the time of that tick. */
@@ -49,8 +56,8 @@ export class TickTimer {
     this.#dueMs = nowMs + delayMs;
   }
 
-  readonly #onTimer = (): void =>
-    this.#pauses.runTick(this.#system.clock.nowMs() - this.#dueMs, this.#system.timers, this.#tick);
+  /** The inputs go first. After a pause of this process, the answers that seem overdue probably wait in its socket. */
+  readonly #onTimer = (): void => this.#system.timers.soon(this.#tick);
 
   readonly #tick = (): void => {
     if (this.#dueMs === Number.NEGATIVE_INFINITY) return;
