@@ -44,6 +44,7 @@ export class CommitQueue {
       const part = gathering.groups.get(group);
       if (part === undefined) gathering.groups.set(group, { writes: [...writes], writeSequence });
       else {
+        assert(writeSequence > part.writeSequence, "a commit holds a group's writes in their order");
         for (const write of writes) part.writes.push(write);
         part.writeSequence = writeSequence;
       }

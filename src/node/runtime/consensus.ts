@@ -1,3 +1,4 @@
+import { assert } from "../../core/base/assert.ts";
 import type { GroupId, Slot } from "../../core/base/ids.ts";
 import { LEASE_MS_MAX } from "../../core/base/limits.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
@@ -90,6 +91,10 @@ export class Consensus implements LogReader {
     const nowMs = this.clock.nowMs();
     const effects = this.#replica.step(input, nowMs);
     this.#view = this.#replica.view(nowMs);
+    assert(
+      this.#view.leaseUntilMs <= nowMs || !this.clock.isPaused,
+      "I26: the clock of a lease never stands still",
+    );
     this.#onStep?.({ group: this.group, nowMs, input, effects, view: this.#view });
     return effects;
   }

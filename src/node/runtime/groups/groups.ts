@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../../core/base/ids.ts";
@@ -316,6 +317,7 @@ export class Groups {
   }
 
   #open(id: GroupId): void {
+    assert(!this.#hosted.has(id) && id !== this.#leaving?.group.id, "a group has one replica at a node");
     this.#hosted.set(id, new HostedGroup(this.#context, id, this.#time));
     this.#spread &&= { ...this.#spread, groups: [] };
     this.touch(id);

@@ -118,6 +118,7 @@ export class SpareFollowers {
   }
 
   #release(to: NodeId, follower: Follower): void {
+    assert(follower.acceptBytes <= HELD_BYTES_MAX, "held Accepts take bounded memory");
     if (follower.heartbeat !== undefined) follower.awaited = undefined;
     if (follower.acceptBytes > 0)
       for (const encoded of follower.accepts.splice(0)) this.#postTo(to, follower, encoded);
