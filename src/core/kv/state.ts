@@ -172,6 +172,8 @@ export interface ChangeReader {
   heads(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, ListedHead]>;
   /** Earlier records of a key that are kept outside of the rows of changes. Their `modRevision` tells them apart. */
   replaced(key: Uint8Array): Iterable<KeyRecord>;
+  /** The record that a recent change has replaced, if it is still a key's row behind that change. */
+  hiddenBy?(change: ChangeRecord): KeyRecord | undefined;
   /** The revision at which an absent key was deleted; undefined when that is not known any more. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the iteration. */

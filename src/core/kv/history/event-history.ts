@@ -105,6 +105,11 @@ export class EventHistory implements EventReader {
 
   replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten" {
     if (!replacesRecord(change)) return undefined;
+    const hidden = this.#state.hiddenBy?.(change);
+    if (hidden !== undefined) {
+      budget?.spend(SEEK_COST);
+      return hidden;
+    }
     const { key, previousRevision } = change;
     // A compacted change may not be trimmed yet, and a record that came with its shard has no change here.
     const record =

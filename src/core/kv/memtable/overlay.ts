@@ -1,6 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
+import type { ChangeRecord } from "../history/change-record.ts";
 import { knownHeads, knownRecords } from "../history/known-keys.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
@@ -175,6 +176,14 @@ export class Overlay implements AppliedState, Scanner {
     }
   }
 
+  hiddenBy({ key, revision, previousRevision }: ChangeRecord): KeyRecord | undefined {
+    const first = this.#firstRevision();
+    // Only a previous change that has left the memory is dear to find.
+    if (revision < first || previousRevision >= first) return undefined;
+    const record = this.#searched[this.#generations.length]?.get(key)?.record ?? this.#base.get(key);
+    return record?.modRevision === previousRevision ? record : undefined;
+  }
+
   tombstone(key: Uint8Array): number | undefined {
     for (let index = this.#generations.length - 1; index >= 0; index--) {
       const row = this.#generations[index]?.tombstone(key);
@@ -204,10 +213,8 @@ export class Overlay implements AppliedState, Scanner {
   }
 
   *eventRows(from: number, part = 0): Iterable<EventRow> {
-    const first = this.#generations.find(({ changes }) => changes.firstRevision !== undefined)?.changes
-      .firstRevision;
     // Most watches ask only for changes that are not on disk yet, and then the disk is not read.
-    if (first === undefined || from < first) yield* this.#base.eventRows(from, part);
+    if (from < this.#firstRevision()) yield* this.#base.eventRows(from, part);
     for (const { changes } of this.#generations) yield* packedEventRows(changes, from, part);
   }
 
@@ -233,6 +240,13 @@ export class Overlay implements AppliedState, Scanner {
     for (const { blocks } of this.#searched.splice(this.#generations.length + 1)) releaseBlocks(blocks);
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;
+  }
+
+  /** Of the first change that is not on disk; infinity without one. */
+  #firstRevision(): number {
+    for (const { changes } of this.#generations)
+      if (changes.firstRevision !== undefined) return changes.firstRevision;
+    return Number.POSITIVE_INFINITY;
   }
 
   #opened(): Generation {

@@ -7,7 +7,7 @@ import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import type { AppliedState } from "../../../../src/core/kv/state.ts";
 import { changesOf, Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { delRange, putAll, text } from "../test-state.ts";
+import { delRange, putAll, TestState, text } from "../test-state.ts";
 
 t.test("changes can be read from any revision and for any key, whatever was flushed", async () => {
   fc.assert(
@@ -85,3 +85,25 @@ t.test("revisions that exceed the cache do not push each other out at each key",
   );
   t.ok(isFound(keys[0]!), "an earlier key is found again");
 });
+
+t.test(
+  "the value that a new change has replaced is found without a search in the changes on disk",
+  async (t) => {
+    const recorded = new Recorded();
+    for (const key of ["stored", "just flushed"]) {
+      recorded.apply([putAll({ [key]: `first ${key}` })]);
+      recorded.seal();
+      recorded.flush();
+    }
+    for (const value of ["second", "third"])
+      recorded.apply([putAll({ stored: value, "just flushed": value })]);
+    const { events } = recorded;
+    const searches = t.capture(TestState.prototype, "eventRows", TestState.prototype.eventRows);
+    const replaced = [...events.events(3)].map((change) => events.replacedBy(change));
+    t.same(
+      replaced.map((record) => typeof record === "object" && Buffer.from(record.value).toString()).sort(),
+      ["first just flushed", "first stored", "second", "second"],
+    );
+    t.equal(searches().length, 0);
+  },
+);
