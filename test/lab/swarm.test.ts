@@ -15,7 +15,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^f
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [3920867681, 3644551205, 308084422, 1869648181, 3597891161, 3359739707];
+const DIGESTS = [1303618674, 492967891, 2851904030, 498872460, 1141626818, 3041119450];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
