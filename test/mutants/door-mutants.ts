@@ -4,6 +4,7 @@ import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
 import { Feeds } from "../../src/front/etcd/services/watch/feeds.ts";
 import { RecentChanges } from "../../src/front/etcd/services/watch/recent-changes.ts";
 import { NodePort } from "../../src/front/port/node-port.ts";
+import { FrontCall } from "../../src/node/runtime/requests/front-port.ts";
 import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -35,6 +36,20 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
         "between",
         (between) => (keys, from, upTo) => between(keys, from - 1, upTo),
       );
+    },
+  },
+  {
+    name: "port-repeats-part",
+    breaks: "a node repeats a poll from its start, although the front has got a part of it",
+    invariants: [],
+    detectors: [testFile("front/port/node-port")],
+    apply() {
+      override(FrontCall.prototype, "answer", (answer, call) => (reply, onSent) => {
+        const { request } = call;
+        const isSent = answer(reply, onSent);
+        call.request = request;
+        return isSent;
+      });
     },
   },
   {
