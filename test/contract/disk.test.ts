@@ -105,6 +105,16 @@ function diskContract(t: Test, make: (t: Test) => readonly [Disk, string, FlipKe
     },
   );
 
+  t.test("a missing key is also known in a table of several pages", async (t) => {
+    const { disk, path, environment } = await filled(t);
+    await environment.commit(Array.from({ length: 100 }, (_, at) => put(2 * at, 500)));
+    await environment.close();
+    t.strictSame(
+      [0, 1, 100, 101, 198, 199].map((at) => disk.lacksKey(path, "a", key(at))),
+      [false, true, false, true, false, true],
+    );
+  });
+
   t.test("a flipped key stays in its place and hides a sound row, and the check finds it", async (t) => {
     const { disk, path, environment: first, flipKey } = await filled(t);
     await first.close();

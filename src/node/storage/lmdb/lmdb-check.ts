@@ -43,7 +43,7 @@ export function checkLmdbFile(directory: string, isSound?: RowCheck): void {
   }
 }
 
-/** Whether a table of one page surely lacks a key. Reads the file without LMDB, which needs space on the disk to open it. */
+/** Whether a small table surely lacks a key. Reads the file without LMDB, which needs space on the disk to open it. */
 export function lacksKey(directory: string, table: string, key: Uint8Array): boolean {
   try {
     return withTrees(directory, (file, [, main]) => !hasKey(file, main, table, key));

@@ -104,7 +104,7 @@ export function readFirstPages(file: TreeFile, main: TreeRecord, rows: FirstRows
   return tree === undefined ? 0 : walk.readFirstPages(tree, rows);
 }
 
-/** Whether a table that fits on one page has this key. Throws on damage. */
+/** Whether a small table has this key. Throws on damage. */
 export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uint8Array): boolean {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, table);
@@ -163,37 +163,44 @@ class TreeWalk {
       found.leaves === level.pages.length &&
       found.overflows === tree.overflows &&
       found.entries === tree.entries;
-    if (!complete) throw new TreeDamage(`has a tree at page ${tree.root ?? "none"} that is not complete`);
+    if (!complete) throw incomplete(tree);
   }
 
-  /** The main tree of a state has a single page, so this looks no further. */
   findTable(main: TreeRecord, name: string): TreeRecord | undefined {
     // lmdb ends the name with a zero.
     const found = this.findValue(main, `${name}\0`);
     return found && readTreeRecord(found.view, found.offset);
   }
 
-  /** Where the value of a key begins, in a tree of a single page. */
+  /** Where the value of a key begins, in a small tree. It trusts no key of a branch, so that damage cannot hide a row. */
   findValue(tree: TreeRecord, key: string): { view: DataView; offset: number } | undefined {
-    for (const page of this.#read(rootOf(tree).pages, LEAF)) {
-      const node = nodesOf(page, false, 0).find((one) => boundOf(page, one) === key);
+    let entries = 0;
+    for (const page of this.#leaves(tree)) {
+      const nodes = nodesOf(page, false, 0);
+      const node = nodes.find((one) => boundOf(page, one) === key);
       if (node !== undefined) return { view: page.view, offset: dataOf(page, node) };
+      entries += nodes.length;
     }
+    if (entries !== tree.entries) throw incomplete(tree);
     return undefined;
   }
 
   findValues(tree: TreeRecord): number[] {
     const { pageBytes } = this.#file;
-    let level = rootOf(tree);
-    for (let depth = tree.depth; depth > 1; depth--) level = this.#visitBranches(level, nothingFound(false));
-    const offsets = new Array<number[]>(level.pages.length);
-    for (const page of this.#read(level.pages, LEAF))
+    const offsets: number[][] = [];
+    for (const page of this.#leaves(tree))
       offsets[page.index] = nodesOf(page, false, 0).map((node) =>
         page.view.getUint16(node + NODE_FLAGS, true) === NODE_IS_LARGE
           ? readNumber(page.view, dataOf(page, node)) * pageBytes + PAGE_HEADER_BYTES
           : page.number * pageBytes + dataOf(page, node),
       );
     return offsets.flat();
+  }
+
+  #leaves(tree: TreeRecord): Generator<Page> {
+    let level = rootOf(tree);
+    for (let depth = tree.depth; depth > 1; depth--) level = this.#visitBranches(level, nothingFound(false));
+    return this.#read(level.pages, LEAF);
   }
 
   readFirstPages(tree: TreeRecord, { pagesMax, ...rows }: FirstRows): number {
@@ -330,6 +337,10 @@ function nothingFound(isOrdered: boolean, isSound?: RowCheck): Found {
   return { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, isSound, largeValues: [] };
 }
 
+function incomplete({ root }: TreeRecord): TreeDamage {
+  return new TreeDamage(`has a tree at page ${root ?? "none"} that is not complete`);
+}
+
 function rootOf({ root }: TreeRecord): Level {
   return { pages: root === undefined ? [] : [root], bounds: [""] };
 }
@@ -339,7 +350,7 @@ function dataOf({ view }: Page, node: number): number {
   return node + NODE_HEADER_BYTES + view.getUint16(node + NODE_KEY_BYTES, true);
 }
 
-/** The pages of a leaf's large values whose keys are below `end`. */
+/** The pages of a leaf's large values whose keys lie in the range. */
 function overflowsWithin(page: Page, start: string, end: string): number[] {
   const { view, bytes } = page;
   const numbers: number[] = [];
