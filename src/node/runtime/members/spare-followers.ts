@@ -95,6 +95,8 @@ export class SpareFollowers {
       if (follower.accepts.length === 0) this.#release(from, follower);
       return;
     }
+    // A member before 0.6.0 answers an announcement, which says nothing about who is needed for reads.
+    if (message.round === NO_ROUND) return;
     const counts = isVoter && message.round === this.#round;
     if (counts) this.#answers++;
     // The leader itself is the remaining member of the quorum.

@@ -70,6 +70,13 @@ t.test("rounds for reads go to the fastest quorum, and the last one to all", asy
   t.same([send("heartbeat", 3), send("heartbeat", 4), release()], ["2:3 5:3", "2:4 5:4", "3:4 4:4"]);
 });
 
+t.test("followers on 0.5.0 answer announcements, which keeps no round from the quorum", async (t) => {
+  const { send, acked } = leader();
+  send("heartbeat", 1);
+  for (const round of [1, NO_ROUND]) for (const from of [2, 3]) acked(from, round);
+  t.equal(send("heartbeat", 2), "2:2");
+});
+
 t.test("the news of a chosen slot waits for a late follower's Accepted, or for the tick", async (t) => {
   const { send, release, accepted, taken } = busyLeader();
   accepted(2, 2, 2);
