@@ -1,4 +1,5 @@
 import { assert } from "../../../../core/base/assert.ts";
+import { ownedBytes } from "../../../../core/base/bytes.ts";
 import type { TextInterval } from "../../../../core/kv/interval-index.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import { changeBytes } from "./cursor.ts";
@@ -27,7 +28,9 @@ export class RecentChanges {
   /** `key` is the `keyText` of the change's key. */
   add(key: string, change: EtcdChange): void {
     assert(change.revision >= (this.#entries.at(-1)?.change.revision ?? 0), "recent changes ascend");
-    this.#entries.push({ key, change });
+    // The change is a view of one read from the node's stream, and must not keep the other answers in it alive.
+    const [event, previous] = [ownedBytes(change.event), ownedBytes(change.previous)];
+    this.#entries.push({ key, change: { ...change, key: ownedBytes(change.key), event, previous } });
     this.#bytes += ENTRY_BYTES + changeBytes(change, true);
     if (this.#bytes > RECENT_BYTES_MAX) this.#dropOlderHalf();
   }
