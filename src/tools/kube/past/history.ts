@@ -59,13 +59,13 @@ export interface Past {
 export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: number): Promise<Past> {
   const { client, root, signal } = cluster;
   const first = await revisionAfter(cluster, 0);
-  // A page is empty if it has passed only other keys.
-  for (let from = first; from > 0; ) {
+  const newest = first > 0 ? await client.revisions({ prefix: root, signal }) : undefined;
+  // A page is empty if it has passed only other keys, and it may then end within its first revision.
+  for (let from = first; typeof newest === "number" && from <= newest; ) {
     const page = await client.changes({ prefix: root, from, signal }).catch(unlessCompacted);
     if (page === undefined) break;
     const [change] = page.changes;
     if (change !== undefined) return { first, firstMs: change.time?.getTime() ?? 0, backup };
-    if (page.next <= from) break;
     from = page.next;
   }
   return { first, firstMs: nowMs, backup };

@@ -140,7 +140,8 @@ export class Watches {
       if (this.#isDue(watch, nowMs)) this.#answerLive(watch, this.#told);
     }
     for (const watch of this.#behind) {
-      if (this.#isDue(watch, nowMs)) this.#answer(watch);
+      // A poll that does not wait is due from the start. An answer before its turn would say that nothing has changed.
+      if (watch.request.waitMs > 0 && this.#isDue(watch, nowMs)) this.#answer(watch);
     }
   }
 

@@ -164,6 +164,14 @@ t.test("a revision of very many changes is looked at whole", async (t) => {
   t.equal(bench.told(none.id), ">3");
 });
 
+t.test("a poll that does not wait gets the changes, also if a tick comes before its turn", async (t) => {
+  const bench = new Bench((log) => log.change("a"));
+  const { id } = bench.watch({ from: 1, waitMs: 0 });
+  bench.hub.expire(10);
+  bench.hub.run(10);
+  t.equal(bench.told(id), "a@1 >2");
+});
+
 t.test("a watch from a revision that is still to come hears nothing earlier", async (t) => {
   const bench = new Bench();
   const { id } = bench.watch({ from: 3, skip: 1 });
