@@ -90,7 +90,7 @@ await runCommand(async () => {
     })
     .option("rounds", { type: "number", default: 3, describe: "how often each window and each burst comes" })
     .example("$0 --mtu 1500", "every load, in about half an hour")
-    .example("$0 --mtu 1500 --summary --rounds 1", "a first look, in about two minutes")
+    .example("$0 --mtu 1500 --summary --rounds 1", "a first look")
     .example("$0 --systems kvd --only update-burst", "one burst, in about three minutes")
     .parseSync();
   const names: readonly string[] = options.summary
