@@ -49,7 +49,7 @@ export async function pullSnapshot(
     if (offered !== undefined) {
       const { manifest } = offered;
       const ask = (index: number) => askChunk(index, { offered, address, timing, caller });
-      // A node holds the snapshot until it is asked for the last chunk, or until nobody has asked for a while.
+      // A request for the last chunk tells the node that it may replace the snapshot.
       const release = () => ask(Math.max(0, offered.chunks - 1)).then(ignore, ignore);
       return { manifest, servedBy: reply.servedBy, chunks: () => inOrder(offered.chunks, ask), release };
     }

@@ -62,7 +62,7 @@ export interface Sending
   readonly pages?: PageQueries;
   /** Gets each page that `pages` has asked for, and each part of the changes. */
   onPart?(part: Page | Changes): void;
-  /** When to send a new request that escapes this refusal. Undefined if there is none. */
+  /** The delay before the call is sent again with a corrected request. Undefined if the refusal is final. */
   repeatInMs?(refusal: Failure, answer: Answer): number | undefined;
   settle(answer: Answer): void;
 }

@@ -263,7 +263,7 @@ function send({ child }: Life, message: ToFront): void {
   if (child.connected) child.send(message, () => {});
 }
 
-/** The keys for the door's login tokens, the one in force first. In a plain cluster, tokens rest on the stored secrets alone. */
+/** The keys for the door's login tokens; the current one is first. A plain cluster has no key, so only stored secrets protect a token. */
 function loginKeysOf(clusterKeys: readonly Uint8Array[] = [new Uint8Array(0)]): readonly Uint8Array[] {
   return clusterKeys.map((key) => createHmac("sha256", key).update("kvd login token 1").digest());
 }

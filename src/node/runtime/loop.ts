@@ -18,7 +18,7 @@ import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Router } from "./requests/router.ts";
 
-/** A wake-up for the transport alone ticks the other parts too after this long, which spares them one of their own. */
+/** When the transport's deadline wakes the node this long after the last full tick, all parts tick. That saves a wake-up. */
 const TICK_ALONG_MS = HEARTBEAT_MS - 2 * TICK_MS;
 /** Node's timers fire up to this much too early. */
 const EARLY_MS = 1;

@@ -1,5 +1,5 @@
-// A replacement adds the new node, waits until it votes, and removes the old one. Nothing records that one is under way:
-// the membership alone shows how far it has come, so it can be resumed from any machine.
+// A replacement adds the new node, waits until it votes, and removes the old one. It stores no progress of its own.
+// The membership shows which steps are done, so an operator can resume the replacement from any machine.
 
 import type { Operator } from "../../client/operator.ts";
 import type { MembersView } from "../../core/wire/member-messages.ts";

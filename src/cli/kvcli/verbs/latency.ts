@@ -60,7 +60,7 @@ async function latency(run: Run): Promise<Result | ExitCode> {
           } catch (error) {
             if (!(error instanceof KvdError && error.failure.outcome === "unknown")) throw error;
             written = key;
-            // Nobody needs this put repeated, so the error leaves out its request id.
+            // The user has no reason to repeat a test put, so the error leaves out its request id.
             throw run.session?.interrupt.aborted ? interrupted(error) : new KvdError(error.failure);
           }
         };

@@ -69,7 +69,7 @@ export function putStep({ key, value, lease, ignoreValue, ignoreLease }: PutRequ
   return { ...leased, ...kept, kind: "update", value: ignoreValue ? undefined : value };
 }
 
-/** The store's compares that must all hold. There is none if the result is true whatever the store holds. */
+/** Translates one compare of etcd into compares of kvd, which must all hold. The list is empty if it is always true. */
 export function testsOf(compare: Compare): Test[] {
   const { key, target, value = EMPTY_BYTES } = compare;
   const relation = RELATIONS[compare.result];
