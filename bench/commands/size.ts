@@ -23,6 +23,7 @@ await runCommand(async () => {
     .option("mb", { type: "number", default: 1000, describe: "the size of all values together" })
     .option("value-bytes", { type: "number", default: 4096, describe: "the size of each value" })
     .option("nodes", { type: "number", default: NEWCOMER, describe: "the servers before one joins" })
+    .option("loaded", { type: "boolean", default: false, describe: "run a light load beside every step" })
     .example("$0 --mb 50", "a quick look")
     .example("$0 --systems kvd --mb 320 --value-bytes 64", "five million small keys")
     .parseSync();
@@ -42,7 +43,8 @@ await runCommand(async () => {
     const contender = await (system === "kvd"
       ? kvdContender({ nodes, hasDoor: true })
       : etcdContender(nodes));
-    for await (const { what, value } of new LargeStore(contender, { keys, valueBytes }).measure(steps)) {
+    const store = new LargeStore(contender, { keys, valueBytes, isLoaded: options.loaded });
+    for await (const { what, value } of store.measure(steps)) {
       console.error(`${what}: ${system} ${textOf(value)}`);
       rows.set(what, { what, ...rows.get(what), [system]: value });
     }

@@ -23,27 +23,30 @@ export interface Figure {
   readonly value: number | undefined;
 }
 
-interface Size {
+interface Options {
   readonly keys: number;
   readonly valueBytes: number;
+  /** Whether the other client also runs during a start, a restore and a join. Its writes then count as theirs. */
+  readonly isLoaded: boolean;
 }
 
 /** Fills a cluster once, and then takes it through the steps whose cost grows with its size. */
 export class LargeStore {
   readonly #contender: Contender;
-  readonly #size: Size;
+  readonly #options: Options;
   #memoryMiB = 0;
 
-  constructor(contender: Contender, size: Size) {
+  constructor(contender: Contender, options: Options) {
     this.#contender = contender;
-    this.#size = size;
+    this.#options = options;
   }
 
   async *measure(chosen: readonly (typeof STEPS)[number][]): AsyncIterable<Figure> {
     const { cluster } = this.#contender;
     const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS).unref();
-    const fillBatchKeys = Math.min(TXN_KEYS_MAX, Math.ceil(TXN_BYTES / this.#size.valueBytes));
-    const value = await seconds(() => cluster.fill({ ...DEFAULT_LOAD, ...this.#size, fillBatchKeys }));
+    const { keys, valueBytes } = this.#options;
+    const fillBatchKeys = Math.min(TXN_KEYS_MAX, Math.ceil(TXN_BYTES / valueBytes));
+    const value = await seconds(() => cluster.fill({ ...DEFAULT_LOAD, keys, valueBytes, fillBatchKeys }));
     yield { what: "fill in transactions, s", value };
     await this.#rest();
     yield { what: "disk then, MiB", value: await this.#diskMiB() };
@@ -68,12 +71,13 @@ export class LargeStore {
     const { cluster, revision } = this.#contender;
     const follower = await cluster.follower();
     const goal = await revision(follower);
-    await cluster.killServer(follower);
-    const value = await seconds(() => {
-      cluster.startServer(follower);
-      return cluster.waitFor(async () => (await revision(follower)) >= goal, STEP_MS_MAX);
+    yield* this.#timed("start of a killed follower", async () => {
+      await cluster.killServer(follower);
+      return seconds(() => {
+        cluster.startServer(follower);
+        return cluster.waitFor(async () => (await revision(follower)) >= goal, STEP_MS_MAX);
+      });
     });
-    yield { what: "start of a killed follower, s", value };
   }
 
   async *#save(): AsyncIterable<Figure> {
@@ -97,22 +101,24 @@ export class LargeStore {
     await save(file);
     await this.#rest();
     const before = deviceBytesWritten(directory);
-    yield { what: "restore of such a snapshot, s", value: await seconds(() => restore(file, restored)) };
+    yield* this.#timed("restore of such a snapshot", () => seconds(() => restore(file, restored)));
     yield {
       what: "restore of such a snapshot: bytes written, to the data",
-      value: (deviceBytesWritten(directory) - before) / (this.#size.keys * this.#size.valueBytes),
+      value: (deviceBytesWritten(directory) - before) / (this.#options.keys * this.#options.valueBytes),
     };
     for (const path of [file, restored]) rmSync(path, { recursive: true });
   }
 
-  /** The bytes are those of the whole device, so no client runs meanwhile. */
+  /** The bytes are those of the whole device. */
   async *#join(what: string, way: Way): AsyncIterable<Figure> {
     const { directory } = this.#contender.cluster.system;
     const before = deviceBytesWritten(directory);
-    const tookMs = await joinTime(this.#contender, { way, limitMs: STEP_MS_MAX });
-    yield { what: `${what}, s`, value: tookMs && tookMs / 1000 };
+    yield* this.#timed(what, async () => {
+      const tookMs = await joinTime(this.#contender, { way, limitMs: STEP_MS_MAX });
+      return tookMs && tookMs / 1000;
+    });
     await this.#rest();
-    const dataBytes = this.#size.keys * this.#size.valueBytes;
+    const dataBytes = this.#options.keys * this.#options.valueBytes;
     yield {
       what: `${what}: bytes written, to the data`,
       value: (deviceBytesWritten(directory) - before) / dataBytes,
@@ -121,7 +127,7 @@ export class LargeStore {
 
   async *#shrink(): AsyncIterable<Figure> {
     const { etcdctl, returnSpace } = this.#contender;
-    const { keys, valueBytes } = this.#size;
+    const { keys, valueBytes } = this.#options;
     // The keys of `load/etcd-generator.go`.
     const keyAt = (index: number) =>
       `key:${valueBytes.toString(36).padStart(4, "0")}${`${index}`.padStart(8, "0")}`;
@@ -132,12 +138,21 @@ export class LargeStore {
     yield { what: "disk after that, MiB", value: await this.#diskMiB() };
   }
 
-  /** Meanwhile another client renews leases, and makes single calls at each server in turn. */
-  async *#besideClient(what: string, step: () => Promise<unknown>): AsyncIterable<Figure> {
+  #besideClient(what: string, step: () => Promise<unknown>): AsyncIterable<Figure> {
+    return this.#timed(what, () => seconds(step), true);
+  }
+
+  /** `step` gives its own seconds. Meanwhile another client may renew leases, and make single calls at each server in turn. */
+  async *#timed(
+    what: string,
+    step: () => Promise<Figure["value"]>,
+    hasClient = this.#options.isLoaded,
+  ): AsyncIterable<Figure> {
+    if (!hasClient) return yield { what: `${what}, s`, value: await step() };
     const { generator, system } = this.#contender.cluster;
     generator.send("bystand", { endpoints: system.endpoints.join() });
     await generator.read();
-    const value = await seconds(step);
+    const value = await step();
     generator.mark();
     const { max, errors, leadersChanged } = JSON.parse(await generator.read()) as BystanderResult;
     yield { what: `${what}, s`, value };
