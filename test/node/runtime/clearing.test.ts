@@ -8,9 +8,9 @@ const KEYS = 100;
 const PATIENT = { timeoutMs: 30_000 };
 const keyAt = (index: number): string => `a/${String(index).padStart(3, "0")}`;
 
-/** Three nodes that have begun to delete the prefix `a/`, a few keys at a time. The caller has got no answer yet. */
-async function deleting(stepKeys = 2) {
-  const world = virtualCluster(3);
+/** Nodes that have begun to delete the prefix `a/`, a few keys at a time. The caller has got no answer yet. */
+async function deleting(stepKeys = 2, nodes = 3) {
+  const world = virtualCluster(nodes);
   const { cluster, client, ended } = world;
   const entries = Array.from({ length: KEYS }, (_, index) => [keyAt(index), "old"] as const);
   const { revision } = await ended(client.putAll([...entries, ["b", "other"]], PATIENT));
@@ -50,6 +50,14 @@ t.test("no request sees a key of a delete under way, and keys that are written m
   const deleted = await ended(reply);
   t.match(deleted, { count: KEYS, before: revision, revision: revision + 1 });
   t.same(await ended(keysOf(client, { revision: put.revision })), [keyAt(90), "b"]);
+});
+
+t.test("on a lone node too, a write comes between the steps", async (t) => {
+  const { client, ended, leader, revision } = await deleting(1, 1);
+  const reached = leader().status()?.revision ?? 0;
+  t.ok(reached + 20 < revision + KEYS, "more than twenty steps are left");
+  const put = await ended(client.put("b", "new", PATIENT));
+  t.ok(put.revision < reached + 20, `the put came after ${put.revision - reached} steps`);
 });
 
 t.test("the cluster finishes a delete although its caller and its leader have died", async (t) => {

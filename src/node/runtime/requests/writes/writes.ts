@@ -55,6 +55,8 @@ export class Writes {
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
   readonly #emptyBatches = new EmptyBatchPacer();
+  /** Whether the last batch had no commands. */
+  #wasEmpty = false;
   readonly #compaction: Compaction;
   readonly #clockWatch: ClockWatch;
   readonly #etcd: EtcdUpkeep;
@@ -164,7 +166,8 @@ export class Writes {
   /** A batch that `next` gave was proposed in this slot. */
   onProposed(slot: Slot, proposed: ProposedBatch): void {
     this.#proposals.proposed(slot, proposed);
-    if (proposed.origins.length === 0) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
+    this.#wasEmpty = proposed.origins.length === 0;
+    if (this.#wasEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
   }
 
   /** Call when this node is a follower. If it led until now, refuses all waiting commands. */
@@ -241,10 +244,12 @@ export class Writes {
     return stampedMs === 0 || time.timeMs >= dueMs;
   }
 
-  /** An empty batch takes the next step of a large range delete. One is under way at a time, so writes come in between. */
+  /** An empty batch takes the next step of a large range delete. One is under way at a time, and waiting writes come in between. */
   #isClearingDue(): boolean {
     const { state } = this.#context;
     if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
+    // A lone node has applied a step by the time it may propose again.
+    if (this.#wasEmpty && this.isGathering) return false;
     // The other half of the memory stays free for those writes.
     return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
   }
