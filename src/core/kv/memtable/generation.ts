@@ -1,10 +1,9 @@
 import { assert, unreachable } from "../../base/assert.ts";
-import { copyBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { FLUSH_BYTES_MAX, FLUSH_ROWS_MAX } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
 import type { KeyInterval } from "../key-record.ts";
-import { keyText } from "../key-text.ts";
+import { keyText, textBytes } from "../key-text.ts";
 import type { MustPause, Pausable } from "../pausable.ts";
 import { resultBytes } from "../result-memory.ts";
 import type { Row, SlotEffects } from "../slot-effects.ts";
@@ -43,7 +42,8 @@ export class Generation {
   readonly #principals = new Map<string, Row>();
   readonly #audit = new Map<number, Row>();
   readonly #side = new Map<number, Row>();
-  readonly #tombstones = new Map<string, TombstoneRow>();
+  /** The revision of each key's tombstone. A large delete has many, and a row would take several times the memory. */
+  readonly #tombstones = new Map<string, number | undefined>();
   /** For each slot that has deleted many keys: how many, and the lowest and the highest of them as texts. */
   readonly #largeDeletes: DeletedSpan[] = [];
   #watermark: Slot;
@@ -62,7 +62,9 @@ export class Generation {
 
   /** A key's tombstone row; undefined when these slots did not change it. */
   tombstone(key: Uint8Array): TombstoneRow | undefined {
-    return this.#tombstones.size === 0 ? undefined : this.#tombstones.get(keyText(key));
+    const text = this.#tombstones.size === 0 ? undefined : keyText(key);
+    if (text === undefined || !this.#tombstones.has(text)) return undefined;
+    return { table: "tombstones", key, revision: this.#tombstones.get(text) };
   }
 
   /** How many keys of these slots' large deletes may lie in the interval. */
@@ -123,10 +125,9 @@ export class Generation {
 
   /** A tombstone that is compacted already becomes a removal. */
   #addTombstones(rows: Row[], compacted: number): void {
-    for (const row of this.#tombstones.values()) {
-      const { table, key, revision } = row;
+    for (const [text, revision] of this.#tombstones) {
       const isForgotten = revision !== undefined && revision <= compacted;
-      rows.push(isForgotten ? { table, key, revision: undefined } : row);
+      rows.push({ table: "tombstones", key: textBytes(text), revision: isForgotten ? undefined : revision });
     }
   }
 
@@ -151,7 +152,9 @@ export class Generation {
         this.#bytes += row.body?.length ?? 0;
         return this.#set(row.table === "audit" ? this.#audit : this.#side, row.id, row);
       case "tombstones":
-        return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
+        this.#tombstones.set(keyText(row.key), row.revision);
+        this.#bytes += ROW_BYTES + row.key.length;
+        return;
       default:
         unreachable(row);
     }
