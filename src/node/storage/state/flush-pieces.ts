@@ -1,5 +1,6 @@
+import { present } from "../../../core/base/assert.ts";
 import { compareBytes } from "../../../core/base/bytes.ts";
-import { append } from "../../../core/base/lists.ts";
+import { append, firstAtLeast } from "../../../core/base/lists.ts";
 import { type Environment, PAGE_BYTES } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 
@@ -15,19 +16,28 @@ export interface Piece {
   readonly isLast: boolean;
 }
 
+type Tables = Pick<Environment, "tableBytes" | "rows" | "range">;
+
 /** The operations on one table that are not in a piece yet. */
 class TableRemainder {
+  readonly #table: string;
   readonly #operations: RowOperation[];
-  /** The pages that an operation dirties besides those for its bytes. */
+  readonly #tables: Tables;
+  readonly #leafPages: number;
+  /** The pages that an operation dirties besides those for its bytes, if the operations are scattered. */
   readonly #share: number;
   #isSorted: boolean;
+  /** What the operations dirty if they are scattered. */
   pages = 0;
 
-  constructor(operations: RowOperation[], table: { readonly leafPages: number } | "queue") {
+  constructor(table: string, operations: RowOperation[], tables: Tables) {
+    this.#table = table;
     this.#operations = operations;
-    this.#share = table === "queue" ? 0 : Math.min(1, Math.max(1, table.leafPages) / operations.length);
-    this.#isSorted = table === "queue";
-    for (const operation of operations) this.pages += this.#pagesOf(operation);
+    this.#tables = tables;
+    this.#isSorted = QUEUES.has(table);
+    this.#leafPages = this.#isSorted ? 0 : Math.max(1, tables.tableBytes(table).leaves / PAGE_BYTES);
+    this.#share = Math.min(1, this.#leafPages / operations.length);
+    for (const operation of operations) this.pages += pagesOf(operation, this.#share);
   }
 
   get operations(): readonly RowOperation[] {
@@ -41,19 +51,44 @@ class TableRemainder {
       this.#operations.sort((left, right) => compareBytes(left.key, right.key));
       this.#isSorted = true;
     }
+    const shares = this.#shares();
     let [count, pages] = [0, 0];
     for (const operation of this.#operations) {
       if (pages >= pagesMax) break;
-      pages += this.#pagesOf(operation);
+      pages += pagesOf(operation, shares.next().value);
+      this.pages -= pagesOf(operation, this.#share);
       count++;
     }
-    this.pages -= pages;
     return { operations: this.#operations.splice(0, count), pages };
   }
 
-  #pagesOf({ key, value }: RowOperation): number {
-    return Math.max(this.#share, (key.length + (value?.length ?? 0)) / PAGE_BYTES);
+  /**
+   * The share of each operation in turn. An import or a range delete writes neighbours, so a few pages take many of its
+   * operations. Finding that out costs a search, so it ends at the first operation that has a page to itself.
+   */
+  *#shares(): Generator<number, never> {
+    for (let at = 0; this.#isSorted && this.#share > 0; ) {
+      const neighbours = this.#pageEnd(at) - at;
+      if (neighbours <= 1) break;
+      for (const end = at + neighbours; at < end; at++) yield Math.min(this.#share, 1 / neighbours);
+    }
+    for (;;) yield this.#share;
   }
+
+  /** The first operation that lies more than a page of rows beyond the one at `first`. */
+  #pageEnd(first: number): number {
+    const operations = this.#operations;
+    const start = present(operations[first], "only an operation has a share").key;
+    const pageRows = Math.ceil(this.#tables.rows(this.#table) / this.#leafPages);
+    const [beyond] = this.#tables.range(this.#table, { start }, undefined, pageRows);
+    return beyond === undefined
+      ? operations.length
+      : firstAtLeast(operations, 0, ({ key }) => compareBytes(key, beyond.key));
+  }
+}
+
+function pagesOf({ key, value }: RowOperation, share: number): number {
+  return Math.max(share, (key.length + (value?.length ?? 0)) / PAGE_BYTES);
 }
 
 /** Cuts the operations of a flush into pieces. Written in their order, they give the same state as one commit. */
@@ -64,7 +99,7 @@ export class FlushPieces {
   readonly #last: RowOperation[] = [];
   #takenPages = 0;
 
-  constructor(operations: Iterable<RowOperation>, environment: Pick<Environment, "tableBytes">) {
+  constructor(operations: Iterable<RowOperation>, tables: Tables) {
     const byTable = new Map<string, RowOperation[]>();
     for (const operation of operations) {
       const { table, value } = operation;
@@ -72,11 +107,9 @@ export class FlushPieces {
       else append(byTable, table, operation);
     }
     for (const [table, rows] of byTable) {
-      if (QUEUES.has(table)) this.#tables.unshift(new TableRemainder(rows, "queue"));
-      else
-        this.#tables.push(
-          new TableRemainder(rows, { leafPages: environment.tableBytes(table).leaves / PAGE_BYTES }),
-        );
+      const remainder = new TableRemainder(table, rows, tables);
+      if (QUEUES.has(table)) this.#tables.unshift(remainder);
+      else this.#tables.push(remainder);
     }
   }
 
@@ -94,8 +127,9 @@ export class FlushPieces {
       };
     // Adds one for the page of the mark, which the last piece writes.
     const allPages = this.#takenPages + pages + 1;
+    const before = first.pages;
     const piece = first.take(pagesMax);
-    this.#takenPages += piece.pages;
+    this.#takenPages += before - first.pages;
     return { ...piece, part: this.#takenPages / allPages, isLast: false };
   }
 }

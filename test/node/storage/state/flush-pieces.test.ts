@@ -7,9 +7,15 @@ import { MapRows } from "../map-rows.ts";
 
 const MARK: RowOperation = { table: "meta", key: Uint8Array.of(0), value: Uint8Array.of(1) };
 
-function cut(operations: readonly RowOperation[], pagesMax: number, leafPages = 1e6): Piece[] {
+/** A page of the table holds the keys whose first bytes are `span` consecutive numbers. */
+function cut(operations: readonly RowOperation[], pagesMax: number, leafPages = 1e6, span = 1): Piece[] {
   const rest = new FlushPieces([...operations, MARK], {
     tableBytes: () => ({ branches: 0, leaves: leafPages * 4096, large: 0 }),
+    rows: () => leafPages * span,
+    *range(_table, { start = [] }, _transaction, offset = 0) {
+      const first = (start[0] ?? 0) + offset;
+      if (first < 256) yield { key: Uint8Array.of(first), value: Uint8Array.of() };
+    },
   });
   const pieces = [rest.take(pagesMax)];
   while (pieces.at(-1)?.isLast !== true) pieces.push(rest.take(pagesMax));
@@ -55,6 +61,15 @@ t.test("the pieces give the rows that one commit gives, and only the last has th
 
 t.test("scattered rows count a page each, and neighbours share a piece", async (t) => {
   t.same(keysOf(cut(rows("keys", [5, 1, 4, 2, 3], 9), 2)), ["k1 k2", "k3 k4", "k5 m0"]);
+});
+
+t.test("the rows of one page count as that page, also in a large table", async (t) => {
+  const dense = Array.from({ length: 12 }, (_, index) => index);
+  t.same(keysOf(cut(rows("keys", [...dense, 50, 60, 70]), 2, 1e6, 4)), [
+    "k0 k1 k2 k3 k4 k5 k6 k7",
+    "k8 k9 k10 k11 k50",
+    "k60 k70 m0",
+  ]);
 });
 
 t.test("rows cannot dirty more pages than their table has", async (t) => {
