@@ -24,11 +24,10 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "backup/snapshot/joined-snapshot.ts": ["--size"],
   // A backup stores these texts in its records.
   "backup/run/copy-reason.ts": ["--encrypt-to", "--full-every"],
-  // Remedies are the product of the doctor and of a restore's plan. The console says that the latter are for kvcli.
+  // Remedies are the product of the doctor.
   "monitor/findings.ts": ["--timeout", "--endpoints", "--group"],
   "monitor/cluster-findings.ts": ["--at"],
   "monitor/cluster-probe.ts": ["--endpoints", "--key-file"],
-  "kube/past/doubts.ts": ["--manifests", "--at", "--force"],
   // A hint can only end a message, and these flags stand in the middle of one.
   "backup/format/encryption.ts": ["--identity"],
   "migration/move/to-etcd.ts": ["--etcd-config"],

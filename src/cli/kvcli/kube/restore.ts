@@ -48,6 +48,8 @@ import {
 } from "./registry-job.ts";
 import { withSnapshot } from "./snapshot-file.ts";
 
+const REMEDY_WORDS = { manifests: "--manifests", moment: "--at", force: "add --force" };
+
 const INCOMPLETE = "; the restore is incomplete";
 
 export function restore(run: Run): Promise<ExitCode> {
@@ -213,7 +215,7 @@ function printPlan(run: Run, plan: ObjectPlan): void {
   const { put, deleted, leave } = countsOf(plan);
   const sums = `${put} to put, ${deleted > 0 ? `${deleted} to delete, ` : ""}${leave} to leave`;
   const doubts = left.flatMap(({ name, reason }) =>
-    typeof reason === "object" ? visible(`${fullLabelOf(name)}: ${reason.text}`) : [],
+    typeof reason === "object" ? visible(`${fullLabelOf(name)}: ${reasonText(reason, REMEDY_WORDS)}`) : [],
   );
   for (const one of named) printResult(run, stepResult(one));
   printResult(run, {
@@ -262,7 +264,8 @@ async function* documentsOf(
   const leave = (name: ObjectName, why: string): void =>
     registry.onNote(visible(`${fullLabelOf(name)} is left out: ${why}`));
   for (const warning of warnings) registry.onNote(warning);
-  for (const { name, reason } of left) if (reason && reason !== "remade") leave(name, reasonText(reason));
+  for (const { name, reason } of left)
+    if (reason && reason !== "remade") leave(name, reasonText(reason, REMEDY_WORDS));
   if (puts.length === 0) registry.onNote("there is nothing to restore, and so no manifest");
   for await (const [{ name }, value] of values) {
     const { object, flaw = "in an encoding that kvd does not know" } = readStored(value, parseExactly) ?? {};
@@ -277,10 +280,10 @@ async function* documentsOf(
 function stepResult(one: Candidate): Result {
   const { name, fate, reason, fields } = one;
   const action = actionOf(one);
-  const head = `${action} ${visible(fullLabelOf(name))}  (${reason === undefined ? fate : reasonText(reason)})`;
+  const head = `${action} ${visible(fullLabelOf(name))}  (${reason === undefined ? fate : reasonText(reason, REMEDY_WORDS)})`;
   const why = reason && {
     reason: typeof reason === "string" ? reason : reason.code,
-    detail: reasonText(reason),
+    detail: reasonText(reason, REMEDY_WORDS),
   };
   return {
     kind: "kube-restore-step",

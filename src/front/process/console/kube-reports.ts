@@ -30,6 +30,12 @@ import type {
   TimelineRow,
 } from "../../console/reports.ts";
 
+/** The console cannot do these itself. */
+const REMEDY_WORDS = {
+  manifests: "kvcli kube restore --manifests",
+  moment: "kvcli kube restore --at",
+  force: "use kvcli kube restore --force",
+};
 /** A plan is made on a node's machine, so larger ones are left to kvcli. */
 const OBJECTS_MAX = 20_000;
 const PAGE_ROWS = 100;
@@ -157,7 +163,8 @@ async function reportOf(cluster: Cluster, plan: ObjectPlan, isApplied: boolean):
     ]).map((one) => ({
       action: actionOf(one),
       name: visible((one.name.namespace === plan.wish.scope.namespace ? labelOf : fullLabelOf)(one.name)),
-      detail: one.reason === undefined ? ["", ...one.fields].join("\n") : reasonText(one.reason),
+      detail:
+        one.reason === undefined ? ["", ...one.fields].join("\n") : reasonText(one.reason, REMEDY_WORDS),
     })),
     warnings: plan.warnings,
     isIncomplete,

@@ -24,7 +24,7 @@ const REASONS = {
   in_use: "it holds objects that were made since that restore",
 } as const;
 
-/** Why the API server might not read or accept an object. `text` has the details and the remedy. */
+/** Why the API server might not read or accept an object. `text` has the details. */
 export interface Doubt {
   readonly code:
     | "unknown_key"
@@ -35,6 +35,18 @@ export interface Doubt {
     | "unknown_owner"
     | "reinstalled";
   readonly text: string;
+  /** The remedy, if it takes another restore. */
+  readonly remedy?: (words: RemedyWords) => string;
+}
+
+/** The words by which a program's user asks for another kind of restore. */
+export interface RemedyWords {
+  /** Prints manifests instead of writing. */
+  readonly manifests: string;
+  /** Chooses another moment. */
+  readonly moment: string;
+  /** Overrides the doubts. Unlike the others it is an instruction, such as "add X". */
+  readonly force: string;
 }
 
 export type Reason = keyof typeof REASONS | Doubt;
@@ -191,8 +203,9 @@ export function actionOf({ fate, reason }: Candidate): "put" | "delete" | "leave
   return reason !== undefined ? "leave" : fate === "created" ? "delete" : "put";
 }
 
-export function reasonText(reason: Reason): string {
-  return typeof reason === "string" ? REASONS[reason] : reason.text;
+export function reasonText(reason: Reason, words: RemedyWords): string {
+  if (typeof reason === "string") return REASONS[reason];
+  return reason.remedy ? `${reason.text}; ${reason.remedy(words)}` : reason.text;
 }
 
 export function ownedOf(object: Fields | undefined): Owned {

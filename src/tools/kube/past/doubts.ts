@@ -22,7 +22,9 @@ import { at, type Fields, textAt, textsAt } from "../objects/tree.ts";
 import type { Candidate, Doubt } from "./candidate.ts";
 import { objectsOf, type Registry, recordOf } from "./registry.ts";
 
-const BY_MANIFEST = "apply the output of --manifests instead";
+type Remedy = NonNullable<Doubt["remedy"]>;
+
+const byManifest: Remedy = ({ manifests }) => `apply the output of ${manifests} instead`;
 
 /** Finds the doubts about the objects of one plan. */
 export class Doubts {
@@ -73,7 +75,8 @@ export class Doubts {
     if (old.apiVersion === undefined && old.encryptionKey === undefined)
       return {
         code: "unknown_encoding",
-        text: "its value is damaged, or in an encoding that kvd does not know; try another moment with --at",
+        text: "its value is damaged, or in an encoding that kvd does not know",
+        remedy: ({ moment }) => `try another moment with ${moment}`,
       };
     const definition = definitionOf(name.folder);
     const ofVersion = (): Promise<Doubt | undefined> => {
@@ -106,7 +109,8 @@ export class Doubts {
     if (record === undefined || lowest === undefined || lowest >= record.revision) return undefined;
     return {
       code: "reinstalled",
-      text: "the release was installed again since, and this record would hide that; uninstall it, and restore it with --at",
+      text: "the release was installed again since, and this record would hide that",
+      remedy: ({ moment }) => `uninstall it, and restore it with ${moment}`,
     };
   }
 
@@ -122,18 +126,21 @@ export class Doubts {
       }
       if (keys.size > 0) break;
     }
-    const doubt = (text: string): Doubt => ({ code: "unknown_key", text });
+    const doubt = (text: string, remedy: Remedy): Doubt => ({ code: "unknown_key", text, remedy });
     if (key === undefined)
       return keys.size === 0
         ? undefined
         : doubt(
-            `it is not encrypted, but all others are now; ${BY_MANIFEST}, or give the API server the provider identity and add --force`,
+            "it is not encrypted, but all others are now",
+            (words) =>
+              `${byManifest(words)}, or give the API server the provider identity and ${words.force}`,
           );
     const why = keys.has(key)
       ? "and that name may stand for another key now, because all its objects are newer"
       : "which no object of its kind uses now";
     return doubt(
-      `it is encrypted with ${key}, ${why}; make sure that the API server's encryption configuration has that key, and add --force`,
+      `it is encrypted with ${key}, ${why}`,
+      ({ force }) => `make sure that the API server's encryption configuration has that key, and ${force}`,
     );
   }
 
@@ -154,9 +161,7 @@ export class Doubts {
       (!/alpha|beta/.test(apiVersion) || (await this.#once(`${folder} ${apiVersion}`, isInUse)))
     )
       return undefined;
-    return versionDoubt(
-      `it is stored as ${apiVersion}, which the API server no longer writes; ${BY_MANIFEST}`,
-    );
+    return versionDoubt(`it is stored as ${apiVersion}, which the API server no longer writes`, byManifest);
   }
 
   async #ofCustomResource(review: Review, one: Candidate, name: string): Promise<Doubt | undefined> {
@@ -170,7 +175,8 @@ export class Doubts {
     if (definition === undefined)
       return now.exists && !isPutBack && this.#oldDefinitions.has(name)
         ? versionDoubt(
-            "its definition is encrypted, and has changed since; check its versions, and add --force",
+            "its definition is encrypted, and has changed since",
+            ({ force }) => `check its versions, and ${force}`,
           )
         : undefined;
     if (versions.size === 0) return undefined;
@@ -181,13 +187,15 @@ export class Doubts {
     const dropped = possible.find((one) => !versions.has(one));
     if (dropped !== undefined)
       return versionDoubt(
-        `it ${version ? "is" : "may be"} stored in version ${dropped}, which its definition no longer has; add that version again, or convert and apply the output of --manifests`,
+        `it ${version ? "is" : "may be"} stored in version ${dropped}, which its definition no longer has`,
+        ({ manifests }) => `add that version again, or convert and apply the output of ${manifests}`,
       );
     const isNamespaced = at(definition, "spec", "scope") === "Namespaced";
     const wantedKind = textAt(definition, "spec", "names", "kind") ?? kind;
     if ((kind ?? wantedKind) !== wantedKind || isNamespaced !== (one.name.namespace !== undefined))
       return versionDoubt(
-        "its definition has another kind or scope now; adapt and apply the output of --manifests",
+        "its definition has another kind or scope now",
+        ({ manifests }) => `adapt and apply the output of ${manifests}`,
       );
     const storage = storageVersionOf(definition);
     // A version that is not listed as stored may be dropped at any time.
@@ -196,7 +204,8 @@ export class Doubts {
     if (unlisted !== undefined || differs) {
       if (apiVersion === undefined || at(definition, "spec", "conversion", "strategy") === "Webhook")
         return versionDoubt(
-          `only the API server can convert it from version ${unlisted ?? version}; ${BY_MANIFEST}`,
+          `only the API server can convert it from version ${unlisted ?? version}`,
+          byManifest,
         );
       one.newApiVersion = apiVersion.replace(/[^/]*$/, storage ?? "$&");
     }
@@ -205,7 +214,8 @@ export class Doubts {
     return (
       guarded && {
         code: "fixed_field",
-        text: `its definition has a rule for changes of ${pathText(guarded)}; ${BY_MANIFEST}`,
+        text: `its definition has a rule for changes of ${pathText(guarded)}`,
+        remedy: byManifest,
       }
     );
   }
@@ -222,7 +232,8 @@ export class Doubts {
     const lacking = [...inUse].find((version) => !versions.has(version));
     if (lacking !== undefined)
       return versionDoubt(
-        `objects may be stored in version ${lacking}, which it lacked then; add that version to the output of --manifests, and apply that`,
+        `objects may be stored in version ${lacking}, which it lacked then`,
+        ({ manifests }) => `add that version to the output of ${manifests}, and apply that`,
       );
     const service = at(then, "spec", "conversion", "webhook", "clientConfig", "service");
     if (service === undefined || versions.size === 1) return undefined;
@@ -265,8 +276,8 @@ function isNewObject({ before, after }: Pick<Difference, "before" | "after">): b
   return before.createRevision !== after.createRevision && !equalBytes(before.value, after.value);
 }
 
-function versionDoubt(text: string): Doubt {
-  return { code: "unknown_version", text };
+function versionDoubt(text: string, remedy?: Remedy): Doubt {
+  return { code: "unknown_version", text, ...(remedy && { remedy }) };
 }
 
 /** Whether kvd can make the write look like an update by the API server. */
@@ -280,11 +291,13 @@ function ofUpdate({ name, old, current, fixedPath }: Candidate): Doubt | undefin
   if (old.isOpaque)
     return {
       code: "unknown_encoding",
-      text: `kvd does not know where its kind has the status; ${BY_MANIFEST}`,
+      text: "kvd does not know where its kind has the status",
+      remedy: byManifest,
     };
   if (isPlainData(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
   return {
     code: "encrypted",
-    text: "it is encrypted, so kvd cannot raise its generation or keep its status; delete the object and restore it then, or add --force",
+    text: "it is encrypted, so kvd cannot raise its generation or keep its status",
+    remedy: ({ force }) => `delete the object and restore it then, or ${force}`,
   };
 }
