@@ -141,7 +141,10 @@ export const STILL_DELETING = failure(
   "the cluster is still removing the keys of a large range delete; try again in a moment",
 );
 
-/** Whether a request has failed only because of that delete, which ends by itself. */
+/**
+ * Whether a request has failed only because of that delete, which ends by itself. Other refusals have the same code, and
+ * a node of 0.5.0 tells this one by nothing but its text.
+ */
 export function isStillDeleting(error: unknown): boolean {
   return error instanceof KvdError && error.failure.message.startsWith(STILL_DELETING.message);
 }

@@ -162,9 +162,9 @@ export interface TimelineRow {
   readonly remedy: "restore" | "roll_back" | "undo" | undefined;
 }
 
-type Asked = Readonly<Record<"object" | "namespace" | "identity", string | undefined>>;
+type KubeSelector = Readonly<Record<"object" | "namespace" | "identity", string | undefined>>;
 
-export interface TimelineRequest extends Asked {
+export interface TimelineRequest extends KubeSelector {
   readonly kind: "timeline";
   readonly sinceMs: number;
   readonly end: TimelineEnd | undefined;
@@ -173,7 +173,7 @@ export interface TimelineRequest extends Asked {
 
 /** It names the write at `revision` and `timeMs`, or the restore to `undo`. */
 export interface RestoreRequest
-  extends Asked,
+  extends KubeSelector,
     Readonly<Record<"revision" | "timeMs" | "undo" | "seen", number | undefined>> {
   readonly kind: "restore";
   readonly rollsBack: boolean;

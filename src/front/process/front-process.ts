@@ -46,7 +46,7 @@ const ports: Port[] = [];
 /** By subject. */
 const alarms = new Map<string, string>();
 /** Those who wait for the node's answer on each topic. They share one question. */
-const askers: { readonly [Asked in Topic]: ((answer: Answers[Asked]) => void)[] } = {
+const askers: { readonly [Wanted in Topic]: ((answer: Answers[Wanted]) => void)[] } = {
   view: [],
   status: [],
   process: [],
@@ -57,13 +57,13 @@ const node = new LocalNode(() => ask("view"), system.clock);
 const send = (message: FromFront): unknown => process.send?.(message, undefined, undefined, () => {});
 const log: Log = (...line) => void send({ kind: "log", line });
 
-function ask<Asked extends Topic>(topic: Asked): Promise<Answers[Asked]> {
+function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
   if (askers[topic].length === 0)
     send({ kind: "ask", topic, alarms, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
   return new Promise((resolve) => askers[topic].push(resolve));
 }
 
-function onAnswer<Asked extends Topic>(topic: Asked, answer: Answers[Asked]): void {
+function onAnswer<Wanted extends Topic>(topic: Wanted, answer: Answers[Wanted]): void {
   for (const resolve of askers[topic].splice(0)) resolve(answer);
 }
 

@@ -27,7 +27,7 @@ export interface Front {
   readonly crypto: Crypto;
   readonly log: Log;
   /** Waits for as long as the node is silent. */
-  readonly ask: <Asked extends Topic>(topic: Asked) => Promise<Answers[Asked]>;
+  readonly ask: <Wanted extends Topic>(topic: Wanted) => Promise<Answers[Wanted]>;
   /** Gets each error that is a bug in this port. */
   readonly onFault: (error: unknown) => void;
 }

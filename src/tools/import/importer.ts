@@ -34,7 +34,7 @@ export interface ImporterOptions {
 }
 
 /** What a key holds. */
-interface Held {
+interface KeyContent {
   readonly digest: string;
   readonly expires: boolean;
 }
@@ -52,7 +52,7 @@ export class Importer {
   /** The latest outstanding entry for each key. A later entry waits for it, so the last one wins. */
   readonly #last = new Map<string, Promise<void>>();
   /** The digests of the keys and values that a dry run would have put. */
-  readonly #pretended = new Map<string, Held>();
+  readonly #pretended = new Map<string, KeyContent>();
   #isRightChecked = false;
   #bytes = 0;
   #put = 0;
@@ -171,7 +171,7 @@ export class Importer {
     this.#options.warn(`${showKey(key)} already has this value, and ${stays}`, "otherLifetime");
   }
 
-  async #heldAt(key: Uint8Array): Promise<Held | undefined> {
+  async #heldAt(key: Uint8Array): Promise<KeyContent | undefined> {
     const { record, timeLeftMs } = await this.#client.get(key);
     return record && { digest: digestOf(record.value), expires: timeLeftMs !== undefined };
   }

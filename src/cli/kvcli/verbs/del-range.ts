@@ -38,7 +38,7 @@ export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
 };
 
 /** A summary of the keys in a range. */
-interface Held {
+interface RangeSummary {
   readonly count: number;
   readonly first: Uint8Array | undefined;
   readonly last: Uint8Array | undefined;
@@ -111,7 +111,7 @@ export function intervalOf(args: Arguments): IntervalOptions {
   return { start: keyBoundOf(args, start), end: keyBoundOf(args, end) };
 }
 
-async function held(client: Client, options: DeleteRangeOptions): Promise<Held> {
+async function held(client: Client, options: DeleteRangeOptions): Promise<RangeSummary> {
   const {
     expectedCount: _,
     limit = Number.POSITIVE_INFINITY,
@@ -149,7 +149,7 @@ async function deleteConfirmed(
     });
 }
 
-function dryRun(found: Held): Result {
+function dryRun(found: RangeSummary): Result {
   return {
     kind: "del-range",
     json: {
@@ -163,7 +163,7 @@ function dryRun(found: Held): Result {
   };
 }
 
-function describe({ count, first, last }: Held): string {
+function describe({ count, first, last }: RangeSummary): string {
   if (first === undefined || last === undefined) return countOf(count);
   return `${countOf(count)} (${count === 1 ? showKey(first) : `${showKey(first)} .. ${showKey(last)}`})`;
 }

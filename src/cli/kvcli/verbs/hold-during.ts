@@ -10,7 +10,7 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { withClient } from "../../shared/session/session.ts";
 
 /** A held lock, or the leadership of an election. */
-export interface Held {
+export interface HeldLock {
   /** Its name in messages. */
   readonly title: string;
   readonly lock: Pick<Lock, "key" | "token" | "leaseId" | "lost" | "heldForMs">;
@@ -24,7 +24,7 @@ export interface Held {
 export async function holdDuring(
   run: Run,
   words: readonly string[],
-  acquire: (client: Client, signal: AbortSignal) => Promise<Held>,
+  acquire: (client: Client, signal: AbortSignal) => Promise<HeldLock>,
 ): Promise<ExitCode> {
   const interruption = new EndSignals();
   try {
@@ -41,7 +41,7 @@ export async function holdDuring(
 
 async function hold(
   run: Run,
-  held: Held,
+  held: HeldLock,
   words: readonly string[],
   interruption: EndSignals,
 ): Promise<ExitCode> {
@@ -75,7 +75,7 @@ async function hold(
   throw new ProgramError(`${held.title} was lost${why}`, { reason: "lost", code: "lost" });
 }
 
-function tellLeftovers(run: Run, { title }: Held, leftovers: readonly string[]): void {
+function tellLeftovers(run: Run, { title }: HeldLock, leftovers: readonly string[]): void {
   if (leftovers.length === 0) return;
   run.terminal.err(
     `kvcli: ended ${leftovers.join(", ")}, which the command had left running: ${title} covers all that it starts. ` +
@@ -84,7 +84,7 @@ function tellLeftovers(run: Run, { title }: Held, leftovers: readonly string[]):
 }
 
 /** A failed release is only a delay, because the lease expires anyway. */
-async function release(run: Run, held: Held): Promise<void> {
+async function release(run: Run, held: HeldLock): Promise<void> {
   try {
     await held.release();
   } catch (error) {

@@ -92,7 +92,7 @@ export const certCommand: Command = {
 };
 
 /** A node's own certificate and then its authority's, or why the node does not tell them. */
-type Held = readonly X509Certificate[] | string;
+type CertificateChain = readonly X509Certificate[] | string;
 
 function list(run: Run): Promise<Result> {
   return forMembers(run, "certificates", async (client, { address }) =>
@@ -118,7 +118,7 @@ async function renew(run: Run): Promise<Result> {
 function forMembers(
   run: Run,
   kind: string,
-  act: (client: Client, member: Member) => Promise<Held>,
+  act: (client: Client, member: Member) => Promise<CertificateChain>,
 ): Promise<Result> {
   return withClient(run, async (client) => {
     const { membership } = await client.operator.members();
@@ -157,7 +157,7 @@ function rowOf(name: string, [own, authority]: readonly X509Certificate[]): read
   return [name, expiryDayOf(own), authority === undefined ? "-" : expiryDayOf(authority), hosts];
 }
 
-function jsonOf(node: string, held: Held): Json {
+function jsonOf(node: string, held: CertificateChain): Json {
   if (typeof held === "string") return { node, error: held };
   const [own, authority] = held;
   return {

@@ -44,7 +44,7 @@ export const checkCommand: Command = {
 };
 
 /** A member and its answer, if it gave one. */
-interface Asked {
+interface MemberHash {
   readonly member: PolledMember;
   readonly answer: HashAnswer | undefined;
 }
@@ -52,7 +52,7 @@ interface Asked {
 /** The answers of one group's members, compared. */
 interface Checked extends Comparison {
   readonly id: GroupId;
-  readonly asked: readonly Asked[];
+  readonly asked: readonly MemberHash[];
 }
 
 function check(run: Run): Promise<Result> {
@@ -115,9 +115,9 @@ async function settle(
   run: Run,
   { id, operator, members }: AskedGroup,
   endMs: number,
-): Promise<readonly Asked[]> {
+): Promise<readonly MemberHash[]> {
   const progress = new ProgressLine(run.terminal, () => performance.now());
-  const ask = (at: Slot): Promise<readonly Asked[]> =>
+  const ask = (at: Slot): Promise<readonly MemberHash[]> =>
     Promise.all(members.map((member) => askOne(run, operator, { member, at })));
   let at = newest(await ask(slot(0)));
   for (;;) {
@@ -137,7 +137,7 @@ async function settle(
   }
 }
 
-function newest(asked: readonly Asked[]): Slot {
+function newest(asked: readonly MemberHash[]): Slot {
   return slot(Math.max(1, ...asked.map(({ answer }) => answer?.watermark ?? 0)));
 }
 
@@ -145,7 +145,7 @@ async function askOne(
   run: Run,
   operator: Operator,
   { member, at }: { readonly member: PolledMember; readonly at: Slot },
-): Promise<Asked> {
+): Promise<MemberHash> {
   if (member.status === undefined) return { member, answer: undefined };
   const limits = { timeoutMs: timeoutOf(run) };
   return {
