@@ -1,17 +1,16 @@
 import { assert } from "../core/base/assert.ts";
-import { keyAfter } from "../core/base/bytes.ts";
-import type { Slot } from "../core/base/ids.ts";
-import type { Address, Clock } from "../core/base/seams.ts";
+import type { Address } from "../core/base/seams.ts";
+import { Writer } from "../core/calls/writer.ts";
 import type { AccessChange } from "../core/kv/access/access-change.ts";
 import type { Rights } from "../core/kv/access/rights.ts";
-import type { Operation, Result } from "../core/kv/command.ts";
-import type { RangeItem, Reply } from "../core/wire/reply-messages.ts";
-import type { Request } from "../core/wire/request-messages.ts";
+import { CLIENT_BYTES } from "../core/kv/command.ts";
+import { wideIdOf } from "../core/kv/lease-id.ts";
+import type { RangeItem } from "../core/wire/reply-messages.ts";
 import { LINEARIZABLE } from "../core/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
-import { bytesOf, intervalOf } from "./arguments/key-bytes.ts";
+import { bytesOf } from "./arguments/key-bytes.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
@@ -26,15 +25,12 @@ import { atOf } from "./arguments/past.ts";
 import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
 import { txnOperation } from "./arguments/txn.ts";
-import type { CallOptions } from "./calls/call.ts";
-import { Caller, type Proxied } from "./calls/caller.ts";
+import { Caller, type ClientSession, type Proxied } from "./calls/caller.ts";
 import type { Calls } from "./calls/calls.ts";
 import type { Contact } from "./calls/directory.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
-import { expectBody } from "./calls/exchange.ts";
 import type { ClientSystem } from "./calls/links.ts";
-import { atKey, nodeAt, type Target } from "./calls/target.ts";
-import { Writer } from "./calls/writer.ts";
+import { atKey, nodeAt, REPLICA } from "./calls/target.ts";
 import { lockName } from "./locks/contenders.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
@@ -84,11 +80,10 @@ import { revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteRange } from "./ranges/delete-range.ts";
 import { type ListPage, type ListQuery, listPage } from "./ranges/list-page.ts";
-import { Ranges } from "./ranges/ranges.ts";
+import { rangePage, rangePages } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
 import { measureUsage } from "./ranges/usage.ts";
 import type {
-  Answered,
   ChangesPage,
   Claim,
   CompactReply,
@@ -119,24 +114,17 @@ import type {
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
 import { changesPage } from "./watches/changes.ts";
-import { walkHistory } from "./watches/history.ts";
+import { historyOf } from "./watches/history.ts";
 import { revisionAt } from "./watches/revision-at.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
 
 /** The rights of a restricted view, and the parts that it shares with its parent client. */
-interface Restriction {
-  readonly rights: Rights | undefined;
-  readonly proxy?: Proxied;
-  readonly calls: Calls;
-  readonly writer: Writer;
-}
+type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer">;
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
 /** A client reaches the cluster over a network, unless it is given another way for its calls. */
 type System = ClientSystem | (Seams & { readonly calls: Calls });
-
-const REPLICA: Target = { kind: "replica" };
 
 /**
  * A client of one cluster. It discovers the members, follows the leader, and retries unanswered requests
@@ -147,7 +135,6 @@ export class Client {
   readonly #calls: Calls;
   readonly #writer: Writer;
   readonly #caller: Caller;
-  readonly #clock: Clock;
   readonly #options: ClientOptions;
   readonly #system: System;
   /** Undefined unless this is a view of another client. */
@@ -156,7 +143,6 @@ export class Client {
   readonly #locks: Locks;
   readonly #leases: Leases;
   readonly #watches: Watches;
-  readonly #ranges: Ranges;
   readonly #past: RestoreSource;
   /** Administrative requests. */
   readonly operator: Operator;
@@ -168,56 +154,22 @@ export class Client {
     assert(options.endpoints.length > 0, "a client needs at least one endpoint");
     this.#options = options;
     this.#system = system;
-    this.#clock = system.clock;
     this.#view = limits;
     this.#calls =
       limits?.calls ??
       ("calls" in system ? system.calls : new Dispatcher(options.endpoints, system, options));
-    this.#writer = limits?.writer ?? new Writer(system.random.bytes(16), this.#calls.time, system.clock);
-    const { clock } = system;
-    const [calls, writer] = [this.#calls, this.#writer];
-    this.#caller = new Caller({
-      calls,
-      writer,
-      clock,
-      options,
-      rights: limits?.rights,
-      proxy: limits?.proxy,
-    });
-    this.operator = new Operator(this.#caller, system.timers);
-    this.shards = new Shards(this.#caller, calls.directory, system);
-    this.#ranges = new Ranges({ ...system, caller: this.#caller, calls });
-    this.#watches = new Watches({
-      ask: async ({ request, routing, ...poll }) =>
-        expectBody(await this.#ask({ ...REPLICA, ...routing }, request, poll), "events"),
-      map: () => calls.directory.shards.map,
-      timers: system.timers,
-      token: () => this.#calls.token,
-      timeoutMs: this.#caller.timeoutMs,
-    });
-    const { timers } = system;
-    const token = (): Slot => calls.token;
-    this.#leases = new Leases({
-      caller: this.#caller,
-      restoreListeners: calls.restoreListeners,
-      token,
-      rights: limits?.rights,
-      clock,
-      timers,
-    });
-    this.#past = {
-      caller: this.#caller,
-      calls,
-      shards: this.shards,
-      leases: this.#leases,
-      clock,
-      scan: (range) => this.scan(range),
-    };
-    this.#lockRequests = lockRequests(this, {
-      clock,
-      timers,
-      hold: (lease, sentMs) => this.#leases.hold(lease, sentMs),
-    });
+    const { clock, timers, random } = system;
+    const { rights, proxy } = limits ?? {};
+    const calls = this.#calls;
+    this.#writer = limits?.writer ?? new Writer(random.bytes(CLIENT_BYTES), calls.time, clock);
+    const caller = new Caller({ calls, writer: this.#writer, clock, timers, options, rights, proxy });
+    this.#caller = caller;
+    this.operator = new Operator(caller);
+    this.shards = new Shards(caller, calls.directory);
+    this.#watches = new Watches(caller);
+    this.#leases = new Leases(caller, calls.restoreListeners, rights);
+    this.#past = { caller, shards: this.shards, leases: this.#leases, scan: (range) => this.scan(range) };
+    this.#lockRequests = lockRequests(this, caller, this.#leases);
     this.#locks = new Locks(this.#lockRequests);
   }
 
@@ -236,12 +188,8 @@ export class Client {
    * writes `source` into the audit trail. A view of a restricted view keeps that one's rights.
    */
   onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {
-    const shared = { calls: this.#calls, writer: this.#writer };
-    return new Client(this.#options, this.#system, {
-      ...shared,
-      rights: this.#view?.rights ?? rights,
-      proxy: { source },
-    });
+    const limits = { rights: this.#view?.rights ?? rights, calls: this.#calls, writer: this.#writer };
+    return new Client(this.#options, this.#system, { ...limits, proxy: { source } });
   }
 
   /** The members as last reported by a node; empty before the first reply. */
@@ -279,12 +227,12 @@ export class Client {
 
   /** Stores a value, optionally with a condition and a lifetime. */
   put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
-    return this.#change(() => fenced(putOperation(key, value, options), options), options);
+    return this.#caller.change(() => fenced(putOperation(key, value, options), options), options);
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
-    return this.#change(() => fenced(deleteOperation(key, options), options), options);
+    return this.#caller.change(() => fenced(deleteOperation(key, options), options), options);
   }
 
   /**
@@ -293,14 +241,10 @@ export class Client {
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
     return deleteRange(options, {
-      nowMs: () => this.#clock.nowMs(),
+      nowMs: () => this.#caller.clock.nowMs(),
       caller: this.#caller,
       get: (key, how) => this.get(key, { ...how, consistency: "linearizable" }),
-      spread: (how) =>
-        new SpreadDelete(
-          { ...this.#system, caller: this.#caller, shards: this.shards, ranges: this.#ranges },
-          how,
-        ),
+      spread: (how) => new SpreadDelete(this.#caller, this.shards, how),
     });
   }
 
@@ -309,29 +253,32 @@ export class Client {
     entries: Iterable<readonly [key: Bytes, value: Bytes, lifetime?: LifetimeOptions]>,
     options: FencedOptions = {},
   ): Promise<PutAllReply> {
-    return this.#change(() => fenced(putAllOperation(entries), options), options);
+    return this.#caller.change(() => fenced(putAllOperation(entries), options), options);
   }
 
   /** Computes a key's new value from its current one, on the server. */
   async modify(key: Bytes, change: Modification, options: ModifyOptions = {}): Promise<ModifyReply> {
     if (options?.ttlMs === undefined)
-      return this.#change(() => fenced(modifyOperation(key, change, options), options), options);
+      return this.#caller.change(() => fenced(modifyOperation(key, change, options), options), options);
     const timed = timedModify(key, change, options);
     return modifyReply(await this.txn(timed.request, timed.options), options);
   }
 
   /** Atomically runs `do` if all compares hold, and `else` otherwise. */
   async txn(request: TxnRequest, options: FencedOptions = {}): Promise<TxnReply> {
-    return this.#change(() => fenced(txnOperation(request), options), options);
+    return this.#caller.change(() => fenced(txnOperation(request), options), options);
   }
 
   /** Sets a key's time to live without rewriting it. Refused for a key that belongs to a lease. */
   async touch(key: Bytes, ttlMs: number, options: FencedOptions = {}): Promise<ReplyOf<"touch">> {
-    return this.#change(() => fenced({ kind: "touch", key: bytesOf(key), ttlMs }, options), options);
+    return this.#caller.change(() => fenced({ kind: "touch", key: bytesOf(key), ttlMs }, options), options);
   }
 
   async grantLease(options: GrantOptions): Promise<GrantReply> {
-    return this.#leases.grant(options);
+    return this.#caller.change(() => {
+      const { ttlMs, leaseId = 0 } = options;
+      return { kind: "lease-grant", leaseId, ttlMs, ...wideIdOf(options) };
+    }, options);
   }
 
   /** Renews a lease once. Rejects with `lease_not_found` if it has expired. */
@@ -346,17 +293,23 @@ export class Client {
 
   /** Ends a lease and deletes its keys. */
   async revokeLease(leaseId: number, options: ChangeOptions = {}): Promise<RevokeReply> {
-    return this.#leases.revoke(leaseId, options);
+    return this.#caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
   }
 
   /** Permanently discards the history up to and including `revision`. */
   async compact(revision: number, options: ChangeOptions = {}): Promise<CompactReply> {
-    return this.#change(() => ({ kind: "compact", revision: wholeNumber(revision, "revision") }), options);
+    return this.#caller.change(
+      () => ({ kind: "compact", revision: wholeNumber(revision, "revision") }),
+      options,
+    );
   }
 
   /** Raises the store's revision to `to`, if it is lower, and changes no key. Above 1 it needs an admin. */
   async advanceRevision(to: number, options: ChangeOptions = {}): Promise<ReplyOf<"advance-revision">> {
-    return this.#change(() => ({ kind: "advance-revision", to: wholeNumber(to, "revision") }), options);
+    return this.#caller.change(
+      () => ({ kind: "advance-revision", to: wholeNumber(to, "revision") }),
+      options,
+    );
   }
 
   /**
@@ -364,7 +317,7 @@ export class Client {
    * store's changes nothing. Needs the right to write every key.
    */
   async raiseFloor(revision: number, options: ChangeOptions = {}): Promise<ReplyOf<"raise-floor">> {
-    return this.#change(
+    return this.#caller.change(
       () => ({ kind: "raise-floor", revision: wholeNumber(revision, "revision") }),
       options,
     );
@@ -373,11 +326,8 @@ export class Client {
   /** Reads the floor that `raiseFloor` sets. */
   async floor(options: ReadOptions = {}): Promise<FloorReply> {
     const consistency = consistencyOf(options, READ_NAMES.floor);
-    const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "floor", id, timeoutMs, consistency: consistency(this.#calls.token) };
-    };
-    const reply = await this.#ask(readTarget(options), request, options);
-    const { floor, compacted } = expectBody(reply, "floor");
+    const reply = await this.#caller.ask(readTarget(options), { kind: "floor", consistency }, options);
+    const { floor, compacted } = reply.body;
     return { floor, compacted, ...answeredAs(reply, options) };
   }
 
@@ -393,7 +343,7 @@ export class Client {
 
   /** Creates a principal, which authenticates with the secret that `verifier` was derived from. */
   async createPrincipal(id: string, options: CreatePrincipalOptions): Promise<PrincipalReply> {
-    return this.#change(() => {
+    return this.#caller.change(() => {
       const { role, prefix = "", verifier } = options;
       return { kind: "principal-create", id, role, prefix: bytesOf(prefix), verifier: verifierOf(verifier) };
     }, options);
@@ -401,32 +351,28 @@ export class Client {
 
   /** Gives a principal another secret. */
   async rotatePrincipal(id: string, options: RotatePrincipalOptions): Promise<PrincipalReply> {
-    return this.#change(() => {
+    return this.#caller.change(() => {
       const { verifier, graceMs = 0 } = options;
       return { kind: "principal-rotate", id, verifier: verifierOf(verifier), graceMs };
     }, options);
   }
 
   async revokePrincipal(id: string, options: ChangeOptions = {}): Promise<PrincipalReply> {
-    return this.#change(() => ({ kind: "principal-revoke", id }), options);
+    return this.#caller.change(() => ({ kind: "principal-revoke", id }), options);
   }
 
   /** Changes a principal's rights or password, or a named role. Open connections go by the new rights too. */
   async changeAccess(change: AccessChange, options: ChangeOptions = {}): Promise<PrincipalReply> {
-    return this.#change(() => ({ kind: "change-access", change }), options);
+    return this.#caller.change(() => ({ kind: "change-access", change }), options);
   }
 
   /** Lists all principals. `endpoint` selects the node to ask. */
   async principals(options: PrincipalsOptions = {}): Promise<PrincipalsReply> {
     const consistency = consistencyOf(options, READ_NAMES.principals);
-    const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "principals", id, timeoutMs, consistency: consistency(this.#calls.token) };
-    };
     const { endpoint } = options;
     const target = endpoint === undefined ? readTarget(options) : nodeAt(endpoint);
-    const reply = await this.#ask(target, request, options);
-    const { principals } = expectBody(reply, "principals");
-    return { principals, ...answeredAs(reply, options) };
+    const reply = await this.#caller.ask(target, { kind: "principals", consistency }, options);
+    return { principals: reply.body.principals, ...answeredAs(reply, options) };
   }
 
   /** Reads a key, optionally as of `revision` or `at`. `record` is undefined if the key does not exist. */
@@ -435,29 +381,18 @@ export class Client {
     const keyBytes = bytesOf(key);
     const past = { ...revisionOf(options), ...atOf(options, "revision") };
     const isCurrent = past.revision === undefined && past.atMs === undefined;
-    const request = (id: number, timeoutMs: number): Request => {
-      const current = {
-        kind: "get",
-        id,
-        timeoutMs,
-        key: keyBytes,
-        consistency: consistency(this.#calls.token),
-      } as const;
-      return isCurrent ? current : { ...current, ...past };
-    };
     const target = atKey(readTarget(options), keyBytes);
-    const isCurrentLinearizable = isCurrent && consistency(this.#calls.token) === LINEARIZABLE;
-    const reply = await (isCurrentLinearizable
+    const reply = await (isCurrent && consistency === LINEARIZABLE
       ? this.#caller.get(target, keyBytes, options)
-      : this.#ask(target, request, options));
-    const { record, timeLeftMs } = expectBody(reply, "record");
+      : this.#caller.ask(target, { kind: "get", key: keyBytes, consistency, ...past }, options));
+    const { record, timeLeftMs } = reply.body;
     const { revision, servedBy, level, stalenessMs } = answeredAs(reply, options);
     return { record, timeLeftMs, revision, servedBy, level, stalenessMs };
   }
 
   /** Reads one page of a range. Pages are consistent with each other only if `revision` or `at` is given. */
   range(options: RangeOptions = {}): Promise<RangePage> {
-    return this.#ranges.page(options);
+    return rangePage(this.#caller, options);
   }
 
   /** For the front: call when a request of `sender` has waited `waitedMs` before it reached this client. */
@@ -467,12 +402,12 @@ export class Client {
 
   /** A page of unsharded keys, together with a count and the revisions that may be read. */
   listPage(query: ListQuery, options: ReadOptions = {}): Promise<ListPage> {
-    return listPage({ ...this.#system, caller: this.#caller, calls: this.#calls }, query, options);
+    return listPage(this.#caller, query, options);
   }
 
   /** Counts the keys of a range at one revision, without fetching them. */
   count(options: CountOptions = {}): Promise<CountReply> {
-    return countKeys({ ...this.#system, caller: this.#caller, calls: this.#calls }, options);
+    return countKeys(this.#caller, options);
   }
 
   /**
@@ -480,7 +415,7 @@ export class Client {
    * It reads in steps, so it may see only some of the changes that are made meanwhile. `timeoutMs` applies to each step.
    */
   usage(options: UsageOptions = {}): Promise<UsageReply> {
-    return measureUsage({ ...this.#system, caller: this.#caller, calls: this.#calls }, options);
+    return measureUsage(this.#caller, options);
   }
 
   /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */
@@ -489,18 +424,8 @@ export class Client {
   }
 
   /** Like `scan`, but yields whole pages. */
-  async *pages(options: RangeOptions = {}): AsyncGenerator<RangePage, void, undefined> {
-    refuseUnfit("option", options, READ_NAMES.range);
-    const { start: first, end } = intervalOf(options);
-    const { prefix: _, ...rest } = options;
-    let start = first;
-    for (;;) {
-      const page = await this.range({ ...rest, start, ...(end === undefined ? {} : { end }) });
-      yield page;
-      const last = page.items.at(-1);
-      if (!page.more || last === undefined) return;
-      start = keyAfter(last.key);
-    }
+  pages(options: RangeOptions = {}): AsyncGenerator<RangePage, void, undefined> {
+    return rangePages(this.#caller, options);
   }
 
   /**
@@ -525,23 +450,12 @@ export class Client {
    * reach back so far, and with `cross_shard` for a range over several tags of a sharded prefix.
    */
   revisionAt(time: Date, options: RevisionAtOptions = {}): Promise<RevisionAtReply> {
-    return revisionAt(this.#caller, this.#calls.directory, time, options);
+    return revisionAt(this.#caller, time, options);
   }
 
   /** A key's changes in the retained window, newest first. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, undefined> {
-    const consistency = consistencyOf(options, READ_NAMES.history);
-    const question = {
-      key: bytesOf(key),
-      consistency: () => consistency(this.#calls.token),
-      revisionAt: (time: Date, how: RequestOptions) => this.revisionAt(time, { ...how, key }),
-    };
-    return walkHistory(question, options, async (request) => {
-      return expectBody(
-        await this.#ask(atKey(readTarget(options), question.key), request, options),
-        "history",
-      );
-    });
+    return historyOf(this.#caller, key, options);
   }
 
   /** The revisions of the groups that have these keys, now or at a time. Unlike `revisionAt`, it takes any range. */
@@ -565,11 +479,15 @@ export class Client {
   /** Checks that the given node, or any node, is alive. Needs no quorum. */
   async ping(endpoint?: Address, options: RequestOptions = {}): Promise<PingReply> {
     refuseUnfit("option", options, REQUEST_NAMES);
-    const startMs = this.#clock.nowMs();
+    const startMs = this.#caller.clock.nowMs();
     const target = endpoint === undefined ? REPLICA : nodeAt(endpoint);
-    const reply = await this.#ask(target, (id) => ({ kind: "ping", id }), options);
-    const { prefix } = expectBody(reply, "pong");
-    return { servedBy: reply.servedBy, elapsedMs: this.#clock.nowMs() - startMs, ...(prefix && { prefix }) };
+    const reply = await this.#caller.ask(target, { kind: "ping" }, options);
+    const { prefix } = reply.body;
+    return {
+      servedBy: reply.servedBy,
+      elapsedMs: this.#caller.clock.nowMs() - startMs,
+      ...(prefix && { prefix }),
+    };
   }
 
   async status(endpoint: Address, options: RequestOptions = {}): Promise<NodeStatus> {
@@ -618,16 +536,5 @@ export class Client {
     this.#leases.stopAll();
     this.#watches.failAll();
     if (this.#view === undefined) this.#calls.close();
-  }
-
-  #ask(target: Target, request: CallOptions["request"], options: RequestOptions): Promise<Reply> {
-    return this.#caller.ask(target, request, options);
-  }
-
-  #change<Kind extends Operation["kind"]>(
-    make: () => Extract<Operation, { kind: Kind }>,
-    options: ChangeOptions,
-  ): Promise<Extract<Result, { kind: Kind }> & Answered> {
-    return this.#caller.change(make, options);
   }
 }

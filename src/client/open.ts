@@ -12,8 +12,8 @@ import type { ClientOptions, OpenOptions } from "./options.ts";
 export type { Conflict, ErrorCode, Failure, Outcome } from "../core/base/errors.ts";
 // biome-ignore lint/performance/noBarrelFile: the package has one entry, and callers need the error's class.
 export { KvdError } from "../core/base/errors.ts";
+export { parseRequestId } from "../core/calls/request-id.ts";
 export type { Modification } from "./arguments/operations.ts";
-export { parseRequestId } from "./arguments/request-id.ts";
 export type { TxnCompare, TxnDo, TxnRequest } from "./arguments/txn.ts";
 export type { Client } from "./client.ts";
 export type { HeldLease } from "./locks/held-lease.ts";

@@ -1,17 +1,19 @@
 import { CLUSTER_LATEST } from "../core/base/cluster-version.ts";
 import type { Slot } from "../core/base/ids.ts";
-import type { Address, Timers } from "../core/base/seams.ts";
+import type { Address } from "../core/base/seams.ts";
+import { pause } from "../core/calls/pause.ts";
+import type { AnswerTo, Question } from "../core/calls/question.ts";
+import { type PulledSnapshot, pullSnapshot, type SnapshotAge } from "../core/calls/snapshot-pull.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
 import { shrinkOf } from "../core/wire/disk-figures.ts";
 import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
-import type { ChangeKeysRequest, KeyChange, Request } from "../core/wire/request-messages.ts";
+import type { ChangeKeysRequest, KeyChange } from "../core/wire/request-messages.ts";
 import type { NodeStatus } from "../core/wire/status-messages.ts";
 import { type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
-import { expectBody } from "./calls/exchange.ts";
-import { nodeAt } from "./calls/target.ts";
+import { LEADER, nodeAt, type Target } from "./calls/target.ts";
 import type { ChangeOptions, RequestOptions } from "./options.ts";
 import {
   type AuditOptions,
@@ -22,7 +24,6 @@ import {
   type LoadOptions,
   sideLogPage,
 } from "./reports.ts";
-import { type PulledSnapshot, pullSnapshot, type SnapshotOptions } from "./snapshot-pull.ts";
 
 const ANY_KEY = Uint8Array.of(0);
 const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAgeMs: "wait" };
@@ -31,6 +32,8 @@ const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAge
 const CHANGE_WAIT_MS = 3_000;
 
 const SHRINK_POLL_MS = 100;
+
+export interface SnapshotOptions extends RequestOptions, SnapshotAge {}
 
 export interface ShrinkOptions extends RequestOptions {
   /** The number of chosen slots that the log keeps; 0 by default. */
@@ -42,18 +45,14 @@ export interface ShrinkOptions extends RequestOptions {
 /** Administrative requests: leadership, members, logs, snapshots and keys. */
 export class Operator {
   readonly #caller: Caller;
-  readonly #timers: Timers;
 
-  constructor(caller: Caller, timers: Timers) {
+  constructor(caller: Caller) {
     this.#caller = caller;
-    this.#timers = timers;
   }
 
   /** Transfers the leadership to `to`, or to the best member if `to` is empty. Returns the new leader's name. */
   async handOver(to: string, options: RequestOptions = {}): Promise<string> {
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "hand-over", id, timeoutMs, to });
-    return expectBody(await this.#caller.ask({ kind: "leader" }, request, options), "handed-over").to;
+    return (await this.#ask(LEADER, { kind: "hand-over", to }, options)).to;
   }
 
   /**
@@ -61,44 +60,30 @@ export class Operator {
    * another node. Times out without a quorum.
    */
   async stand(address: Address, options: RequestOptions = {}): Promise<string> {
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "stand", id, timeoutMs });
-    return expectBody(await this.#caller.ask(nodeAt(address), request, options), "handed-over").to;
+    return (await this.#ask(nodeAt(address), { kind: "stand" }, options)).to;
   }
 
   /** A node's status, with the role, slots and state that it has in this operator's group. */
   async status(address: Address, options: RequestOptions = {}): Promise<NodeStatus> {
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number): Request => ({ kind: "status", id });
-    return expectBody(await this.#caller.ask(nodeAt(address), request, options), "status").status;
+    return (await this.#ask(nodeAt(address), { kind: "status" }, options)).status;
   }
 
   /** Returns a slot above every change that the group has acknowledged so far. The node must be a member of it. */
   async watermarkAt(address: Address, options: RequestOptions = {}): Promise<Slot> {
-    refuseUnfit("option", options, REQUEST_NAMES);
     // Every group answers this read, whichever keys it has.
-    const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "principals", id, timeoutMs, consistency: { level: "linearizable" } };
-    };
-    await this.#caller.ask(nodeAt(address), request, options);
+    await this.#ask(nodeAt(address), { kind: "principals" }, options);
     return (await this.status(address, options)).applied;
   }
 
   /** Makes a node probe every member, so that its status soon has current path figures. */
   async measurePaths(address: Address, options: RequestOptions = {}): Promise<void> {
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number): Request => ({ kind: "measure", id });
-    expectBody(await this.#caller.ask(nodeAt(address), request, options), "pong");
+    await this.#ask(nodeAt(address), { kind: "measure" }, options);
   }
 
   /** Returns a slot above every change that home has acknowledged so far. Needs a quorum. */
   async watermark(options: RequestOptions = {}): Promise<Slot> {
     refuseUnfit("option", options, REQUEST_NAMES);
-    const consistency = { level: "linearizable" } as const;
-    const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "get", id, timeoutMs, key: ANY_KEY, consistency };
-    };
-    return (await this.#caller.ask({ kind: "leader" }, request, options)).applied;
+    return (await this.#caller.ask(LEADER, { kind: "get", key: ANY_KEY }, options)).applied;
   }
 
   /**
@@ -106,14 +91,8 @@ export class Operator {
    * once the node's state has them on disk. A member that still needs them gets a snapshot.
    */
   async shortenLog(address: Address, keep: number, options: RequestOptions = {}): Promise<Slot> {
-    const request = (id: number, timeoutMs: number): Request => ({
-      kind: "shorten-log",
-      id,
-      timeoutMs,
-      keep,
-    });
-    return expectBody(await this.#caller.ask({ kind: "node", address }, request, options), "shortening")
-      .below;
+    const question = { kind: "shorten-log", keep } as const;
+    return (await this.#caller.ask({ kind: "node", address }, question, options)).body.below;
   }
 
   /**
@@ -124,11 +103,8 @@ export class Operator {
     address: Address,
     { keep = 0, onStatus, ...options }: ShrinkOptions = {},
   ): Promise<{ readonly below: Slot; readonly status: NodeStatus }> {
-    const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "shorten-log", id, timeoutMs, keep, shrink: true };
-    };
     const ask = async (): Promise<Slot> =>
-      expectBody(await this.#caller.ask(nodeAt(address), request, options), "shortening").below;
+      (await this.#ask(nodeAt(address), { kind: "shorten-log", keep, shrink: true }, options)).below;
     let { startCount } = await this.status(address, options);
     let below = await ask();
     for (;;) {
@@ -137,7 +113,7 @@ export class Operator {
       if (status.startCount !== startCount) [startCount, below] = [status.startCount, await ask()];
       else if (shrinkOf(status).phase === "idle") return { below, status };
       onStatus?.(status);
-      await new Promise<void>((resolve) => this.#timers.after(SHRINK_POLL_MS, resolve));
+      await pause(this.#caller.timers, SHRINK_POLL_MS);
     }
   }
 
@@ -164,8 +140,7 @@ export class Operator {
 
   /** The newest revision that the node knows to be at least `ageMs` old in cluster time, or 0. */
   async revisionOfAge(address: Address, ageMs: number, options: RequestOptions = {}): Promise<number> {
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "age", id, timeoutMs, ageMs });
-    return expectBody(await this.#caller.ask({ kind: "node", address }, request, options), "age").last;
+    return (await this.#caller.ask({ kind: "node", address }, { kind: "age", ageMs }, options)).body.last;
   }
 
   /** Reads up to `limit` slots of a node's log. The page says where the next one starts. */
@@ -174,18 +149,13 @@ export class Operator {
     { from, limit }: { readonly from: Slot; readonly limit: number },
     options: RequestOptions = {},
   ): Promise<LogPage> {
-    const target = nodeAt(address);
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "log", id, timeoutMs, from, limit });
-    const { kind, ...page } = expectBody(await this.#caller.ask(target, request, options), "log");
+    const { kind, ...page } = await this.#ask(nodeAt(address), { kind: "log", from, limit }, options);
     return page;
   }
 
   /** Tells a node that a backup has all changes up to this time. The node reports it in its metrics. */
   async reportBackup(address: Address, until: Date, options: RequestOptions = {}): Promise<void> {
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number): Request => ({ kind: "backup", id, untilMs: until.getTime() });
-    expectBody(await this.#caller.ask(nodeAt(address), request, options), "pong");
+    await this.#ask(nodeAt(address), { kind: "backup", untilMs: until.getTime() }, options);
   }
 
   /** Like `reportBackup`, but the whole cluster stores the time. */
@@ -206,10 +176,7 @@ export class Operator {
 
   /** Makes a quarantined node replace its state with another member's. */
   async refetch(address: Address, options: RequestOptions = {}): Promise<void> {
-    const target = nodeAt(address);
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "refetch", id, timeoutMs });
-    expectBody(await this.#caller.ask(target, request, options), "pong");
+    await this.#ask(nodeAt(address), { kind: "refetch" }, options);
   }
 
   /** Changes the keys that a node authenticates with. Returns its newest public key. */
@@ -228,17 +195,9 @@ export class Operator {
   }
 
   async #changeKeys(address: Address, change: ChangeKeysRequest["change"], options: RequestOptions) {
-    const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({
-      kind: "change-keys",
-      id,
-      timeoutMs,
-      change,
-    });
-    const changes = change.kind !== "certificate" || change.text !== "";
-    const reply = await this.#caller.ask(target, request, { ...options, changes });
-    return expectBody(reply, "keys-changed");
+    const how = { ...options, changes: change.kind !== "certificate" || change.text !== "" };
+    return (await this.#caller.ask(nodeAt(address), { kind: "change-keys", change }, how)).body;
   }
 
   /** The hash of a node's state at the watermark `at`, or at its current watermark if `at` is 0. */
@@ -251,20 +210,8 @@ export class Operator {
     return this.#askHash(address, { at: 0 as Slot, scrub: true }, options);
   }
 
-  async #askHash(
-    address: Address,
-    what: { at: Slot; scrub?: true },
-    options: RequestOptions,
-  ): Promise<HashAnswer> {
-    const target = nodeAt(address);
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({
-      kind: "state-hash",
-      id,
-      timeoutMs,
-      ...what,
-    });
-    const { kind, ...answer } = expectBody(await this.#caller.ask(target, request, options), "state-hash");
+  async #askHash(address: Address, what: { at: Slot; scrub?: true }, options: RequestOptions) {
+    const { kind, ...answer } = await this.#ask(nodeAt(address), { kind: "state-hash", ...what }, options);
     return answer;
   }
 
@@ -274,17 +221,15 @@ export class Operator {
     page: number,
     options: RequestOptions = {},
   ): Promise<Uint8Array | undefined> {
-    const target = nodeAt(address);
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "recording", id, timeoutMs, page });
-    return expectBody(await this.#caller.ask(target, request, options), "chunk").content;
+    return (await this.#ask(nodeAt(address), { kind: "recording", page }, options)).content;
   }
 
-  /** Fetches a snapshot from a node, which makes a new one unless its latest is recent enough. */
+  /** Fetches a snapshot from a node, which makes a new one unless its latest is recent enough. `timeoutMs` applies to each request. */
   async snapshot(address: Address, options: SnapshotOptions): Promise<PulledSnapshot> {
-    nodeAt(address);
+    const target = nodeAt(address);
     refuseUnfit("option", options, SNAPSHOT);
-    return pullSnapshot(address, options, { caller: this.#caller, timers: this.#timers });
+    const ask = <Sent extends Question>(question: Sent) => this.#caller.ask(target, question, options);
+    return pullSnapshot(ask, options, this.#caller.timers);
   }
 
   /** Sets the leader lease of the whole cluster, in ms; 0 turns it off. */
@@ -312,8 +257,7 @@ export class Operator {
 
   /** The membership according to the leader. */
   async members(options: RequestOptions = {}): Promise<MembersView> {
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "members", id, timeoutMs });
-    return expectBody(await this.#caller.ask({ kind: "leader" }, request, options), "members").view;
+    return (await this.#caller.ask(LEADER, { kind: "members" }, options)).body.view;
   }
 
   /**
@@ -326,10 +270,16 @@ export class Operator {
     options: RequestOptions = {},
   ): Promise<MembersView> {
     const { epoch, step, dryRun = false } = change;
-    const request = (id: number, timeoutMs: number): Request => {
-      return { kind: "change-members", id, timeoutMs, epoch, step, dryRun };
-    };
-    const timing = { ...options, waitMs: CHANGE_WAIT_MS, changes: !dryRun };
-    return expectBody(await this.#caller.ask({ kind: "leader" }, request, timing), "members").view;
+    const how = { ...options, waitMs: CHANGE_WAIT_MS, changes: !dryRun };
+    return (await this.#caller.ask(LEADER, { kind: "change-members", epoch, step, dryRun }, how)).body.view;
+  }
+
+  async #ask<Sent extends Question>(
+    target: Target,
+    question: Sent,
+    options: RequestOptions,
+  ): Promise<AnswerTo<Sent["kind"]>> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    return (await this.#caller.ask(target, question, options)).body;
   }
 }

@@ -1,9 +1,10 @@
 import type { KvdError } from "../core/base/errors.ts";
 import type { Address } from "../core/base/seams.ts";
+import type { Requester, RequestOptions } from "../core/calls/call.ts";
+import type { ChosenIdentity, IdOptions } from "../core/calls/request-id.ts";
 import type { Role } from "../core/kv/access/principal.ts";
 import type { Usage } from "../core/kv/history/usage.ts";
 import type { RangeItem } from "../core/wire/reply-messages.ts";
-import type { RequestId } from "./arguments/request-id.ts";
 
 /** Keys and values; text is encoded as UTF-8. */
 export type Bytes = Uint8Array | string;
@@ -38,45 +39,9 @@ export interface OpenOptions extends Omit<ClientOptions, "endpoints"> {
   readonly endpoints?: string | readonly (Address | string)[];
 }
 
-export interface RequestOptions {
-  readonly timeoutMs?: number;
-  /** Ends the wait; a change under way may still be executed. */
-  readonly signal?: AbortSignal;
-  /** Only for kvd's front process, which asks for others. */
-  readonly requester?: Requester | undefined;
-}
+export type { ChosenIdentity, Requester, RequestOptions };
 
-/** The caller for which the front asks. Its node shares a busy cluster fairly among them. */
-export interface Requester {
-  /** Its principal, or else its address. */
-  readonly sender: string;
-  /** The same object for all calls on one connection. */
-  readonly connection: object;
-  /** A stream has no end that would be worth hurrying to. */
-  readonly isStream?: boolean;
-  /** Whether it has stopped waiting. A request that is still queued is then dropped. */
-  readonly isOver: boolean;
-  /** When it had its first answer. The client sets this. */
-  begunMs?: number;
-}
-
-/** `requestId` and `identity` are mutually exclusive. */
-export interface ChangeOptions extends RequestOptions {
-  /** The id of an earlier attempt with an unknown outcome. The change is executed at most once in total. */
-  readonly requestId?: RequestId;
-  /** An id chosen by the caller. The change is executed at most once, whichever client sends it. */
-  readonly identity?: ChosenIdentity;
-}
-
-/** A request id that is independent of a client object, for example one derived from an idempotency key. */
-export interface ChosenIdentity {
-  /** 16 bytes. */
-  readonly client: Uint8Array;
-  /** 1 or more. */
-  readonly sequence: number;
-  /** How long the request may still be executed, in ms of cluster time. Its reply is kept longer. */
-  readonly repeatableMs: number;
-}
+export interface ChangeOptions extends RequestOptions, IdOptions {}
 
 /** When a key expires, in cluster time. Without `ttlMs` or `leaseId` it never does. */
 export interface LifetimeOptions {

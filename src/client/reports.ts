@@ -1,5 +1,5 @@
 import { equalBytes, prefixEnd } from "../core/base/bytes.ts";
-import { failure, hasCode, KvdError } from "../core/base/errors.ts";
+import { hasCode, KvdError } from "../core/base/errors.ts";
 import { AUDIT_PAGE_MAX, LOAD_ROWS_MAX } from "../core/base/limits.ts";
 import {
   addTraffic,
@@ -18,13 +18,12 @@ import type { KeyInterval } from "../core/kv/key-record.ts";
 import { keyText, shownKey, textBytes } from "../core/kv/key-text.ts";
 import { SIDE_PAGE, type SidePage } from "../core/kv/side-log.ts";
 import { LOAD_REPORT } from "../core/wire/clients/report-codec.ts";
-import type { Reply } from "../core/wire/reply-messages.ts";
-import { LINEARIZABLE, type Request } from "../core/wire/request-messages.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
 import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
-import { type AskOptions, expectBody } from "./calls/exchange.ts";
+import type { AskOptions, ReplyTo } from "./calls/exchange.ts";
+import { REPLICA } from "./calls/target.ts";
 import type { Bytes, RequestOptions } from "./options.ts";
 
 // The reports for admins: the audit trail, the side log, and who makes the load.
@@ -104,7 +103,6 @@ const AUDIT: Names<AuditOptions> = {
 };
 const LOAD: Names<LoadOptions> = { ...REQUEST_NAMES, by: true, depth: "count", sort: true, limit: "count" };
 
-const REPLICA = { kind: "replica" } as const;
 /** A member that is down delays a report by this long. */
 const MEMBER_MS = 1_500;
 
@@ -121,18 +119,12 @@ export async function auditPage(caller: Caller, options: AuditOptions): Promise<
     before,
     limit: Math.min(limit, AUDIT_PAGE_MAX),
   };
-  const request = (id: number, timeoutMs: number): Request => {
-    return { kind: "audit", id, timeoutMs, question, consistency: LINEARIZABLE };
-  };
-  const answer = await report(caller.ask(REPLICA, request, options), AUDIT_ANSWER);
+  const answer = await report(caller.ask(REPLICA, { kind: "audit", question }, options), AUDIT_ANSWER);
   return { ...answer, entries: answer.entries.map(entryOf) };
 }
 
 export function sideLogPage(caller: Caller, from: number, options: RequestOptions): Promise<SidePage> {
-  const request = (id: number, timeoutMs: number): Request => {
-    return { kind: "side-log", id, timeoutMs, question: { from }, consistency: LINEARIZABLE };
-  };
-  return report(caller.ask(REPLICA, request, options), SIDE_PAGE);
+  return report(caller.ask(REPLICA, { kind: "side-log", question: { from } }, options), SIDE_PAGE);
 }
 
 function entryOf({ id, wallMs, who, source, what, detail, deleted, droppedBefore }: StoredEntry): AuditEntry {
@@ -162,8 +154,7 @@ export async function clusterLoad(caller: Caller, options: LoadOptions): Promise
   const ask = async (node: string, how: AskOptions): Promise<LoadReport> => {
     // More rows than are wanted, because a row may be heavy only in the sum of all nodes.
     const question = { node, by, depth, sort, limit: LOAD_ROWS_MAX };
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "load", id, timeoutMs, question });
-    return report(caller.ask(REPLICA, request, how), LOAD_REPORT);
+    return report(caller.ask(REPLICA, { kind: "load", question }, how), LOAD_REPORT);
   };
   const first = await ask("", options);
   const others = first.members.filter((name) => name !== first.node);
@@ -201,7 +192,7 @@ function summed(reports: readonly LoadReport[]): {
 }
 
 async function report<Content extends object>(
-  asked: Promise<Reply>,
+  asked: Promise<ReplyTo<"load">>,
   shape: Shape<Content>,
 ): Promise<Content> {
   const reply = await asked.catch((error: unknown) => {
@@ -209,11 +200,9 @@ async function report<Content extends object>(
     const message = `${error.failure.message}; nodes before kvd 0.3.0 ignore this request`;
     throw new KvdError({ ...error.failure, message });
   });
-  const content = decodeShape(shape, expectBody(reply, "report").content);
+  const content = decodeShape(shape, reply.body.content);
   if (typeof content !== "string") return content;
-  throw new KvdError(
-    failure("bad_request", "not_applied", `${reply.servedBy} sent a malformed report: ${content}`),
-  );
+  throw misuse(`${reply.servedBy} sent a malformed report: ${content}`);
 }
 
 function msOf(time: Date | undefined, name: string): number | undefined {

@@ -1,23 +1,20 @@
 import { hasCode } from "../core/base/errors.ts";
 import type { GroupId } from "../core/base/ids.ts";
 import { GROUPS_MAX } from "../core/base/limits.ts";
+import { pause } from "../core/calls/pause.ts";
 import type { ShardMap } from "../core/kv/shards/map.ts";
 import { misplacedCount } from "../core/kv/shards/map.ts";
 import type { MapChange } from "../core/kv/shards/map-change.ts";
 import { changedMap, mapOperation } from "../core/kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan } from "../core/kv/shards/plans.ts";
 import type { ShardView } from "../core/wire/clients/shard-codec.ts";
-import type { Request } from "../core/wire/request-messages.ts";
-import { LINEARIZABLE } from "../core/wire/request-messages.ts";
 import { Deadline } from "./arguments/deadline.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import { Directory } from "./calls/directory.ts";
-import { expectBody } from "./calls/exchange.ts";
-import type { ClientSystem } from "./calls/links.ts";
-import { pause } from "./calls/pause.ts";
+import { LEADER } from "./calls/target.ts";
 import { Operator } from "./operator.ts";
 import type { Bytes, RequestOptions } from "./options.ts";
 
@@ -33,27 +30,18 @@ export type MapPlan = (view: ShardView) => readonly MapChange[];
 export class Shards {
   readonly #caller: Caller;
   readonly #directory: Directory;
-  readonly #system: Pick<ClientSystem, "clock" | "timers">;
 
-  constructor(caller: Caller, directory: Directory, system: Pick<ClientSystem, "clock" | "timers">) {
+  constructor(caller: Caller, directory: Directory) {
     this.#caller = caller;
     // A client that refuses sharded keys may read the map, but must not route its requests by it.
     this.#directory = caller.isOnlyUnsharded ? new Directory([]) : directory;
-    this.#system = system;
   }
 
   /** The present map, and the nodes of the cluster. */
   async view(options: RequestOptions = {}): Promise<ShardView> {
     refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({
-      kind: "map",
-      id,
-      timeoutMs,
-      known: 0,
-      consistency: LINEARIZABLE,
-    });
     this.#directory.learnMap(
-      expectBody(await this.#caller.ask({ kind: "leader" }, request, options), "shards").content,
+      (await this.#caller.ask(LEADER, { kind: "map", known: 0 }, options)).body.content,
     );
     return this.#directory.shards;
   }
@@ -61,10 +49,8 @@ export class Shards {
   /** Changes the map, and returns it as it was right afterwards. The cluster then moves the shards by itself. */
   async change(plan: MapPlan, options: RequestOptions = {}): Promise<ShardMap> {
     refuseUnfit("option", options, REQUEST_NAMES);
-    const deadline = new Deadline(
-      { ...options, timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs },
-      this.#system,
-    );
+    const { timeoutMs = this.#caller.timeoutMs } = options;
+    const deadline = new Deadline({ ...options, timeoutMs }, this.#caller);
     try {
       for (;;) {
         const map = await this.#attempt(plan, deadline);
@@ -94,13 +80,13 @@ export class Shards {
     for (;;) {
       const { map } = await this.view(options);
       if (map.move === undefined && map.prefixes.every((prefix) => misplacedCount(prefix) === 0)) return map;
-      await pause(this.#system.timers, LOOK_MS, options.signal);
+      await pause(this.#caller.timers, LOOK_MS, options.signal);
     }
   }
 
   /** The administrative requests of one group. */
   operator(group: GroupId): Operator {
-    return new Operator(this.#caller.in(group), this.#system.timers);
+    return new Operator(this.#caller.in(group));
   }
 
   /** Undefined when the map has changed since it was read. */

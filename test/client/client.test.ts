@@ -1,7 +1,7 @@
 import t from "tap";
-import { parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
+import { parseRequestId } from "../../src/core/calls/request-id.ts";
 import { FakeNode, refusal, threeNodes, World } from "./world.ts";
 
 async function failureOf(promise: Promise<unknown>): Promise<KvdError> {

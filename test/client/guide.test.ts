@@ -10,9 +10,9 @@ import {
   PAST_NAMES,
   READ_NAMES,
 } from "../../src/client/arguments/option-names.ts";
-import { parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
+import { parseRequestId } from "../../src/core/calls/request-id.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { threeNodes } from "./world.ts";
 

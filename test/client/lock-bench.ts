@@ -52,12 +52,6 @@ export class LockBench {
         const keepAlive = async (): Promise<void> => this.#keepAlive(leaseId);
         return new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, this.nowMs);
       },
-      create: async ({ key, value, leaseId }) => {
-        this.#refuse();
-        this.revision += 1;
-        this.stored.set(toHex(key), { key, value, leaseId, createRevision: this.revision });
-        return this.revision;
-      },
       enqueue: async ({ key, value, leaseId }) => {
         this.#refuse();
         this.revision += 1;

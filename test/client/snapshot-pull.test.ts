@@ -1,8 +1,8 @@
 import t from "tap";
-import { pullSnapshot } from "../../src/client/snapshot-pull.ts";
 import { failure } from "../../src/core/base/errors.ts";
 import type { Slot } from "../../src/core/base/ids.ts";
 import { CHUNKS_ASKED_MAX } from "../../src/core/base/limits.ts";
+import { pullSnapshot } from "../../src/core/calls/snapshot-pull.ts";
 import { threeNodes } from "./world.ts";
 
 const COUNT = 9;

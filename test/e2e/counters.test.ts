@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import t from "tap";
-import { formatRequestId, parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
+import { formatRequestId, parseRequestId } from "../../src/core/calls/request-id.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { UdpRelay } from "../../src/tools/dev/udp-relay.ts";

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import t from "tap";
-import type { RequestId } from "../../src/client/arguments/request-id.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import type { RequestId } from "../../src/core/calls/request-id.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { withCluster } from "./with-cluster.ts";

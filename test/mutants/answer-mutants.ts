@@ -1,6 +1,7 @@
-import * as call from "../../src/client/calls/call.ts";
+import * as libraryCall from "../../src/client/calls/call.ts";
 import { Round } from "../../src/client/calls/quorum-reads.ts";
 import { slot } from "../../src/core/base/ids.ts";
+import * as call from "../../src/core/calls/call.ts";
 import * as bindings from "../../src/core/kv/exactly-once/bindings.ts";
 import { PastRecord } from "../../src/core/kv/history/past-record.ts";
 import { Replies } from "../../src/node/runtime/replies.ts";
@@ -95,7 +96,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     invariants: [20],
     detectors: [SWARM],
     apply() {
-      override(call, "verdictOnRepeat", () => (final) => final);
+      override(libraryCall, "verdictOnRepeat", () => (final) => final);
     },
   },
   {

@@ -1,4 +1,4 @@
-import * as outages from "../../src/client/calls/outages.ts";
+import * as outages from "../../src/core/calls/outages.ts";
 import { LocalNode } from "../../src/front/etcd/server/local-node.ts";
 import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
 import { Feeds } from "../../src/front/etcd/services/watch/feeds.ts";

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { Directory } from "../../src/client/calls/directory.ts";
 import { executorOf } from "../../src/client/calls/target.ts";
-import { Writer } from "../../src/client/calls/writer.ts";
 import { present } from "../../src/core/base/assert.ts";
+import { Writer } from "../../src/core/calls/writer.ts";
 import { Draft } from "../../src/core/kv/draft.ts";
 import { ExactlyOnce } from "../../src/core/kv/exactly-once/exactly-once.ts";
 import * as event from "../../src/core/kv/history/change-record.ts";

@@ -47,6 +47,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["protobufjs", "protobufjs/*"],
   },
   admission: { folders: ["base", "kv", "transport", "wire"] },
+  calls: { folders: ["base", "kv", "wire"] },
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
@@ -98,7 +99,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   client: {
     layers: ["arguments", "calls", "ranges", "watches", "locks", "past"],
-    folders: ["base", "kv", "transport", "wire", "admission"],
+    folders: ["base", "kv", "transport", "wire", "admission", "calls"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
   certificates: { folders: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
@@ -122,25 +123,22 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:tls",
     ],
   },
-  port: { folders: ["base", "kv", "wire", "admission", "client"] },
+  port: {
+    folders: ["base", "kv", "wire", "admission", "calls"],
+    // The adapter for HTTP.
+    exceptions: { "src/front/port/library.ts": { folders: ["client"] } },
+  },
   "etcd-protocol": { folders: ["base", "kv", "wire", "io"], outside: ["protobufjs/*", "node:*"] },
   etcd: {
     layers: ["services", "metrics", "server"],
-    folders: ["base", "kv", "wire", "etcd-protocol", "port"],
-    // Of the library, the door has only the outer retry, and what the service Maintenance needs.
-    files: [
-      "src/node/daemon/front-messages.ts",
-      "src/client/calls/outages.ts",
-      "src/client/calls/pause.ts",
-      "src/client/options.ts",
-      "src/client/operator.ts",
-    ],
+    folders: ["base", "kv", "wire", "calls", "etcd-protocol"],
+    files: ["src/front/port/node-port.ts", "src/node/daemon/front-messages.ts"],
     exceptions: {
       "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
       // The door authenticates callers as the gateway does.
       "src/front/etcd/server/": {
-        folders: ["io", "admission", "certificates", "gateway", "client"],
+        folders: ["io", "admission", "certificates", "gateway"],
         outside: ["node:*"],
       },
     },
@@ -156,6 +154,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "storage",
       "runtime",
       "recorder",
+      "calls",
       "client",
     ],
     files: ["src/front/console/page/size.ts"],
@@ -301,6 +300,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "wire",
       "admission",
       "io",
+      "calls",
       "client",
       "certificates",
       "gateway",
@@ -353,6 +353,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "storage",
       "io",
       "runtime",
+      "calls",
       "client",
       "recorder",
       "dev",

@@ -1,7 +1,7 @@
-import type { RequestId } from "../../src/client/arguments/request-id.ts";
 import type { Target } from "../../src/client/calls/target.ts";
 import { HOME_GROUP, type Slot } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import type { RequestId } from "../../src/core/calls/request-id.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
 import { ownerOf } from "../../src/core/kv/shards/map.ts";
 import { Endpoint } from "../../src/core/transport/endpoint.ts";

@@ -1,7 +1,7 @@
 import { bytesOf, intervalOf } from "../../src/client/arguments/key-bytes.ts";
-import { parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
 import { type Failure, KvdError } from "../../src/core/base/errors.ts";
+import { parseRequestId } from "../../src/core/calls/request-id.ts";
 import type { CallLog, StoreAnswer, StoreCall } from "../../src/lab/oracles/history/call-log.ts";
 import { ChangeDraw, type DrawnChange, resultOf } from "../../src/lab/workload/drawn-change.ts";
 import type { HotKeys } from "../../src/lab/workload/hot-keys.ts";

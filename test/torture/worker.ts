@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseRequestId } from "../../src/client/arguments/request-id.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { GetReply } from "../../src/client/replies.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
+import { parseRequestId } from "../../src/core/calls/request-id.ts";
 import type { History, OpenOperation, Outcome } from "../../src/lab/oracles/history/history.ts";
 import type { KeyRing } from "../../src/lab/workload/key-ring.ts";
 import { decodeTagged, encodeTagged } from "../../src/lab/workload/stored-value.ts";

@@ -57,3 +57,8 @@ export class Deadline {
     this.#outer?.removeEventListener("abort", this.#onAbort);
   }
 }
+
+/** The time-out and the signal alone, for each of several requests. */
+export function requestOptionsOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
+  return { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
+}

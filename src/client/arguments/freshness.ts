@@ -7,14 +7,11 @@ import type { Answered, FreshAnswer } from "../replies.ts";
 import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { READ_NAMES } from "./option-names.ts";
 
-/**
- * Returns a function that gives a read's consistency for the session's current `token`, so that each attempt
- * uses the latest token. Throws `bad_request` for invalid options.
- */
+/** Throws `bad_request` for invalid options. A sequential read gets its token when it is sent. */
 export function consistencyOf(
   options: ReadOptions,
   names: Readonly<Record<string, Rule>> = READ_NAMES.get,
-): (token: Slot) => Consistency {
+): Consistency {
   refuseUnfit("option", options, names);
   const { consistency: level = "linearizable", maxStalenessMs, minRevision = 0 } = options;
   if (maxStalenessMs !== undefined && level !== "stale")
@@ -22,13 +19,13 @@ export function consistencyOf(
   const floor = minRevision === 0 ? {} : { minRevision: wholeNumber(minRevision, "minRevision") };
   switch (level) {
     case "linearizable":
-      return minRevision === 0 ? linearizable : () => ({ level, ...floor });
+      return minRevision === 0 ? LINEARIZABLE : { level, ...floor };
     case "sequential":
-      return (token) => ({ level, token, ...floor });
+      return { level, token: 0 as Slot, ...floor };
     case "stale": {
       const bound =
         maxStalenessMs === undefined ? {} : { maxStalenessMs: wholeNumber(maxStalenessMs, "maxStalenessMs") };
-      return () => ({ level, ...bound, ...floor });
+      return { level, ...bound, ...floor };
     }
     default:
       // JavaScript callers can pass anything.
@@ -36,10 +33,6 @@ export function consistencyOf(
         `consistency is '${String(level satisfies never)}'; expected linearizable, sequential or stale`,
       );
   }
-}
-
-function linearizable(): Consistency {
-  return LINEARIZABLE;
 }
 
 /** Linearizable reads go to the leader, weaker ones to any replica. */

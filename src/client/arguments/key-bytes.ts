@@ -1,7 +1,7 @@
 import { copyBytes, EMPTY_BYTES, prefixEnd } from "../../core/base/bytes.ts";
-import { failure, KvdError } from "../../core/base/errors.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { Bytes, IntervalOptions } from "../options.ts";
+import { misuse } from "./misuse.ts";
 
 const encoder = new TextEncoder();
 
@@ -12,9 +12,9 @@ const HALF_CHARACTER = /\p{Cs}/u;
 export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
   if (typeof bytes !== "string")
-    throw refused(`a key or value is ${kindOf(bytes)}; pass text or a Uint8Array`);
+    throw misuse(`a key or value is ${kindOf(bytes)}; pass text or a Uint8Array`);
   if (HALF_CHARACTER.test(bytes))
-    throw refused("a key or value has an unpaired surrogate, which UTF-8 cannot encode; pass bytes instead");
+    throw misuse("a key or value has an unpaired surrogate, which UTF-8 cannot encode; pass bytes instead");
   return encoder.encode(bytes);
 }
 
@@ -23,15 +23,11 @@ function kindOf(value: unknown): string {
   return `of type ${typeof value}`;
 }
 
-function refused(message: string): KvdError {
-  return new KvdError(failure("bad_request", "not_applied", message));
-}
-
 /** The range given by a prefix or by bounds, never both. Defaults to all keys. */
 export function intervalOf(options: IntervalOptions): KeyInterval {
   if (options.prefix !== undefined) {
     if (options.start !== undefined || options.end !== undefined)
-      throw refused("prefix cannot be combined with start or end");
+      throw misuse("prefix cannot be combined with start or end");
     // A copy: the `slice` of a Node buffer shares its memory, and the end must not be written into the start.
     const prefix = copyBytes(bytesOf(options.prefix));
     return { start: prefix, end: prefixEnd(prefix) };

@@ -107,7 +107,7 @@ export function verifierOf(verifier: Uint8Array): Uint8Array {
   throw misuse(`a verifier must be a Uint8Array; this is ${shown(verifier)}`);
 }
 
-/** The error for an invalid call. Nothing was sent. */
+/** The error for a call that is invalid, or that its node cannot serve. Nothing has changed. */
 export function misuse(message: string): KvdError {
   return new KvdError(failure("bad_request", "not_applied", message));
 }

@@ -1,4 +1,4 @@
-import { declarationOf, type Operation } from "../../core/kv/command.ts";
+import { CLIENT_BYTES, declarationOf, type Operation } from "../../core/kv/command.ts";
 import type {
   CampaignOptions,
   ChangeOptions,
@@ -35,11 +35,15 @@ import type {
   WriteOptions,
 } from "../options.ts";
 import { misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
-import { CLIENT_BYTES } from "./request-id.ts";
 
-const REQUEST: Names<RequestOptions> = { timeoutMs: "timeout", signal: "signal", requester: true };
+/** Options that every request takes. */
+export const REQUEST_NAMES: Names<RequestOptions> = {
+  timeoutMs: "timeout",
+  signal: "signal",
+  requester: true,
+};
 const IDENTITY: Names<ChosenIdentity> = { client: true, sequence: true, repeatableMs: "timeout" };
-const CHANGE: Names<ChangeOptions> = { ...REQUEST, requestId: true, identity: true };
+const CHANGE: Names<ChangeOptions> = { ...REQUEST_NAMES, requestId: true, identity: true };
 const FENCED: Names<FencedOptions> = { ...CHANGE, fence: true };
 const WRITE: Names<WriteOptions> = {
   ...FENCED,
@@ -57,7 +61,7 @@ const CREATE: Names<CreatePrincipalOptions> = { ...CHANGE, role: true, prefix: t
 const ROTATE: Names<RotatePrincipalOptions> = { ...CHANGE, verifier: true, graceMs: "wait" };
 
 const READ: Names<ReadOptions> = {
-  ...REQUEST,
+  ...REQUEST_NAMES,
   consistency: true,
   maxStalenessMs: true,
   minRevision: true,
@@ -83,12 +87,12 @@ const USAGE: Names<UsageOptions> = {
   onProgress: "function",
 };
 const HISTORY: Names<HistoryOptions> = { ...READ, limit: true, before: true, at: true };
-const REVISION_AT: Names<RevisionAtOptions> = { ...REQUEST, ...INTERVAL, key: true };
+const REVISION_AT: Names<RevisionAtOptions> = { ...REQUEST_NAMES, ...INTERVAL, key: true };
 const LEASES: Names<LeasesOptions> = { ...READ, from: true, limit: "count", keys: "flag" };
 const PRINCIPALS: Names<PrincipalsOptions> = { ...READ, endpoint: true };
-const LOCK: Names<LockOptions> = { ...REQUEST, ttlMs: true, value: true };
-const CAMPAIGN: Names<CampaignOptions> = { ...REQUEST, ttlMs: true };
-const CLAIM: Names<ClaimOptions> = { ...REQUEST, value: true, waitMs: "wait" };
+const LOCK: Names<LockOptions> = { ...REQUEST_NAMES, ttlMs: true, value: true };
+const CAMPAIGN: Names<CampaignOptions> = { ...REQUEST_NAMES, ttlMs: true };
+const CLAIM: Names<ClaimOptions> = { ...REQUEST_NAMES, value: true, waitMs: "wait" };
 const OBSERVE: Names<ObserveOptions> = { signal: "signal", onOutage: "function" };
 const WATCH: Names<WatchOptions> = {
   ...INTERVAL,
@@ -97,13 +101,13 @@ const WATCH: Names<WatchOptions> = {
   cursor: true,
   at: true,
   consistency: true,
-  ...REQUEST,
+  ...REQUEST_NAMES,
   previous: "flag",
   progress: "flag",
   onOutage: "function",
 };
 const CHANGES: Names<ChangesOptions> = {
-  ...REQUEST,
+  ...REQUEST_NAMES,
   ...INTERVAL,
   from: true,
   skip: true,
@@ -111,9 +115,9 @@ const CHANGES: Names<ChangesOptions> = {
   previous: "flag",
   waitMs: "wait",
 };
-const REVISIONS: Names<RevisionsOptions> = { ...REQUEST, ...INTERVAL, key: true, at: true };
+const REVISIONS: Names<RevisionsOptions> = { ...REQUEST_NAMES, ...INTERVAL, key: true, at: true };
 const COMPARE: Names<CompareOptions> = {
-  ...REQUEST,
+  ...REQUEST_NAMES,
   ...INTERVAL,
   key: true,
   from: true,
@@ -146,9 +150,6 @@ export const LOCK_NAMES = {
   holder: READ,
   observe: OBSERVE,
 } as const;
-
-/** Options that every request takes. */
-export const REQUEST_NAMES = REQUEST;
 
 export const CLIENT_NAMES: Names<ClientOptions> = {
   endpoints: true,

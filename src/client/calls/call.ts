@@ -1,27 +1,15 @@
 import type { Job, Ticket } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
 import { doubledPauseMs } from "../../core/base/back-off.ts";
-import {
-  ANSWERS_OF_THE_LOG,
-  afterDoubt,
-  type ErrorCode,
-  type Failure,
-  failure,
-} from "../../core/base/errors.ts";
+import { ANSWERS_OF_THE_LOG, type ErrorCode, type Failure } from "../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Random } from "../../core/base/seams.ts";
+import type { CallRecord, CallTerms } from "../../core/calls/call.ts";
+import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
-import type { Requester } from "../options.ts";
 import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
-import type { IdOptions } from "./writer.ts";
-
-export const CLOSED = failure("unavailable", "not_applied", "the client is closed");
-export const SHARDED =
-  "this request touches a sharded prefix, and only unsharded keys are served here; " +
-  "narrow it, or use kvcli for those keys (kvadm shard ls lists the prefixes)";
 
 export type CallPhase =
   /** Waits for a link to a suitable node. */
@@ -41,53 +29,34 @@ export type CallPhase =
     }
   | { readonly kind: "settled" };
 
-/** Describes a call. Times are in ms on the client's monotonic clock. */
-export interface CallOptions {
+/** Describes a call of the library. */
+export interface CallOptions extends CallTerms {
   readonly target: Target;
-  /** Whether the call changes data. If so, an attempt without an answer leaves the outcome unknown. */
-  readonly changes: boolean;
-  readonly timeoutMs: number;
-  readonly giveUpMs: number;
   /** How long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
   /** The principal for which a front asks. */
   readonly reader?: string | undefined;
-  readonly requester?: Requester | undefined;
   /** The operation of a write. */
   readonly operation?: Operation;
-  /** The request of one attempt; every attempt of a write carries the same command. */
-  request(id: number, timeoutMs: number): Request;
   /** Gives the next attempt a new request, if that escapes this refusal. Returns whether it has. */
   renewAfter?(refusal: Failure): boolean;
   settle(reply: Reply): void;
-  fail(failure: Failure): void;
 }
 
 /** One caller's request through all its attempts. */
-export interface Call {
+export interface Call extends CallRecord {
   readonly options: CallOptions;
   phase: CallPhase;
-  /** The group of the last attempt. */
-  group: GroupId;
   /** Attempts that failed, for the back-off. */
   retries: number;
   /** Redirects followed since the last back-off. */
   redirects: number;
-  /** Whether an attempt without an answer may have been executed. */
-  isDoubtful: boolean;
-  /** Why the last attempt failed. */
-  lastFailure: Failure | undefined;
   /** The next attempt goes to this node only if no other is available. */
   avoid: KnownNode | undefined;
   /** Earlier attempts, whose late answers still count. */
   abandoned: readonly number[];
   /** Only a request for data has one. It gives the ticket up while it waits for a link or a leader. */
   ticket: Ticket<Attempt> | undefined;
-}
-
-/** What decides the final failure of a call. */
-export interface CallRecord extends Pick<Call, "group" | "isDoubtful" | "lastFailure"> {
-  readonly options: Pick<CallOptions, "changes" | "timeoutMs">;
 }
 
 /** An attempt as the backlog sees it. */
@@ -117,25 +86,6 @@ export function newCall(options: CallOptions): Call {
   };
 }
 
-/**
- * The final failure of a call that `refusal` ends. A change is `not_applied` only if every attempt was refused with
- * that outcome, or if the answer from the log says so.
- */
-export function verdict(call: CallRecord, refusal: Failure): Failure {
-  // A read changes nothing, so its outcome is never unknown.
-  if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
-  return call.isDoubtful ? afterDoubt(refusal) : refusal;
-}
-
-/** The final failure of a call whose caller has lost interest. */
-export function givenUp(call: CallRecord, reason: string, isSent: boolean): Failure {
-  return failure(
-    "timeout",
-    call.options.changes && (call.isDoubtful || isSent) ? "unknown" : "not_applied",
-    reason,
-  );
-}
-
 /** These refusals depend only on the request's content, so every attempt was refused in the same way. */
 const ANSWERS_TO_THE_CONTENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["bad_request", "too_large"]);
 
@@ -152,24 +102,6 @@ export function verdictOnRepeat(final: Failure, { requestId, identity }: IdOptio
       ? identity === undefined
       : ANSWERS_OF_THE_LOG.has(final.code) || ANSWERS_TO_THE_CONTENT.has(final.code);
   return isOfAllCalls ? final : { ...final, outcome: "unknown" };
-}
-
-const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_leader", "lost_leadership"]);
-
-/** The final failure of a call that has timed out. `reason` says why no answer came. */
-export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failure {
-  const isDoubtful = call.isDoubtful || isSent;
-  const within = `within ${Math.round(call.options.timeoutMs)} ms`;
-  const last = call.lastFailure;
-  const isGroupSilent = call.group !== HOME_GROUP && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
-  const hint = isGroupSilent
-    ? `; if group ${call.group} has lost its majority, kvadm doctor names the way out`
-    : "";
-  if (call.options.changes && isDoubtful)
-    return failure("timeout", "unknown", `no answer ${within}${reason}${hint}`);
-  if (last !== undefined)
-    return { ...last, outcome: "not_applied", message: `${last.message} (${within})${hint}` };
-  return failure("unavailable", "not_applied", `no answer ${within}${reason}${hint}`);
 }
 
 /**

@@ -1,29 +1,31 @@
 import { KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { DEFAULT_TIMEOUT_MS, SOURCE_CHARACTERS_MAX } from "../../core/base/limits.ts";
-import type { Clock } from "../../core/base/seams.ts";
+import type { Clock, Timers } from "../../core/base/seams.ts";
+import type { Question } from "../../core/calls/question.ts";
+import { repeatableMsOf, senderOf, type Writer } from "../../core/calls/writer.ts";
 import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
 import type { Operation, Result } from "../../core/kv/command.ts";
 import { invalidReason } from "../../core/kv/command.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import { objectOf } from "../arguments/misuse.ts";
 import { refuseUnfitChangeOptions } from "../arguments/option-names.ts";
 import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
-import { type CallOptions, verdictOnRepeat } from "./call.ts";
+import { verdictOnRepeat } from "./call.ts";
 import type { Calls } from "./calls.ts";
 import {
   type AskOptions,
   type ExchangeContext,
-  expectBody,
   Get,
-  Question,
+  QuestionExchange,
+  type ReplyTo,
   WriteExchange,
 } from "./exchange.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
-import { repeatableMsOf, senderOf, type Writer } from "./writer.ts";
 
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
@@ -38,6 +40,7 @@ export interface ClientSession {
   readonly calls: Calls;
   readonly writer: Writer;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly options: ClientOptions;
   /** The rights that requests are restricted to; undefined: no restriction. */
   readonly rights: Rights | undefined;
@@ -51,12 +54,16 @@ export interface ClientSession {
 export class Caller {
   /** The default time-out of a request. */
   readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly timers: Timers;
   readonly #session: ClientSession;
   readonly #exchangeDeps: ExchangeContext;
   #refreshing: Promise<void> | undefined;
 
   constructor(session: ClientSession) {
     this.#session = session;
+    this.clock = session.clock;
+    this.timers = session.timers;
     this.timeoutMs = session.options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const { calls, writer } = session;
     this.#exchangeDeps = {
@@ -70,6 +77,11 @@ export class Caller {
     };
   }
 
+  /** The client's copy of the map of shards. It is fetched again after each `moved` answer. */
+  get map(): ShardMap {
+    return this.#session.calls.directory.shards.map;
+  }
+
   get isOnlyUnsharded(): boolean {
     return this.#session.options.onlyUnsharded ?? false;
   }
@@ -79,13 +91,16 @@ export class Caller {
     return new Caller({ ...this.#session, group });
   }
 
-  /** Asks for something that needs no request id. */
-  ask(target: Target, request: CallOptions["request"], options: AskOptions): Promise<Reply> {
-    return this.#ask(new Question(this.#exchangeDeps, this.#inGroup(target), options, request));
+  ask<Sent extends Question>(
+    target: Target,
+    question: Sent,
+    options: AskOptions,
+  ): Promise<ReplyTo<Sent["kind"]>> {
+    return this.#ask(new QuestionExchange(this.#exchangeDeps, this.#inGroup(target), options, question));
   }
 
   /** Like `ask`, for a linearizable get of the current value. */
-  get(target: Target, key: Uint8Array, options: AskOptions): Promise<Reply> {
+  get(target: Target, key: Uint8Array, options: AskOptions): Promise<ReplyTo<"get">> {
     return this.#ask(new Get(this.#exchangeDeps, this.#inGroup(target), options, key));
   }
 
@@ -103,10 +118,12 @@ export class Caller {
     }
   }
 
-  #ask(question: Question | Get): Promise<Reply> {
+  /** The exchange checks the kind of the reply. */
+  #ask<Expected extends Reply>(exchange: QuestionExchange | Get): Promise<Expected> {
     const { rights, clock } = this.#session;
-    const forbidden = rights && forbiddenRequest(rights, question.request(1, 1));
-    return forbidden === undefined ? question.run(clock.nowMs()) : Promise.reject(new KvdError(forbidden));
+    const forbidden = rights && forbiddenRequest(rights, exchange.request(1, 1));
+    if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
+    return exchange.run(clock.nowMs()) as Promise<Expected>;
   }
 
   /** Throws for an invalid or forbidden operation. */
@@ -123,7 +140,7 @@ export class Caller {
 
   async #runWithNewTime(operation: Operation, options: ChangeOptions): Promise<Result & Answered> {
     await this.#refreshTime();
-    return this.#run(operation, options, this.#session.clock.nowMs());
+    return this.#run(operation, options, this.clock.nowMs());
   }
 
   #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
@@ -142,15 +159,10 @@ export class Caller {
 
   /** Asks the leader for cluster time. On failure the old estimate stays. */
   #refreshTime(): Promise<void> {
-    this.#refreshing ??= this.ask({ kind: "leader" }, (id) => ({ kind: "status", id }), { timeoutMs: 1_000 })
-      .then((reply) => {
-        const { status } = expectBody(reply, "status");
+    this.#refreshing ??= this.ask({ kind: "leader" }, { kind: "status" }, { timeoutMs: 1_000 })
+      .then(({ body: { status } }) => {
         // A node that knows a leader has that leader's time.
-        this.#session.calls.time.learn(
-          status.timeMs,
-          this.#session.clock.nowMs(),
-          status.leader !== undefined,
-        );
+        this.#session.calls.time.learn(status.timeMs, this.clock.nowMs(), status.leader !== undefined);
       })
       .catch(() => undefined)
       .finally(() => {

@@ -1,6 +1,6 @@
 import type { Slot } from "../../core/base/ids.ts";
+import type { ClusterTime } from "../../core/calls/cluster-time.ts";
 import type { CallOptions } from "./call.ts";
-import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory } from "./directory.ts";
 import type { QuorumReads } from "./quorum-reads.ts";
 

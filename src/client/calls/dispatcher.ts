@@ -7,6 +7,8 @@ import { HOME_GROUP } from "../../core/base/ids.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
 import { TickTimer } from "../../core/base/tick-timer.ts";
+import { CLOSED, givenUp, SHARDED, timeUp, verdict } from "../../core/calls/call.ts";
+import { ClusterTime } from "../../core/calls/cluster-time.ts";
 import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
@@ -16,21 +18,8 @@ import type { ClientOptions } from "../options.ts";
 import { AttemptTimeouts } from "./attempt-timeouts.ts";
 import { Backlog } from "./backlog.ts";
 import type { Call, CallOptions } from "./call.ts";
-import {
-  backOffMs,
-  CLOSED,
-  endAttempt,
-  givenUp,
-  newCall,
-  PARKED,
-  QUEUED,
-  SETTLED,
-  SHARDED,
-  timeUp,
-  verdict,
-} from "./call.ts";
+import { backOffMs, endAttempt, newCall, PARKED, QUEUED, SETTLED } from "./call.ts";
 import type { Calls } from "./calls.ts";
-import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
 import type { ClientSystem, LinksHandler } from "./links.ts";

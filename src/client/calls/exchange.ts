@@ -1,6 +1,15 @@
 import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
-import { isAudited, type Operation, type Result } from "../../core/kv/command.ts";
-import type { Reply, ReplyBody } from "../../core/wire/reply-messages.ts";
+import {
+  ANSWER_KINDS,
+  type AnswerTo,
+  type Question,
+  type QuestionKind,
+  requestOf,
+} from "../../core/calls/question.ts";
+import type { IdOptions } from "../../core/calls/request-id.ts";
+import type { Mutation, Writer } from "../../core/calls/writer.ts";
+import type { Operation, Result } from "../../core/kv/command.ts";
+import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../../core/wire/request-messages.ts";
 import type { Requester, RequestOptions } from "../options.ts";
@@ -9,7 +18,6 @@ import { type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Calls } from "./calls.ts";
 import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
-import type { IdOptions, Mutation, Writer } from "./writer.ts";
 
 export interface AskOptions extends RequestOptions {
   /** For how long the node may wait before it answers; 0 by default. */
@@ -32,6 +40,9 @@ export interface ExchangeContext {
   /** Asks for cluster time, and resolves whether or not an answer comes. */
   readonly refreshTime: () => Promise<void>;
 }
+
+/** A reply whose body has the kind that its question expects. */
+export type ReplyTo<Kind extends QuestionKind> = Reply & { readonly body: AnswerTo<Kind> };
 
 const ABORTED = "aborted by the caller";
 
@@ -63,7 +74,10 @@ abstract class Exchange<Answer> implements CallOptions {
 
   abstract request(id: number, timeoutMs: number): Request;
   abstract settle(reply: Reply): void;
-  abstract fail(final: Failure): void;
+
+  fail(final: Failure): void {
+    this.end(new KvdError(final));
+  }
 
   /** A write names its principal itself. */
   get reader(): string | undefined {
@@ -101,28 +115,29 @@ abstract class Exchange<Answer> implements CallOptions {
   }
 }
 
-/** Asks for something that needs no request id. */
-export class Question extends Exchange<Reply> {
+/** Asks a question. */
+export class QuestionExchange extends Exchange<Reply> {
   readonly changes: boolean;
-  readonly request: CallOptions["request"];
+  readonly #question: Question;
 
-  constructor(
-    context: ExchangeContext,
-    target: Target,
-    options: AskOptions,
-    request: CallOptions["request"],
-  ) {
+  constructor(context: ExchangeContext, target: Target, options: AskOptions, question: Question) {
     super(context, target, options);
     this.changes = options.changes ?? false;
-    this.request = request;
+    this.#question = question;
+  }
+
+  /** Each attempt of a sequential read has the session's latest token. */
+  request(id: number, timeoutMs: number): Request {
+    const { consistency } = this.#question;
+    const isSequential = consistency?.level === "sequential";
+    const latest = isSequential ? { ...consistency, token: this.context.calls.token } : consistency;
+    return requestOf(this.#question, id, timeoutMs, latest);
   }
 
   settle(reply: Reply): void {
-    this.end(reply);
-  }
-
-  fail(final: Failure): void {
-    this.end(new KvdError(final));
+    const [question, { kind }] = [this.#question, reply.body];
+    const isExpected = kind === ANSWER_KINDS[question.kind] || (kind === "history" && "since" in question);
+    this.end(isExpected ? reply : surprising(reply));
   }
 }
 
@@ -149,6 +164,7 @@ export class Get extends Exchange<Reply> {
   settle(reply: Reply): void {
     const round = this.#round;
     const { quorumReads } = this.context.calls;
+    if (reply.body.kind !== "record") return this.end(surprising(reply));
     if (round === undefined || quorumReads === undefined) return this.end(reply);
     if (!round.hasEnded) return quorumReads.waitFor(round, this.giveUpMs, () => this.settle(reply));
     const { id, body, applied, revision, leader, servedBy } = reply;
@@ -166,10 +182,6 @@ export class Get extends Exchange<Reply> {
   protected override abort(): void {
     super.abort();
     this.fail(failure("timeout", "not_applied", ABORTED));
-  }
-
-  fail(final: Failure): void {
-    this.end(new KvdError(final));
   }
 }
 
@@ -190,9 +202,7 @@ export class WriteExchange extends Exchange<Result & Answered> {
   }
 
   request(id: number, timeoutMs: number): Request {
-    const { writer, principal, source } = this.context;
-    const request = writer.request(this.#mutation, id, timeoutMs, principal);
-    return source && isAudited(this.#mutation.operation) ? Object.assign(request, { source }) : request;
+    return this.context.writer.request(this.#mutation, id, timeoutMs, this.context);
   }
 
   settle(reply: Reply): void {
@@ -212,7 +222,7 @@ export class WriteExchange extends Exchange<Result & Answered> {
     return this.context.writer.renewLostRead(this.#mutation, refusal);
   }
 
-  fail(final: Failure): void {
+  override fail(final: Failure): void {
     const { writer, refreshTime } = this.context;
     if (writer.resetDeadline(this.#mutation, final)) return void refreshTime().then(() => this.start());
     writer.finish(this.#mutation, final.outcome);
@@ -220,15 +230,6 @@ export class WriteExchange extends Exchange<Result & Answered> {
     if (final.code === "expired") void refreshTime();
     this.end(new KvdError(verdictOnRepeat(final, this.#named), writer.requestIdText(this.#mutation)));
   }
-}
-
-/** Returns the body of a reply. Throws unless it has the expected kind. */
-export function expectBody<Kind extends ReplyBody["kind"]>(
-  reply: Reply,
-  kind: Kind,
-): Extract<ReplyBody, { kind: Kind }> {
-  if (reply.body.kind !== kind) throw surprising(reply);
-  return reply.body as Extract<ReplyBody, { kind: Kind }>;
 }
 
 function surprising(reply: Reply): KvdError {

@@ -2,6 +2,7 @@ import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { ELECTION_TIMEOUT_MS, MESSAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../core/base/seams.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
+import type { ClusterTime } from "../../core/calls/cluster-time.ts";
 import { RTT_INITIAL_MS } from "../../core/transport/delivery/rtt.ts";
 import { type Silence, silenceText } from "../../core/transport/echo.ts";
 import { HINT, hintText, isOfOtherCluster } from "../../core/transport/handshake/hint.ts";
@@ -19,7 +20,6 @@ import type {
 import { decodeReply, encodeRequest } from "../../core/wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../../core/wire/members/hello-codec.ts";
 import type { AnswerOf, Reply } from "../../core/wire/reply-messages.ts";
-import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import { NodeTimeouts, PRESSING } from "./node-timeouts.ts";
 import { OwnCluster, type Welcome } from "./own-cluster.ts";

@@ -26,6 +26,9 @@ export type Target = (
   readonly scope?: Scope;
 };
 
+export const LEADER: Target = { kind: "leader" };
+export const REPLICA: Target = { kind: "replica" };
+
 export function groupOfTarget({ group = HOME_GROUP }: Target, map: ShardMap): GroupId {
   return typeof group === "number" ? group : group(map);
 }

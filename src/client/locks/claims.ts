@@ -1,6 +1,6 @@
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../core/base/limits.ts";
-import type { Clock, Timers } from "../../core/base/seams.ts";
+import type { Clock } from "../../core/base/seams.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import type { ClaimOptions, RequestOptions } from "../options.ts";
@@ -9,11 +9,10 @@ import { contenderKey } from "./contenders.ts";
 import { type LockQueue, type NewContender, type QueueRequests, waitingFor } from "./lock-queue.ts";
 
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
-const LEAVE_MS = 2_000;
+export const LEAVE_MS = 2_000;
 
 export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
-  readonly timers: Timers;
   /** Creates the key, or takes over the one that this lease already has. */
   readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
   /** Deletes the key if it was changed last at this revision. */

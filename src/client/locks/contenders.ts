@@ -1,5 +1,4 @@
 import { concatBytes } from "../../core/base/bytes.ts";
-import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { misuse } from "../arguments/misuse.ts";
@@ -27,7 +26,10 @@ export function contenderKey(name: Uint8Array, leaseId: number): Uint8Array {
 }
 
 /** The range that contains the contenders' keys. `contenderOf` filters out other keys in it. */
-export function contenderInterval(name: Uint8Array): KeyInterval {
+export function contenderInterval(name: Uint8Array): {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+} {
   return { start: concatBytes([name, bytesOf("/0")]), end: concatBytes([name, bytesOf("/g")]) };
 }
 

@@ -1,6 +1,6 @@
 import type { Timers } from "../../core/base/seams.ts";
+import { throughOutages } from "../../core/calls/outages.ts";
 import type { Deadline } from "../arguments/deadline.ts";
-import { throughOutages } from "../calls/outages.ts";
 import type { ReadOptions } from "../options.ts";
 import { type Contender, inOrder } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
@@ -75,8 +75,8 @@ export class LockQueue {
     for (;;) {
       const standing = await this.#standingOf(place, deadline);
       if (standing.kind !== "behind" || over?.aborted === true) return standing;
-      const ends = [deadline.signal, place.lease.lost, ...(over === undefined ? [] : [over])];
-      await this.#whenGone(standing, ends);
+      const ended = AbortSignal.any([deadline.signal, place.lease.lost, ...(over ? [over] : [])]);
+      if (!ended.aborted) await this.#requests.whenDeleted(standing.key, standing.revision + 1, ended);
     }
   }
 
@@ -101,22 +101,6 @@ export class LockQueue {
     const { revision } = contenders;
     const before = queue[index - 1];
     return before === undefined ? { kind: "mine", revision } : { kind: "behind", key: before.key, revision };
-  }
-
-  /** Waits until the predecessor's key is deleted or one of the signals fires. */
-  async #whenGone(
-    standing: Extract<Standing, { kind: "behind" }>,
-    signals: readonly AbortSignal[],
-  ): Promise<void> {
-    const either = new AbortController();
-    const end = (): void => either.abort();
-    for (const signal of signals) signal.addEventListener("abort", end, { once: true });
-    try {
-      if (signals.some(({ aborted }) => aborted)) return;
-      await this.#requests.whenDeleted(standing.key, standing.revision + 1, either.signal);
-    } finally {
-      for (const signal of signals) signal.removeEventListener("abort", end);
-    }
   }
 }
 

@@ -1,5 +1,5 @@
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import type { Clock, Timers } from "../../core/base/seams.ts";
+import type { Caller } from "../calls/caller.ts";
 import type {
   Bytes,
   ChangeOptions,
@@ -22,7 +22,7 @@ import type {
 } from "../replies.ts";
 import type { QueuePosition } from "./claims.ts";
 import { type Contender, contenderInterval, contenderOf } from "./contenders.ts";
-import type { HeldLease } from "./held-lease.ts";
+import type { Leases } from "./leases.ts";
 import type { NewContender } from "./lock-queue.ts";
 import type { LockRequests } from "./locks.ts";
 import type { ObserveRequests } from "./observe.ts";
@@ -38,36 +38,27 @@ export interface LockClient {
   watch(options: WatchOptions): AsyncIterable<WatchEvent>;
 }
 
-export interface LockMeans {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  /** Keeps a lease alive that was last confirmed by a request sent at `sentMs`. */
-  readonly hold: (lease: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number) => HeldLease;
-}
-
 /** Builds the requests of locks and elections on top of a client. */
-export function lockRequests(client: LockClient, means: LockMeans): LockRequests & ObserveRequests {
-  const { clock, timers, hold } = means;
+export function lockRequests(
+  client: LockClient,
+  { clock, timers }: Caller,
+  leases: Leases,
+): LockRequests & ObserveRequests {
   return {
     clock,
     timers,
     holdNew: async (ttlMs, options) => {
       const sentMs = clock.nowMs();
-      return hold(await client.grantLease({ ...options, ttlMs }), sentMs);
-    },
-    create: async ({ key, value, leaseId }, options) => {
-      const { createRevision } = await client.put(key, value, { ...options, leaseId, ifAbsent: true });
-      return createRevision;
+      return leases.hold(await client.grantLease({ ...options, ttlMs }), sentMs);
     },
     enqueue: (entry, options) => enqueue(client, entry, options),
     leave: async (key, revision, options) => {
       await client.delete(key, { ...options, ifRevision: revision });
     },
     contenders: async (name, options) => {
-      const { start, end } = contenderInterval(name);
       const found: Contender[] = [];
       let revision: number | undefined;
-      for await (const page of client.pages({ ...options, start, ...(end === undefined ? {} : { end }) })) {
+      for await (const page of client.pages({ ...options, ...contenderInterval(name) })) {
         revision ??= page.revision;
         for (const item of page.items) {
           const contender = contenderOf(name, item);
@@ -100,7 +91,7 @@ async function enqueue(
       const reply = await client.put(key, value, { ...options, ...condition, leaseId });
       return { token: reply.createRevision, revision: reply.revision };
     } catch (error) {
-      if (!(error instanceof KvdError) || error.failure.code !== "condition_failed") throw error;
+      if (!hasCode(error, "condition_failed")) throw error;
       const { record } = await client.get(key, options);
       if (record !== undefined && record.leaseId !== leaseId) throw error;
       before = record?.modRevision;

@@ -14,8 +14,6 @@ export interface AcquiredKey {
   readonly revoke: () => Promise<void>;
 }
 
-type Phase = { readonly kind: "held" } | { readonly kind: "released" };
-
 /**
  * An acquired lock. It is lost when its lease may have expired or its key is deleted; the next holder gets a
  * greater token. Pass `fence` with protected writes: the cluster refuses them once the lock is lost, even
@@ -30,7 +28,7 @@ export class Lock {
   readonly #acquired: AcquiredKey;
   readonly #lost = new AbortController();
   readonly #stop = new AbortController();
-  #phase: Phase = { kind: "held" };
+  #isReleased = false;
 
   constructor(acquired: AcquiredKey) {
     this.name = acquired.name;
@@ -51,7 +49,7 @@ export class Lock {
 
   /** Whether the lock is certain to be held right now, by this process's clock. */
   get isHeld(): boolean {
-    return this.#phase.kind === "held" && this.#acquired.held.isHeld && !this.#lost.signal.aborted;
+    return !this.#isReleased && this.#acquired.held.isHeld && !this.#lost.signal.aborted;
   }
 
   /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
@@ -69,8 +67,8 @@ export class Lock {
    * lease. Idempotent.
    */
   async release(): Promise<void> {
-    if (this.#phase.kind === "released") return;
-    this.#phase = { kind: "released" };
+    if (this.#isReleased) return;
+    this.#isReleased = true;
     this.#stop.abort();
     this.#acquired.held.stop();
     try {
@@ -93,7 +91,7 @@ export class Lock {
   }
 
   #lose(reason: unknown): void {
-    if (this.#phase.kind === "released" || this.#lost.signal.aborted) return;
+    if (this.#isReleased || this.#lost.signal.aborted) return;
     this.#stop.abort();
     this.#acquired.held.stop();
     this.#lost.abort(reason);

@@ -1,27 +1,21 @@
 import { KvdError } from "../../core/base/errors.ts";
-import type { Clock } from "../../core/base/seams.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
 import type { Bytes, ClaimOptions, LockOptions, ReadOptions, RequestOptions } from "../options.ts";
 import type { Claim, LockReply } from "../replies.ts";
-import { type ClaimRequests, claimPlace } from "./claims.ts";
+import { type ClaimRequests, claimPlace, LEAVE_MS } from "./claims.ts";
 import { contenderKey, inOrder, lockName } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
 import { Lock } from "./lock.ts";
-import { LockQueue, type NewContender, type QueueEntry, waitingFor } from "./lock-queue.ts";
+import { LockQueue, type QueueEntry, waitingFor } from "./lock-queue.ts";
 
 const TTL_MS = 15_000;
-/** The timeout for leaving the queue after the caller's own timeout has passed. */
-const LEAVE_MS = 2_000;
 
 /** The requests that locks are made of; all reject with a KvdError. */
 export interface LockRequests extends ClaimRequests {
-  readonly clock: Clock;
   /** Grants a lease and keeps it alive. */
   readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
-  /** Creates the key and returns its creation revision. */
-  readonly create: (entry: NewContender, options: RequestOptions) => Promise<number>;
   readonly revoke: (leaseId: number, options: RequestOptions) => Promise<void>;
 }
 
@@ -103,7 +97,7 @@ export class Locks {
     const value = bytesOf(options.value ?? "");
     const leave = (): Promise<void> => this.#leave(lease);
     try {
-      const token = await this.#requests.create({ key, value, leaseId }, deadline.request);
+      const { token } = await this.#requests.enqueue({ key, value, leaseId }, deadline.request);
       return { name, key, token, lease, leave };
     } catch (error) {
       await leave();

@@ -30,7 +30,11 @@ export async function* observeHolder(
       yield first;
     }
     try {
-      for await (const event of requests.watch({ ...bounded(name), from: revision + 1, ...options })) {
+      for await (const event of requests.watch({
+        ...contenderInterval(name),
+        from: revision + 1,
+        ...options,
+      })) {
         if (event.kind === "progress") continue;
         note(name, event, queue);
         if (!event.endsRevision) continue;
@@ -45,11 +49,6 @@ export async function* observeHolder(
       if (!(error instanceof KvdError) || error.failure.code !== "compacted") throw error;
     }
   }
-}
-
-function bounded(name: Uint8Array): Pick<WatchOptions, "start" | "end"> {
-  const { start, end } = contenderInterval(name);
-  return end === undefined ? { start } : { start, end };
 }
 
 function note(

@@ -1,13 +1,11 @@
 import { compareBytes } from "../../core/base/bytes.ts";
-import { failure, KvdError } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { haveSameValue } from "../../core/kv/history/past-differences.ts";
 import { isInInterval, type KeyInterval, type KeyRecord } from "../../core/kv/key-record.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
-import type { EventItem, RangeItem } from "../../core/wire/reply-messages.ts";
-import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts";
+import type { EventItem, RangeItem, Reply } from "../../core/wire/reply-messages.ts";
+import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse } from "../arguments/misuse.ts";
-import { expectBody } from "../calls/exchange.ts";
 import type { Share } from "../calls/sections.ts";
 import type { DiffOptions, RecordSource, Revisions } from "../options.ts";
 import type { Difference } from "../replies.ts";
@@ -17,7 +15,6 @@ import {
   type Layout,
   layoutOf,
   type PastSource,
-  requestOptionsOf,
   revisionIn,
   revisionsAt,
   throwMoved,
@@ -101,26 +98,14 @@ export class Diff implements AsyncIterable<Difference> {
     const { start: first, end, ...routing } = share;
     const revision = revisionIn(this.to, share.group);
     const read = async (start: Uint8Array) => {
-      const request = (id: number, timeoutMs: number): Request => {
-        return {
-          kind: "range",
-          id,
-          timeoutMs,
-          start,
-          end,
-          since,
-          revision,
-          ...size,
-          consistency: LINEARIZABLE,
-        };
-      };
-      const how = requestOptionsOf(this.#options);
-      const reply = await this.#source.caller
-        .ask({ kind: "replica", ...routing }, request, how)
+      const question = { kind: "range", start, end, since, revision, ...size } as const;
+      const { body, servedBy }: Reply = await this.#source.caller
+        .ask({ kind: "replica", ...routing }, question, requestOptionsOf(this.#options))
         .catch(throwMoved);
-      if (reply.body.kind !== "range") return expectBody(reply, "history");
-      const message = `${reply.servedBy} runs a version before 0.3.0, which cannot compare revisions; finish the upgrade`;
-      throw new KvdError(failure("bad_request", "not_applied", message));
+      if (body.kind === "history") return body;
+      throw misuse(
+        `${servedBy} runs a version before 0.3.0, which cannot compare revisions; finish the upgrade`,
+      );
     };
     for (let next = revision === 0 ? undefined : read(first); next !== undefined; ) {
       const { events, nextKey }: Awaited<typeof next> = await next;

@@ -1,22 +1,21 @@
-import { present } from "../../core/base/assert.ts";
 import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { TTL_MS_MIN, TXN_OPERATIONS_MAX } from "../../core/base/limits.ts";
-import type { Clock } from "../../core/base/seams.ts";
 import { keyAccess } from "../../core/kv/access/key-access.ts";
 import { locateTogether } from "../../core/kv/shards/location.ts";
+import { ownerOf } from "../../core/kv/shards/map.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
+import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse } from "../arguments/misuse.ts";
 import { wallMsOf } from "../arguments/past.ts";
 import { type TxnDo, txnOperation } from "../arguments/txn.ts";
-import { sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { Leases } from "../locks/leases.ts";
 import type { PutOptions, RangeOptions, RestoreOptions, Revisions } from "../options.ts";
 import type { Difference, LeaveReason, RestoreStep } from "../replies.ts";
 import { watchedInterval } from "../watches/watches.ts";
 import { Diff, type IsAlike } from "./diff.ts";
 import { RevisionSet } from "./revision-set.ts";
-import { type PastSource, requestOptionsOf } from "./revisions.ts";
+import type { PastSource } from "./revisions.ts";
 
 /** Each key takes a transaction of its own inside the request, a compare and a write. */
 export const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
@@ -33,7 +32,6 @@ const TTL_TOLERANCE_MS = 60_000;
 
 export interface RestoreSource extends PastSource {
   readonly leases: Pick<Leases, "one">;
-  readonly clock: Clock;
   scan(options: RangeOptions): AsyncIterator<RangeItem, void>;
 }
 
@@ -129,7 +127,8 @@ export class Restore {
 
   async *#steps(keysOnly: boolean): AsyncGenerator<RestoreStep, void, undefined> {
     for await (const difference of this.#diff.differences(keysOnly, this.#hasLifetime())) {
-      if (this.#only?.has(this.#groupOf(difference.key), difference.revision) === false) continue;
+      if (this.#only?.has(ownerOf(this.#source.caller.map, difference.key), difference.revision) === false)
+        continue;
       const leaseId = difference.before?.leaseId ?? 0;
       const reason =
         this.#reasonToLeave(difference) ??
@@ -172,13 +171,7 @@ export class Restore {
   /** What remains now of the TTL in a source's record. It counts as over if the source's age is unknown. */
   #stillLeftMs(timeLeftMs = Number.POSITIVE_INFINITY): number {
     const { savedAt = new Date(0) } = this.#options;
-    return wallMsOf(savedAt, "savedAt") + timeLeftMs - this.#source.clock.wallMs();
-  }
-
-  #groupOf(key: Uint8Array): number {
-    const { map } = this.#source.calls.directory.shards;
-    const [share] = sectionsOf(map.prefixes, keyAccess("write", key)).flatMap((one) => sharesOf(map, one));
-    return present(share, "every key lies in a group").group;
+    return wallMsOf(savedAt, "savedAt") + timeLeftMs - this.#source.caller.clock.wallMs();
   }
 
   async #lives(leaseId: number): Promise<boolean> {
@@ -210,7 +203,7 @@ export class Restore {
   /** The end of a lease fails the whole request that names it. */
   #goTogether(first: Difference, other: Difference): boolean {
     if ((first.before?.leaseId ?? 0) !== (other.before?.leaseId ?? 0)) return false;
-    const { prefixes } = this.#source.calls.directory.shards.map;
+    const { prefixes } = this.#source.caller.map;
     if (prefixes.length === 0) return true;
     return "kind" in locateTogether(prefixes, [keyAccess("write", first.key), keyAccess("write", other.key)]);
   }
@@ -231,7 +224,7 @@ export class Restore {
         .map((answer) => answer.kind === "txn" && answer.succeeded);
       this.#mayHaveWritten = true;
       const written = writes[isWritten.indexOf(true)];
-      if (written !== undefined) this.#written.add(this.#groupOf(written.key), revision);
+      if (written !== undefined) this.#written.add(ownerOf(this.#source.caller.map, written.key), revision);
       return leave(
         writes.filter((_, index) => !isWritten[index]),
         "changed",

@@ -2,15 +2,14 @@ import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { momentOf } from "../../core/base/text/moment.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
-import { LINEARIZABLE, type Request } from "../../core/wire/request-messages.ts";
+import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
 import { wallMsOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import type { Calls } from "../calls/calls.ts";
-import { expectBody } from "../calls/exchange.ts";
 import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { PastPoint, RequestOptions, Revisions, RevisionsOptions } from "../options.ts";
 import type { Shards } from "../shards.ts";
+import { watchStart } from "../watches/revision-at.ts";
 import { watchedInterval } from "../watches/watches.ts";
 
 const SEVERAL_GROUPS =
@@ -20,7 +19,6 @@ const MOVED =
 
 export interface PastSource {
   readonly caller: Caller;
-  readonly calls: Pick<Calls, "directory">;
   readonly shards: Pick<Shards, "view">;
 }
 
@@ -33,12 +31,8 @@ export async function layoutOf(
   how: RequestOptions,
 ): Promise<Layout> {
   await source.shards.view(how);
-  const { map } = source.calls.directory.shards;
+  const { map } = source.caller;
   return sectionsOf(map.prefixes, interval).map((section) => sharesOf(map, section));
-}
-
-export function requestOptionsOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
-  return { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
 }
 
 export async function revisionsOf(source: PastSource, options: RevisionsOptions): Promise<Revisions> {
@@ -58,9 +52,11 @@ export async function revisionsAt(
   if (typeof point === "number" && !isOneGroup)
     throw new KvdError(failure("cross_shard", "not_applied", SEVERAL_GROUPS));
   const entries = await Promise.all(
-    shares.map(async (share): Promise<readonly [GroupId, number]> => {
-      if (point === undefined || isTime(point)) return [share.group, await ask(caller, share, point, how)];
-      return [share.group, revisionIn(point, share.group)];
+    shares.map(async ({ start, end, ...routing }): Promise<readonly [GroupId, number]> => {
+      if (point !== undefined && !isTime(point)) return [routing.group, revisionIn(point, routing.group)];
+      const question = watchStart({ start, end }, point && wallMsOf(point, "the time"));
+      const { body } = await caller.ask({ kind: "replica", ...routing }, question, how).catch(throwMoved);
+      return [routing.group, body.next - 1];
     }),
   );
   return isOneGroup ? Math.max(...entries.map(([, revision]) => revision)) : Object.fromEntries(entries);
@@ -69,23 +65,6 @@ export async function revisionsAt(
 /** Avoids `instanceof`, which fails for a Date from another realm. */
 function isTime(point: PastPoint): point is Date {
   return typeof point !== "number" && "getTime" in objectOf(point, "a point in the past that is no revision");
-}
-
-/** Asks where a watch would start. */
-async function ask(
-  caller: Caller,
-  share: Share,
-  time: Date | undefined,
-  how: RequestOptions,
-): Promise<number> {
-  const { start, end, ...routing } = share;
-  const poll = { start, end, from: 0, skip: 0, previous: false, waitMs: 0, limit: 1, bytesMax: 1 };
-  const at = time && { atMs: wallMsOf(time, "the time") };
-  const request = (id: number, timeoutMs: number): Request => {
-    return { kind: "watch", id, timeoutMs, ...poll, ...at, consistency: LINEARIZABLE };
-  };
-  const reply = await caller.ask({ kind: "replica", ...routing }, request, how).catch(throwMoved);
-  return expectBody(reply, "events").next - 1;
 }
 
 /** The revision of one group. */

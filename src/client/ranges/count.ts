@@ -1,57 +1,48 @@
 import { keyAfter } from "../../core/base/bytes.ts";
-import { hasCode } from "../../core/base/errors.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import { revisionOf } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
-import { expectBody } from "../calls/exchange.ts";
-import { pause } from "../calls/pause.ts";
-import { MOVED_RETRY_MS, type Section, type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { Caller } from "../calls/caller.ts";
+import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { CountOptions } from "../options.ts";
 import type { CountReply } from "../replies.ts";
-import { type RangeSource, together } from "./ranges.ts";
+import { throughMoves, together } from "./ranges.ts";
 
 /** A node before 0.3.0 cannot count, and sends such pages of keys instead. */
 const PAGE = { limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX, keysOnly: true } as const;
 
 /** Counts the keys of a range. Each group counts its share at one revision. */
-export async function countKeys(source: RangeSource, options: CountOptions): Promise<CountReply> {
-  const { caller, calls, clock, timers } = source;
+export async function countKeys(caller: Caller, options: CountOptions): Promise<CountReply> {
   consistencyOf(options, READ_NAMES.count);
   const { start: first, end } = intervalOf(options);
   const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
   const parts: CountReply[] = [];
-  let movedSinceMs: number | undefined;
-  for (let start: Uint8Array | undefined = first; start !== undefined; ) {
-    const { map } = calls.directory.shards;
-    const rest: KeyInterval = { start, end };
+  /** Counts the first section, and returns the start of the next. */
+  const countSection = async (rest: KeyInterval): Promise<Uint8Array | undefined> => {
+    const { map } = caller;
     // Home refuses this with the reason: each group counts its own revisions.
-    const isRefused: boolean = namesRevision && locate(map.prefixes, rest).kind === "spread";
-    const [section = rest, following]: readonly Section[] = isRefused ? [] : sectionsOf(map.prefixes, rest);
+    const isRefused = namesRevision && locate(map.prefixes, rest).kind === "spread";
+    const [section = rest, following] = isRefused ? [] : sectionsOf(map.prefixes, rest);
     const shares = isRefused ? [{ ...rest, group: HOME_GROUP }] : sharesOf(map, section);
-    try {
-      parts.push(...(await Promise.all(shares.map((share) => countShare(source, share, options)))));
-      start = following?.start;
-      movedSinceMs = undefined;
-    } catch (error) {
-      movedSinceMs ??= clock.nowMs();
-      const isLate = clock.nowMs() - movedSinceMs >= (options.timeoutMs ?? caller.timeoutMs);
-      if (!hasCode(error, "moved") || isLate) throw error;
-      await pause(timers, MOVED_RETRY_MS, options.signal);
-    }
+    parts.push(...(await Promise.all(shares.map((share) => countShare(caller, share, options)))));
+    return following?.start;
+  };
+  for (let start: Uint8Array | undefined = first; start !== undefined; ) {
+    const rest: KeyInterval = { start, end };
+    start = await throughMoves(caller, options, () => countSection(rest));
   }
   return parts.reduce(added);
 }
 
 /** A large share takes several requests. The later ones name the revision of the first, if the keys share one order. */
 async function countShare(
-  { caller, calls }: RangeSource,
+  caller: Caller,
   { start: first, end, ...routing }: Share,
   options: CountOptions,
 ): Promise<CountReply> {
@@ -61,15 +52,9 @@ async function countShare(
   const parts: CountReply[] = [];
   let past = { ...revisionOf(options), ...atOf(options, "revision") };
   for (let start = first; ; ) {
-    const question = { kind: "range", start, end, counts: true, ...PAGE, ...past } as const;
-    const request = (id: number, timeoutMs: number): Request => ({
-      ...question,
-      id,
-      timeoutMs,
-      consistency: consistency(calls.token),
-    });
-    const reply = await caller.ask({ ...readTarget(options), ...routing }, request, options);
-    const { items, more, nextKey, counted } = expectBody(reply, "range");
+    const question = { kind: "range", start, end, counts: true, ...PAGE, ...past, consistency } as const;
+    const reply = await caller.ask({ ...readTarget(options), ...routing }, question, options);
+    const { items, more, nextKey, counted } = reply.body;
     const revision = options.revision === undefined ? (counted?.revision ?? reply.revision) : reply.revision;
     parts.push({ ...answeredAs(reply, options), revision, count: counted?.keys ?? items.length });
     if (!more) return parts.reduce(added);

@@ -1,5 +1,6 @@
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../core/base/limits.ts";
+import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { Extent } from "../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { fenced } from "../arguments/fence.ts";
@@ -7,7 +8,6 @@ import { intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
-import type { IdOptions } from "../calls/writer.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
 import type { DeleteRangeReply } from "../replies.ts";
 import { clearOperation, clearOrStep } from "./clear.ts";

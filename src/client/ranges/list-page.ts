@@ -1,14 +1,12 @@
-import { failure, KvdError } from "../../core/base/errors.ts";
 import { RANGE_PAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { EtcdPage, RangeItem } from "../../core/wire/reply-messages.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
 import { consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { misuse } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
-import { expectBody } from "../calls/exchange.ts";
+import type { Caller } from "../calls/caller.ts";
 import type { ReadOptions } from "../options.ts";
 import { countKeys } from "./count.ts";
-import type { RangeSource } from "./ranges.ts";
 
 export interface ListQuery extends KeyInterval {
   /** By default the current one. */
@@ -36,37 +34,16 @@ export interface ListPage {
 }
 
 /** Reads a page of unsharded keys with a count in one request. Only a count of very many keys needs further ones. */
-export async function listPage(
-  source: RangeSource,
-  query: ListQuery,
-  options: ReadOptions,
-): Promise<ListPage> {
-  const { caller, calls } = source;
+export async function listPage(caller: Caller, query: ListQuery, options: ReadOptions): Promise<ListPage> {
   const consistency = consistencyOf(options, READ_NAMES.floor);
-  const request = (id: number, timeoutMs: number): Request => {
-    return {
-      kind: "range",
-      id,
-      timeoutMs,
-      bytesMax: RANGE_PAGE_BYTES_MAX,
-      consistency: consistency(calls.token),
-      ...query,
-    };
-  };
-  const reply = await caller.ask(readTarget(options), request, options);
-  const { items, etcdPage, more, counted, nextKey: start } = expectBody(reply, "range");
+  const question = { kind: "range", bytesMax: RANGE_PAGE_BYTES_MAX, consistency, ...query } as const;
+  const reply = await caller.ask(readTarget(options), question, options);
+  const { items, etcdPage, more, counted, nextKey: start } = reply.body;
   const page = { items, ...(etcdPage && { etcdPage }), more, revision: reply.revision };
   if (query.alsoCounts === undefined) return { ...page, count: 0, readAt: query.revision ?? 0, oldest: 0 };
-  if (counted === undefined)
-    throw new KvdError(
-      failure(
-        "bad_request",
-        "not_applied",
-        `${reply.servedBy} cannot count with a page; upgrade it to 0.4.0`,
-      ),
-    );
+  if (counted === undefined) throw misuse(`${reply.servedBy} cannot count with a page; upgrade it to 0.4.0`);
   const { keys, revision, oldest = 0 } = counted;
   const { end } = query.alsoCounts;
-  const rest = start && (await countKeys(source, { ...options, start, ...(end && { end }), revision }));
+  const rest = start && (await countKeys(caller, { ...options, start, ...(end && { end }), revision }));
   return { ...page, count: keys + (rest?.count ?? 0), readAt: revision, oldest };
 }

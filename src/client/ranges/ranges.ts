@@ -2,22 +2,19 @@ import { compareBytes, keyAfter } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
-import type { Clock, Timers } from "../../core/base/seams.ts";
+import { pause } from "../../core/calls/pause.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { RangePage as PageBuilder } from "../../core/kv/read-range.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { RangeItem, Reply } from "../../core/wire/reply-messages.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
-import { revisionOf } from "../arguments/misuse.ts";
+import { refuseUnfit, revisionOf } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import type { Calls } from "../calls/calls.ts";
-import { expectBody } from "../calls/exchange.ts";
-import { pause } from "../calls/pause.ts";
+import type { ReplyTo } from "../calls/exchange.ts";
 import type { Share } from "../calls/sections.ts";
 import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RangeOptions, RequestOptions } from "../options.ts";
@@ -32,20 +29,19 @@ const PAGE_BYTES = 1024 * 1024;
 const SHARE_MARGIN = 1.25;
 const SHARE_KEYS_MIN = 8;
 
-export interface RangeSource {
-  readonly caller: Caller;
-  readonly calls: Pick<Calls, "token" | "directory">;
-  readonly clock: Clock;
-  readonly timers: Timers;
-}
-
 interface PageSize {
   readonly limit: number;
   readonly bytesMax: number;
 }
 
 /** Reads from one group. */
-type ReadShare = (share: Share, size: PageSize, how: RequestOptions) => Promise<Reply>;
+type ReadShare = (share: Share, size: PageSize, how: RequestOptions) => Promise<ReplyTo<"range">>;
+
+interface Merging {
+  readonly caller: Caller;
+  readonly read: ReadShare;
+  readonly deadline: Deadline;
+}
 
 /** All keys of an interval below `nextKey`, ascending; undefined: up to its end. */
 interface Stretch {
@@ -54,115 +50,123 @@ interface Stretch {
   readonly replies: readonly Reply[];
 }
 
-/** Reads pages of ranges, and merges those of several groups in the order of keys. */
-export class Ranges {
-  readonly #source: RangeSource;
-
-  constructor(source: RangeSource) {
-    this.#source = source;
-  }
-
-  async page(options: RangeOptions): Promise<RangePage> {
-    const { caller, calls, clock } = this.#source;
-    const consistency = consistencyOf(options, READ_NAMES.range);
-    const interval = intervalOf(options);
-    const fixed = {
-      ...revisionOf(options),
-      ...atOf(options, "revision"),
-      keysOnly: options.keysOnly ?? false,
-    };
-    const read: ReadShare = ({ start, end, ...routing }, size, how) => {
-      const request = (id: number, timeoutMs: number): Request => ({
-        kind: "range",
-        id,
-        timeoutMs,
-        start,
-        end,
-        ...size,
-        ...fixed,
-        consistency: consistency(calls.token),
-      });
-      return caller.ask({ ...readTarget(options), ...routing }, request, how);
-    };
-    const size = { limit: options.limit ?? PAGE_KEYS, bytesMax: options.bytesMax ?? PAGE_BYTES };
-    const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
-    const { map } = calls.directory.shards;
-    const location = locate(map.prefixes, interval);
-    // A read with a revision goes to the home group, which refuses it for a sharded range, because each group counts its
-    // own revisions.
-    const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
-    if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
-      try {
-        const reply = await read({ ...interval, group: HOME_GROUP }, size, options);
-        const { items, more } = expectBody(reply, "range");
-        return { items, more, ...answeredAs(reply, options) };
-      } catch (error) {
-        if (!hasCode(error, "moved")) throw error;
-      }
-    }
-    const deadline = new Deadline({ ...options, timeoutMs: Math.ceil(endMs - clock.nowMs()) }, this.#source);
-    return this.#merged(options, size, { read, deadline }).finally(() => deadline.end());
-  }
-
-  async #merged(
-    options: RangeOptions,
-    size: PageSize,
-    how: { readonly read: ReadShare; readonly deadline: Deadline },
-  ): Promise<RangePage> {
-    const { start: first, end } = intervalOf(options);
-    const limit = Math.min(size.limit, RANGE_PAGE_KEYS_MAX);
-    const bytesMax = Math.min(size.bytesMax, RANGE_PAGE_BYTES_MAX);
-    const bounds = new PageBuilder({ limit, bytesMax, keysOnly: false });
-    const items: RangeItem[] = [];
-    const answers: (Answered & FreshAnswer)[] = [];
-    for (let start: Uint8Array | undefined = first; start !== undefined; ) {
-      const stretch: Stretch | undefined = await this.#stretch(
-        { start, end },
-        { limit: limit - items.length + 1, bytesMax },
-        how,
-      );
-      if (stretch === undefined) continue;
-      for (const reply of stretch.replies) answers.push(answeredAs(reply, options));
-      for (const item of stretch.items) {
-        if (!bounds.offer(item.key, item.record)) return { items, more: true, ...answers.reduce(together) };
-        items.push(item);
-      }
-      start = stretch.nextKey;
-    }
-    return { items, more: false, ...answers.reduce(together) };
-  }
-
-  /** Asks all groups of the interval's first section. Undefined when the map was old, or a shard is moving. */
-  async #stretch(
-    interval: KeyInterval,
-    { limit, bytesMax }: PageSize,
-    { read, deadline }: { readonly read: ReadShare; readonly deadline: Deadline },
-  ): Promise<Stretch | undefined> {
-    const { map } = this.#source.calls.directory.shards;
-    const [section = interval, following] = sectionsOf(map.prefixes, interval);
-    const shares = sharesOf(map, section);
-    const part = SHARE_MARGIN / shares.length;
-    const size = { limit: Math.ceil(limit * part) + SHARE_KEYS_MIN, bytesMax: Math.ceil(bytesMax * part) };
+/** Reads one page of a range. It merges the pages of several groups in the order of keys. */
+export async function rangePage(caller: Caller, options: RangeOptions): Promise<RangePage> {
+  const { clock } = caller;
+  const consistency = consistencyOf(options, READ_NAMES.range);
+  const interval = intervalOf(options);
+  const fixed = {
+    ...revisionOf(options),
+    ...atOf(options, "revision"),
+    keysOnly: options.keysOnly ?? false,
+  };
+  const read: ReadShare = ({ start, end, ...routing }, size, how) => {
+    const question = { kind: "range", start, end, ...size, ...fixed, consistency } as const;
+    return caller.ask({ ...readTarget(options), ...routing }, question, how);
+  };
+  const size = { limit: options.limit ?? PAGE_KEYS, bytesMax: options.bytesMax ?? PAGE_BYTES };
+  const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
+  const location = locate(caller.map.prefixes, interval);
+  // A read with a revision goes to the home group, which refuses it for a sharded range, because each group counts its
+  // own revisions.
+  const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
+  if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
     try {
-      const replies = await Promise.all(shares.map((share) => read(share, size, deadline.concurrentRequest)));
-      const pages = replies.map((reply) => expectBody(reply, "range"));
-      const [horizon] = pages
-        .filter(({ more }) => more)
-        .map(({ items, nextKey }) => nextKey ?? keyAfter(items.at(-1)?.key ?? section.start))
-        .sort(compareBytes);
-      const items = pages
-        .flatMap((page) => page.items)
-        .filter(({ key }) => horizon === undefined || compareBytes(key, horizon) < 0);
-      return {
-        items: items.sort((left, right) => compareBytes(left.key, right.key)),
-        nextKey: horizon ?? following?.start,
-        replies,
-      };
+      const reply = await read({ ...interval, group: HOME_GROUP }, size, options);
+      return { items: reply.body.items, more: reply.body.more, ...answeredAs(reply, options) };
     } catch (error) {
-      deadline.check("the groups of this range have not all answered");
       if (!hasCode(error, "moved")) throw error;
-      await pause(this.#source.timers, MOVED_RETRY_MS, deadline.signal);
-      return undefined;
+    }
+  }
+  const deadline = new Deadline({ ...options, timeoutMs: Math.ceil(endMs - clock.nowMs()) }, caller);
+  return merged(options, size, { caller, read, deadline }).finally(() => deadline.end());
+}
+
+/** Reads one page after another. */
+export async function* rangePages(
+  caller: Caller,
+  options: RangeOptions,
+): AsyncGenerator<RangePage, void, undefined> {
+  refuseUnfit("option", options, READ_NAMES.range);
+  const { start: first, end } = intervalOf(options);
+  const { prefix: _, ...rest } = options;
+  for (let start = first; ; ) {
+    const page = await rangePage(caller, { ...rest, start, ...(end && { end }) });
+    yield page;
+    const last = page.items.at(-1);
+    if (!page.more || last === undefined) return;
+    start = keyAfter(last.key);
+  }
+}
+
+async function merged(options: RangeOptions, size: PageSize, how: Merging): Promise<RangePage> {
+  const { start: first, end } = intervalOf(options);
+  const limit = Math.min(size.limit, RANGE_PAGE_KEYS_MAX);
+  const bytesMax = Math.min(size.bytesMax, RANGE_PAGE_BYTES_MAX);
+  const bounds = new PageBuilder({ limit, bytesMax, keysOnly: false });
+  const items: RangeItem[] = [];
+  const answers: (Answered & FreshAnswer)[] = [];
+  for (let start: Uint8Array | undefined = first; start !== undefined; ) {
+    const rest = { limit: limit - items.length + 1, bytesMax };
+    const stretch: Stretch | undefined = await stretchOf({ start, end }, rest, how);
+    if (stretch === undefined) continue;
+    for (const reply of stretch.replies) answers.push(answeredAs(reply, options));
+    for (const item of stretch.items) {
+      if (!bounds.offer(item.key, item.record)) return { items, more: true, ...answers.reduce(together) };
+      items.push(item);
+    }
+    start = stretch.nextKey;
+  }
+  return { items, more: false, ...answers.reduce(together) };
+}
+
+/** Asks all groups of the interval's first section. Undefined when the map was old, or a shard is moving. */
+async function stretchOf(
+  interval: KeyInterval,
+  { limit, bytesMax }: PageSize,
+  { caller, read, deadline }: Merging,
+): Promise<Stretch | undefined> {
+  const { map } = caller;
+  const [section = interval, following] = sectionsOf(map.prefixes, interval);
+  const shares = sharesOf(map, section);
+  const part = SHARE_MARGIN / shares.length;
+  const size = { limit: Math.ceil(limit * part) + SHARE_KEYS_MIN, bytesMax: Math.ceil(bytesMax * part) };
+  try {
+    const replies = await Promise.all(shares.map((share) => read(share, size, deadline.concurrentRequest)));
+    const pages = replies.map(({ body }) => body);
+    const [horizon] = pages
+      .filter(({ more }) => more)
+      .map(({ items, nextKey }) => nextKey ?? keyAfter(items.at(-1)?.key ?? section.start))
+      .sort(compareBytes);
+    const items = pages
+      .flatMap((page) => page.items)
+      .filter(({ key }) => horizon === undefined || compareBytes(key, horizon) < 0);
+    return {
+      items: items.sort((left, right) => compareBytes(left.key, right.key)),
+      nextKey: horizon ?? following?.start,
+      replies,
+    };
+  } catch (error) {
+    deadline.check("the groups of this range have not all answered");
+    if (!hasCode(error, "moved")) throw error;
+    await pause(caller.timers, MOVED_RETRY_MS, deadline.signal);
+    return undefined;
+  }
+}
+
+/** Repeats a read that names its groups while it is answered `moved`, for one time-out at most. */
+export async function throughMoves<Answer>(
+  caller: Caller,
+  { timeoutMs = caller.timeoutMs, signal }: RequestOptions,
+  read: () => Promise<Answer>,
+): Promise<Answer> {
+  for (let movedSinceMs: number | undefined; ; ) {
+    try {
+      return await read();
+    } catch (error) {
+      movedSinceMs ??= caller.clock.nowMs();
+      if (!hasCode(error, "moved") || caller.clock.nowMs() - movedSinceMs >= timeoutMs) throw error;
+      await pause(caller.timers, MOVED_RETRY_MS, signal);
     }
   }
 }

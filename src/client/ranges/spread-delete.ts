@@ -1,32 +1,22 @@
-import { keyAfter } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
-import type { Clock, Timers } from "../../core/base/seams.ts";
 import { encodeShape } from "../../core/base/shape.ts";
+import { pause } from "../../core/calls/pause.ts";
+import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { OperationOf } from "../../core/kv/command.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { wrongCount } from "../../core/kv/operations/delete-range.ts";
 import { SCOPE } from "../../core/kv/shards/shard.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import type { Caller } from "../calls/caller.ts";
-import { pause } from "../calls/pause.ts";
 import type { Section, Share } from "../calls/sections.ts";
 import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
-import type { IdOptions } from "../calls/writer.ts";
 import type { RequestOptions } from "../options.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
 import { clearOperation, clearOrStep } from "./clear.ts";
-import type { Ranges } from "./ranges.ts";
-
-export interface SpreadDeleteSource {
-  readonly caller: Caller;
-  readonly shards: Pick<Shards, "view">;
-  readonly ranges: Pick<Ranges, "page">;
-  readonly clock: Clock;
-  readonly timers: Timers;
-}
+import { rangePages } from "./ranges.ts";
 
 export interface SpreadExtent {
   readonly limit: number;
@@ -41,15 +31,17 @@ export class SpreadDelete {
   count = 0;
   /** The last key of each group that is still removing keys. */
   readonly lastKeys: Uint8Array[] = [];
-  readonly #source: SpreadDeleteSource;
+  readonly #caller: Caller;
+  readonly #shards: Shards;
   readonly #deadline: Deadline;
   #last: Answered = { revision: 0, servedBy: "" };
   #isDoubtful = false;
   readonly #before: Record<number, number> = {};
 
-  constructor(source: SpreadDeleteSource, options: RequestOptions) {
-    this.#source = source;
-    this.#deadline = new Deadline(options, source);
+  constructor(caller: Caller, shards: Shards, options: RequestOptions) {
+    this.#caller = caller;
+    this.#shards = shards;
+    this.#deadline = new Deadline(options, caller);
   }
 
   /** Deletes the first `limit` keys. */
@@ -82,30 +74,23 @@ export class SpreadDelete {
 
   /** Counts up to `limit` keys, and finds the first one after them. */
   async #countKeys(
-    { start: first, end }: KeyInterval,
+    { start, end }: KeyInterval,
     limit: number,
   ): Promise<{ count: number; nextKey?: Uint8Array }> {
-    for (let count = 0, start = first; ; ) {
-      const page = await this.#source.ranges.page({
-        ...this.#deadline.request,
-        start,
-        ...(end && { end }),
-        keysOnly: true,
-      });
+    const options = { ...this.#deadline.request, start, ...(end && { end }), keysOnly: true };
+    let count = 0;
+    for await (const page of rangePages(this.#caller, options)) {
       this.#last = page;
-      for (const { key } of page.items) {
-        if (count === limit) return { count, nextKey: key };
-        count++;
-        start = keyAfter(key);
-      }
-      if (!page.more) return { count };
+      const next = page.items[limit - count];
+      if (next !== undefined) return { count: limit, nextKey: next.key };
+      count += page.items.length;
     }
+    return { count };
   }
 
   async #delete(interval: KeyInterval, extent: SpreadExtent): Promise<void> {
-    const { shards, timers } = this.#source;
     for (let left: readonly Section[] = [interval]; left.length > 0; ) {
-      const { map } = await shards.view(this.#deadline.request);
+      const { map } = await this.#shards.view(this.#deadline.request);
       const sections = left.flatMap((section) =>
         section.scope === undefined ? sectionsOf(map.prefixes, section) : section,
       );
@@ -113,7 +98,7 @@ export class SpreadDelete {
         sections.flatMap((section) => sharesOf(map, section)),
         extent,
       );
-      if (left.length > 0) await pause(timers, MOVED_RETRY_MS, this.#deadline.signal);
+      if (left.length > 0) await pause(this.#caller.timers, MOVED_RETRY_MS, this.#deadline.signal);
     }
   }
 
@@ -178,7 +163,7 @@ export class SpreadDelete {
     group: GroupId,
     id: IdOptions,
   ) {
-    const reply = await this.#source.caller
+    const reply = await this.#caller
       .in(group)
       .change<Kind>(() => operation, { ...this.#deadline.concurrentRequest, ...id });
     const counted = reply as Answered & { readonly count: number };

@@ -1,18 +1,17 @@
 import { present } from "../../core/base/assert.ts";
-import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import type { KvdError } from "../../core/base/errors.ts";
 import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../core/base/limits.ts";
+import type { Question } from "../../core/calls/question.ts";
 import type { Folding, UsageCursor } from "../../core/kv/history/usage.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
-import { expectBody } from "../calls/exchange.ts";
-import { pause } from "../calls/pause.ts";
-import { MOVED_RETRY_MS, type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { Caller } from "../calls/caller.ts";
+import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { UsageOptions } from "../options.ts";
 import type { Answered, FreshAnswer, UsageReply } from "../replies.ts";
-import { type RangeSource, together } from "./ranges.ts";
+import { throughMoves, together } from "./ranges.ts";
 import { UsageTree } from "./usage-tree.ts";
 
 const DEPTH = 2;
@@ -23,31 +22,23 @@ const BRANCHES_MAX = 20_000;
 const PAGE = { limit: 1, bytesMax: 1, keysOnly: true, counts: true } as const;
 
 interface Reading {
-  readonly source: RangeSource;
+  readonly caller: Caller;
   readonly options: UsageOptions;
   readonly folding: Folding;
   readonly tree: UsageTree;
 }
 
 /** Sums the space below a prefix by folder. It starts again when a shard moves meanwhile. */
-export async function measureUsage(source: RangeSource, options: UsageOptions): Promise<UsageReply> {
-  const { caller, clock, timers } = source;
+export async function measureUsage(caller: Caller, options: UsageOptions): Promise<UsageReply> {
   consistencyOf(options, READ_NAMES.usage);
   const { start: prefix } = intervalOf(options);
   const folding = foldingOf(prefix, options);
   const { limit = LIMIT } = options;
   if (limit > USAGE_LIMIT_MAX) throw misuse(`limit is ${limit}; expected ${USAGE_LIMIT_MAX} at most`);
-  for (let movedSinceMs: number | undefined; ; ) {
-    try {
-      const tree = new UsageTree(prefix, folding.separator, BRANCHES_MAX);
-      return await readLargest({ source, options, folding, tree }, limit);
-    } catch (error) {
-      movedSinceMs ??= clock.nowMs();
-      const isLate = clock.nowMs() - movedSinceMs >= (options.timeoutMs ?? caller.timeoutMs);
-      if (!hasCode(error, "moved") || isLate) throw error;
-      await pause(timers, MOVED_RETRY_MS, options.signal);
-    }
-  }
+  return throughMoves(caller, options, () => {
+    const tree = new UsageTree(prefix, folding.separator, BRANCHES_MAX);
+    return readLargest({ caller, options, folding, tree }, limit);
+  });
 }
 
 function foldingOf(prefix: Uint8Array, options: UsageOptions): Folding {
@@ -71,7 +62,7 @@ async function readLargest(reading: Reading, limit: number): Promise<UsageReply>
 
 /** Reads one group after another, so that a sum never keeps more than one node busy. */
 async function readAll(reading: Reading): Promise<Answered & FreshAnswer> {
-  const { map } = reading.source.calls.directory.shards;
+  const { map } = reading.caller;
   const shares = sectionsOf(map.prefixes, intervalOf(reading.options)).flatMap((one) => sharesOf(map, one));
   const answers: (Answered & FreshAnswer)[] = [];
   for (const share of shares) answers.push(await readShare(reading, share));
@@ -79,21 +70,22 @@ async function readAll(reading: Reading): Promise<Answered & FreshAnswer> {
 }
 
 async function readShare(
-  { source, options, folding, tree }: Reading,
+  { caller, options, folding, tree }: Reading,
   { start, end, ...routing }: Share,
 ): Promise<Answered & FreshAnswer> {
   const consistency = consistencyOf(options, READ_NAMES.usage);
   let answered: (Answered & FreshAnswer) | undefined;
   for (let cursor: UsageCursor = { kind: "keys", from: start }; ; ) {
-    const question = { kind: "range", start, end, ...PAGE, usage: { ...folding, cursor } } as const;
-    const request = (id: number, timeoutMs: number): Request => ({
-      ...question,
-      id,
-      timeoutMs,
-      consistency: consistency(source.calls.token),
-    });
-    const reply = await source.caller.ask({ ...readTarget(options), ...routing }, request, options);
-    const { usage } = expectBody(reply, "range");
+    const question: Question<"range"> = {
+      kind: "range",
+      start,
+      end,
+      ...PAGE,
+      usage: { ...folding, cursor },
+      consistency,
+    };
+    const reply = await caller.ask({ ...readTarget(options), ...routing }, question, options);
+    const { usage } = reply.body;
     if (usage === undefined) throw tooOld(reply.servedBy);
     for (const sum of usage.sums) tree.add(sum.name, sum);
     options.onProgress?.(tree.total);
@@ -105,5 +97,5 @@ async function readShare(
 
 function tooOld(node: string): KvdError {
   const message = `node ${node} cannot sum the space of keys, because it runs a version before kvd 0.3.0; upgrade all members, which kvadm status lists`;
-  return new KvdError(failure("bad_request", "not_applied", message));
+  return misuse(message);
 }

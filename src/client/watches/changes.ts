@@ -1,5 +1,5 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../core/base/limits.ts";
+import { WATCH_WAIT_MS_MAX } from "../../core/base/limits.ts";
 import { invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
@@ -7,10 +7,9 @@ import { positiveRevision, refuseUnfit, wholeNumber } from "../arguments/misuse.
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import { expectBody } from "../calls/exchange.ts";
 import type { ChangesOptions } from "../options.ts";
 import type { ChangesPage } from "../replies.ts";
-import { eventsOf } from "./watch-poll.ts";
+import { eventsOf, pollPage } from "./watch-poll.ts";
 
 const SHARDED = "the range reaches into a sharded prefix, whose changes have no single order";
 
@@ -21,26 +20,12 @@ export async function changesPage(caller: Caller, options: ChangesOptions): Prom
   const invalid = invalidRangeReason(interval);
   if (invalid !== undefined) throw new KvdError(invalid);
   const waitMs = Math.min(Math.ceil(options.waitMs ?? 0), WATCH_WAIT_MS_MAX);
-  const poll = {
-    ...interval,
-    ...atOf(options, "from"),
-    from: options.from === undefined ? 0 : positiveRevision(options.from),
-    skip: wholeNumber(options.skip ?? 0, "skip"),
-    previous: options.previous ?? false,
-    waitMs,
-    limit: EVENTS_PAGE_MAX,
-    bytesMax: EVENTS_PAGE_BYTES_MAX,
-    consistency: LINEARIZABLE,
-  };
-  const reply = await caller
-    .ask({ kind: "replica" }, (id, timeoutMs) => ({ kind: "watch", id, timeoutMs, ...poll }), {
-      ...options,
-      waitMs,
-      timeoutMs: waitMs + (options.timeoutMs ?? caller.timeoutMs),
-    })
-    .catch((error: unknown) => {
-      throw hasCode(error, "moved") ? new KvdError(failure("cross_shard", "not_applied", SHARDED)) : error;
-    });
-  const { events, next, skip } = expectBody(reply, "events");
+  const { previous = false, timeoutMs = caller.timeoutMs } = options;
+  const plan = { ...atOf(options, "from"), previous, timeoutMs, consistency: LINEARIZABLE };
+  const from = options.from === undefined ? 0 : positiveRevision(options.from);
+  const poll = { ...interval, from, skip: wholeNumber(options.skip ?? 0, "skip"), waitMs };
+  const { events, next, skip } = await pollPage(caller, plan, poll, options).catch((error: unknown) => {
+    throw hasCode(error, "moved") ? new KvdError(failure("cross_shard", "not_applied", SHARDED)) : error;
+  });
   return { changes: eventsOf(events, next).filter((event) => event.kind !== "progress"), next, skip };
 }

@@ -1,43 +1,39 @@
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
-import type { EventItem } from "../../core/wire/reply-messages.ts";
-import type { Consistency, Request } from "../../core/wire/request-messages.ts";
+import type { Question } from "../../core/calls/question.ts";
+import { requestOptionsOf } from "../arguments/deadline.ts";
+import { consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
+import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
-import type { HistoryOptions, RequestOptions } from "../options.ts";
-import type { KeyChange, RevisionAtReply } from "../replies.ts";
+import type { Caller } from "../calls/caller.ts";
+import { atKey } from "../calls/target.ts";
+import type { Bytes, HistoryOptions } from "../options.ts";
+import type { KeyChange } from "../replies.ts";
+import { revisionAt } from "./revision-at.ts";
 import { changeOf } from "./watch-poll.ts";
 
-/** The key whose history is read, and the consistency of the read. */
-export interface HistoryQuestion {
-  readonly key: Uint8Array;
-  readonly consistency: () => Consistency;
-  readonly revisionAt: (time: Date, how: RequestOptions) => Promise<RevisionAtReply>;
+/** A key's changes, newest first, page after page. Throws at once for an invalid key or an unknown option. */
+export function historyOf(caller: Caller, key: Bytes, options: HistoryOptions) {
+  const consistency = consistencyOf(options, READ_NAMES.history);
+  return walk(caller, { key: bytesOf(key), consistency }, options);
 }
 
-export type AskHistory = (
-  request: (id: number, timeoutMs: number) => Extract<Request, { kind: "history" }>,
-) => Promise<{ readonly events: readonly EventItem[]; readonly more: boolean }>;
-
-/** A key's changes, newest first, page after page. */
-export async function* walkHistory(
-  { key, consistency, revisionAt }: HistoryQuestion,
+async function* walk(
+  caller: Caller,
+  { key, consistency }: Pick<Question<"history">, "key" | "consistency">,
   options: HistoryOptions,
-  ask: AskHistory,
 ): AsyncGenerator<KeyChange, void, undefined> {
   const limit = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
   let before = options.before === undefined ? 0 : wholeNumber(options.before, "before");
   const { atMs } = atOf(options, "before");
-  if (atMs !== undefined) {
-    const { timeoutMs, signal } = options;
-    const how = { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
-    before = (await revisionAt(new Date(atMs), how)).revision + 1;
-  }
+  if (atMs !== undefined)
+    before = (await revisionAt(caller, new Date(atMs), { ...requestOptionsOf(options), key })).revision + 1;
+  const target = atKey(readTarget(options), key);
   for (let told = 0; told < limit; ) {
-    const pageLimit = Math.min(limit - told, EVENTS_PAGE_MAX);
-    const page = { before, limit: pageLimit, bytesMax: EVENTS_PAGE_BYTES_MAX };
-    const { events, more } = await ask((id, timeoutMs) => {
-      return { kind: "history", id, timeoutMs, key, ...page, consistency: consistency() };
-    });
+    const page = { before, limit: Math.min(limit - told, EVENTS_PAGE_MAX), bytesMax: EVENTS_PAGE_BYTES_MAX };
+    const question = { kind: "history", key, ...page, consistency } as const;
+    const { events, more } = (await caller.ask(target, question, options)).body;
     for (const event of events) yield changeOf(event);
     told += events.length;
     const last = events.at(-1);

@@ -2,16 +2,16 @@ import { equalBytes } from "../../core/base/bytes.ts";
 import { compacted, failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../core/base/limits.ts";
+import { pause } from "../../core/calls/pause.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import { groupOf } from "../../core/kv/shards/map.ts";
-import { pause } from "../calls/pause.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
 import { formatCursor } from "./watch-cursor.ts";
 import type { WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, pollPage, WAIT_MS } from "./watch-poll.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
 
@@ -131,7 +131,7 @@ export class SpreadWatch {
   }
 
   #lanes(): ReadonlyMap<string, Lane> {
-    const map = this.#source.map();
+    const map = this.#source.map;
     const marks = placedMarks(map, this.#position);
     const sharded = marks.find(
       ({ scope }) => scope !== undefined && locate([scope], this.#plan).kind === "spread",
@@ -165,25 +165,17 @@ export class SpreadWatch {
   }
 
   #poll(lane: Lane, waitMs: number): LanePoll {
-    const { start, end, from, ...routing } = lane;
-    const { timers, ask } = this.#source;
     const poll: LanePoll = { lane, stop: new AbortController() };
     const { signal } = poll.stop;
-    const request = pollRequest(this.#plan, this.#source, {
-      start,
-      end,
-      from,
-      skip: this.#unfinished?.skip ?? 0,
-      waitMs,
-    });
-    void ask({ request, routing, waitMs, timeoutMs: waitMs + this.#plan.timeoutMs, signal })
+    const skip = this.#unfinished?.skip ?? 0;
+    void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs }, { signal })
       .then(
         (page) => {
           poll.outcome = { page };
         },
         async (error: unknown) => {
           // Only this lane waits for the move.
-          if (hasCode(error, "moved")) await pause(timers, MOVED_RETRY_MS, signal);
+          if (hasCode(error, "moved")) await pause(this.#source.timers, MOVED_RETRY_MS, signal);
           poll.outcome = { error };
         },
       )
@@ -208,7 +200,7 @@ export class SpreadWatch {
     // The lane may be split differently now, so its revision is read again from the start. The watch drops what it has
     // reported.
     this.#unfinished = undefined;
-    const map = this.#source.map();
+    const map = this.#source.map;
     if (map.move === undefined && map.past.length === PAST_MOVES_MAX && ++this.#movedInARow > LOST_AFTER)
       throw forgotten(map, lane);
   }

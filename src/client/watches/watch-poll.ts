@@ -1,10 +1,10 @@
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
-import type { Timers } from "../../core/base/seams.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
-import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { EventItem, ReplyBody } from "../../core/wire/reply-messages.ts";
-import type { Consistency, Request, Routing, WatchRequest } from "../../core/wire/request-messages.ts";
-import type { WatchOptions } from "../options.ts";
+import type { Consistency, WatchRequest } from "../../core/wire/request-messages.ts";
+import type { Caller } from "../calls/caller.ts";
+import { REPLICA, type Target } from "../calls/target.ts";
+import type { RequestOptions, WatchOptions } from "../options.ts";
 import type { KeyChange, WatchEvent } from "../replies.ts";
 import type { WatchPosition } from "./watch-position.ts";
 
@@ -13,26 +13,8 @@ export const WAIT_MS = 5_000;
 
 export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
 
-/** One long-poll request of a watch. */
-export interface Poll {
-  readonly request: (id: number, timeoutMs: number) => Request;
-  /** Includes `waitMs`. */
-  readonly timeoutMs: number;
-  /** For how long the node may wait before it answers. */
-  readonly waitMs: number;
-  readonly signal: AbortSignal;
-  readonly routing?: Routing;
-}
-
-export interface WatchSource {
-  /** One page, from whichever node can give it; rejects with a KvdError. */
-  readonly ask: (poll: Poll) => Promise<WatchPage>;
-  readonly timers: Timers;
-  /** The client's copy of the map. It is fetched again after each `moved` answer. */
-  readonly map: () => ShardMap;
-  /** How the current revision is read for a watch that starts now. */
-  readonly consistency: () => Consistency;
-}
+/** The part of `Caller` that a watch uses. */
+export type WatchSource = Pick<Caller, "ask" | "timers" | "map">;
 
 export interface WatchPlan extends KeyInterval {
   /** The first revision to report; 0 means the next one. */
@@ -43,28 +25,30 @@ export interface WatchPlan extends KeyInterval {
   readonly position?: WatchPosition;
   readonly previous: boolean;
   readonly progress: boolean;
+  /** How the current revision is read for a watch that starts now. */
+  readonly consistency: Consistency;
   /** The timeout of the first reply. After that, the watch retries indefinitely. */
   readonly timeoutMs: number;
   readonly onOutage?: WatchOptions["onOutage"];
 }
 
-/** Makes the attempts of one poll. `place` may narrow the plan's interval. */
-export function pollRequest(
-  plan: WatchPlan,
-  { consistency }: WatchSource,
-  place: Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs">,
-): Poll["request"] {
-  const page = { previous: plan.previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };
-  const at = place.from === 0 && plan.atMs !== undefined && { atMs: plan.atMs };
-  return (id, timeoutMs) => ({
-    kind: "watch",
-    id,
-    timeoutMs,
-    ...place,
-    ...page,
-    ...at,
-    consistency: consistency(),
-  });
+/** One long poll of a watch. It may narrow the plan's interval. */
+type Poll = Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs"> &
+  Pick<Target, "group" | "scope">;
+
+/** One page, from whichever node can give it. The node may take `waitMs` longer than the plan's time-out. */
+export async function pollPage(
+  source: WatchSource,
+  plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "timeoutMs">,
+  { start, end, from, skip, waitMs, ...routing }: Poll,
+  options: RequestOptions,
+): Promise<WatchPage> {
+  const { previous, consistency, atMs } = plan;
+  const page = { previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };
+  const at = from === 0 && atMs !== undefined && { atMs };
+  const question = { kind: "watch", start, end, from, skip, waitMs, ...page, ...at, consistency } as const;
+  const how = { ...options, waitMs, timeoutMs: waitMs + plan.timeoutMs };
+  return (await source.ask({ ...REPLICA, ...routing }, question, how)).body;
 }
 
 /** An empty page becomes a progress event. */

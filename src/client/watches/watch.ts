@@ -1,10 +1,10 @@
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { throughOutages } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import { throughOutages } from "../calls/outages.ts";
 import type { WatchEvent } from "../replies.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, pollPage, WAIT_MS } from "./watch-poll.ts";
 
 /** Undefined once the watch has ended. */
 type Page = readonly WatchEvent[] | undefined;
@@ -45,7 +45,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#source = source;
     this.#onEnd = onEnd;
     this.#from = plan.from;
-    this.#first = plan.position === undefined ? this.#ask(0, plan.timeoutMs) : this.#beginSpread().first();
+    this.#first = plan.position === undefined ? this.#ask(0) : this.#beginSpread().first();
     this.started = this.#first.then(([event]) => this.#startOf(event));
     // The iteration reports the same error.
     this.started.catch(() => undefined);
@@ -106,9 +106,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
     const read = async (): Promise<Page> =>
-      this.#hasEnded()
-        ? undefined
-        : await (this.#spread?.next() ?? this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs));
+      this.#hasEnded() ? undefined : await (this.#spread?.next() ?? this.#ask(WAIT_MS));
     return this.#unlessEnded(
       throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
         if (isFirst) this.#plan.onOutage?.(error);
@@ -116,17 +114,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
     );
   }
 
-  async #ask(waitMs: number, timeoutMs: number): Promise<readonly WatchEvent[]> {
+  async #ask(waitMs: number): Promise<readonly WatchEvent[]> {
     const { start, end } = this.#plan;
-    const request = pollRequest(this.#plan, this.#source, {
-      start,
-      end,
-      from: this.#from,
-      skip: this.#skip,
-      waitMs,
-    });
+    const poll = { start, end, from: this.#from, skip: this.#skip, waitMs };
     try {
-      const reply = await this.#source.ask({ request, timeoutMs, waitMs, signal: this.#stop.signal });
+      const reply = await pollPage(this.#source, this.#plan, poll, { signal: this.#stop.signal });
       this.#from = reply.next;
       this.#skip = reply.skip;
       return eventsOf(reply.events, reply.next);

@@ -1,6 +1,5 @@
 import { keyAfter } from "../../core/base/bytes.ts";
 import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
-import type { Slot } from "../../core/base/ids.ts";
 import { invalidKeyReason, invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { consistencyOf } from "../arguments/freshness.ts";
@@ -8,25 +7,18 @@ import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, positiveRevision } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
+import type { Caller } from "../calls/caller.ts";
 import type { WatchOptions } from "../options.ts";
 import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
-import type { WatchSource } from "./watch-poll.ts";
-
-export interface ClientWatchSource extends Omit<WatchSource, "consistency"> {
-  /** The highest applied slot that this client has seen. */
-  readonly token: () => Slot;
-  /** The default timeout of a watch's first reply. */
-  readonly timeoutMs: number;
-}
 
 /** The watches of one client. */
 export class Watches {
-  readonly #source: ClientWatchSource;
+  readonly #caller: Caller;
   readonly #open = new Set<Watch>();
 
-  constructor(source: ClientWatchSource) {
-    this.#source = source;
+  constructor(caller: Caller) {
+    this.#caller = caller;
   }
 
   /** Throws a KvdError for invalid options. */
@@ -43,13 +35,12 @@ export class Watches {
       ...(cursor === undefined ? {} : { position: parseCursor(String(cursor).trim(), interval) }),
       previous: options.previous ?? false,
       progress: options.progress ?? false,
-      timeoutMs: options.timeoutMs ?? this.#source.timeoutMs,
+      timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs,
+      consistency,
       onOutage: options.onOutage,
     };
-    const { ask, timers, map } = this.#source;
-    const source = { ask, timers, map, consistency: () => consistency(this.#source.token()) };
     const close = (): void => watch.close();
-    const watch = new Watch(plan, source, () => {
+    const watch = new Watch(plan, this.#caller, () => {
       this.#open.delete(watch);
       signal?.removeEventListener("abort", close);
     });

@@ -3,25 +3,24 @@
 // answer. The node's queue decides what begins, and tells the front's callers apart. This side keeps the deadline, since a
 // frozen node would not.
 
-import {
-  type CallOptions,
-  type CallRecord,
-  CLOSED,
-  givenUp,
-  timeUp,
-  verdict,
-} from "../../client/calls/call.ts";
-import { ClusterTime } from "../../client/calls/cluster-time.ts";
-import { Writer } from "../../client/calls/writer.ts";
-import type { Seams } from "../../client/client.ts";
-import type { Requester } from "../../client/options.ts";
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
 import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
-import type { Clock, MessageStream, Timer, Timers } from "../../core/base/seams.ts";
+import type { Clock, MessageStream, Random, Timer, Timers } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
+import {
+  type CallRecord,
+  type CallTerms,
+  CLOSED,
+  givenUp,
+  type Requester,
+  timeUp,
+  verdict,
+} from "../../core/calls/call.ts";
+import { ClusterTime } from "../../core/calls/cluster-time.ts";
+import { Writer } from "../../core/calls/writer.ts";
 import { CLIENT_BYTES } from "../../core/kv/command.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
 import {
@@ -56,8 +55,7 @@ const OWN_HEAD = encodeCallHead({
 });
 
 /** Describes a call. The stream calls `settle` or `fail`, exactly once. */
-export interface Sending
-  extends Pick<CallOptions, "changes" | "timeoutMs" | "giveUpMs" | "requester" | "request" | "fail"> {
+export interface Sending extends CallTerms {
   /** Set for a call of the door, whose keys and changes come in etcd's encoding. */
   readonly pages?: PageQueries;
   /** Gets each page that `pages` has asked for, and each part of the changes. */
@@ -98,7 +96,10 @@ export class CallStream {
   #isFlushDue = false;
   #isClosed = false;
 
-  constructor(stream: MessageStream, { clock, timers, random }: Seams) {
+  constructor(
+    stream: MessageStream,
+    { clock, timers, random }: { clock: Clock; timers: Timers; random: Random },
+  ) {
     this.#stream = stream;
     this.clock = clock;
     this.#timers = timers;
@@ -206,6 +207,7 @@ export class CallStream {
     const isAhead = body?.kind === "failure" && body.failure.code === "deadline_too_far";
     this.time.learn(read.timeMs, nowMs, isAhead || this.time.ageMs(nowMs) > TIME_AGE_MS_MAX);
     if ("answer" in read) return this.#onAnswer(read.answer);
+    assert(this.clusterId.length === 0, "the node welcomes a front once");
     this.clusterId = read.clusterId;
     for (const call of this.#open.values()) if (call.id > 0 && !call.isSent) this.#send(call);
   }

@@ -1,9 +1,9 @@
 // The front's stream to its node is first in, first out. A burst of large values would fill it, and a lease's renewal would
 // wait behind them. So long writes stay here while the stream is full, and enter it in round-robin among their senders.
 
-import type { CallOptions } from "../../client/calls/call.ts";
 import { Share } from "../../core/admission/share.ts";
 import type { MessageStream } from "../../core/base/seams.ts";
+import type { CallTerms } from "../../core/calls/call.ts";
 
 /** A busy node reads about this much in one pass of its event loop. */
 const STREAM_BYTES_MAX = 256 * 1024;
@@ -17,7 +17,7 @@ interface Waiting<Write> {
 }
 
 /** The writes that wait for the stream, in a line for each connection of each sender. */
-export class LongWrites<Write extends { readonly options: Pick<CallOptions, "requester"> }> {
+export class LongWrites<Write extends { readonly options: Pick<CallTerms, "requester"> }> {
   readonly #stream: Pick<MessageStream, "unsentBytes">;
   readonly #waiting = new Share<Waiting<Write>>();
 

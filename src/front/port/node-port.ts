@@ -1,14 +1,14 @@
 // All that the door asks of its node: execute an operation, read, and follow changes. Operations and questions are those of
 // the wire, and keys and changes come back in etcd's encoding. So nothing is translated twice.
 
-import { SHARDED } from "../../client/calls/call.ts";
-import { repeatableMsOf, senderOf } from "../../client/calls/writer.ts";
-import type { RequestOptions } from "../../client/options.ts";
 import { assert } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
+import { type RequestOptions, SHARDED } from "../../core/calls/call.ts";
+import { type AnswerTo, type Question, type QuestionKind, requestOf } from "../../core/calls/question.ts";
+import { repeatableMsOf, senderOf } from "../../core/calls/writer.ts";
 import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
-import { isAudited, type Operation, type Result } from "../../core/kv/command.ts";
+import type { Operation, Result } from "../../core/kv/command.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import {
   type Answer,
@@ -17,13 +17,7 @@ import {
   type Page,
   type PageQueries,
 } from "../../core/wire/port-codec.ts";
-import type { AnswerOf } from "../../core/wire/reply-messages.ts";
-import {
-  type Consistency,
-  LINEARIZABLE,
-  type Request,
-  type RequestOf,
-} from "../../core/wire/request-messages.ts";
+import type { Consistency } from "../../core/wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import type { CallStream, Sending } from "./call-stream.ts";
 
@@ -40,23 +34,12 @@ export interface PortOptions extends RequestOptions {
   readonly source?: string;
 }
 
-/** The answer to each kind of question. */
-interface Answers {
-  readonly get: Page;
-  readonly range: Page;
-  readonly watch: Changes;
-  readonly floor: AnswerOf<"floor">;
-  readonly leases: AnswerOf<"leases">;
-  readonly principals: AnswerOf<"principals">;
-  readonly map: AnswerOf<"shards">;
-  readonly status: AnswerOf<"status">;
-  readonly ping: AnswerOf<"pong">;
-}
-
-/** A request of the wire. It is linearizable unless it names another consistency. */
-type Question = {
-  [Kind in keyof Answers]: Omit<RequestOf<Kind>, "id" | "timeoutMs" | "consistency">;
-}[keyof Answers] & { readonly consistency?: Consistency | undefined };
+/** Keys and changes come in etcd's encoding. */
+type PortAnswer<Kind extends QuestionKind> = Kind extends "get" | "range"
+  ? Page
+  : Kind extends "watch"
+    ? Changes
+    : AnswerTo<Kind>;
 
 /** `revision` is the store's. `pages` has the first of the pages that were asked for, or all. */
 type Answered<Body> = Body & { readonly revision: number; readonly pages: readonly Page[] };
@@ -95,10 +78,10 @@ export class NodePort {
   }
 
   /** Executes the operation at most once. The leader refuses it if it is invalid. */
-  async execute<Asked extends Operation>(
-    wanted: Asked,
+  async execute<Wanted extends Operation>(
+    wanted: Wanted,
     pages = NO_PAGES,
-  ): Promise<Answered<Extract<Result, { kind: Asked["kind"] }>>> {
+  ): Promise<Answered<Extract<Result, { kind: Wanted["kind"] }>>> {
     const { rights, source, timeoutMs } = this.#options;
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     // In a plain cluster only the door has callers with rights.
@@ -106,11 +89,10 @@ export class NodePort {
     if (forbidden !== undefined) throw new KvdError(forbidden);
     const { writer } = this.#stream;
     const mutation = writer.begin(operation, repeatableMsOf(timeoutMs), {});
-    const audited = source !== undefined && isAudited(operation) && { source };
     try {
       const reply = await this.#call(pages, {
         request: (id, leftMs) =>
-          Object.assign(writer.request(mutation, id, leftMs, rights && senderOf(rights)), audited),
+          writer.request(mutation, id, leftMs, { principal: rights && senderOf(rights), source }),
         // The refusal has corrected the front's cluster time.
         repeatInMs: (refusal) => (writer.resetDeadline(mutation, refusal) ? 0 : undefined),
         changes: true,
@@ -120,23 +102,22 @@ export class NodePort {
         reply.kind === "result" && reply.result.kind === wanted.kind,
         "a result has its operation's kind",
       );
-      return Object.assign(reply.result as Extract<Result, { kind: Asked["kind"] }>, { pages: reply.pages });
+      return Object.assign(reply.result as Extract<Result, { kind: Wanted["kind"] }>, { pages: reply.pages });
     } catch (error) {
       if (error instanceof KvdError) writer.finish(mutation, error.failure.outcome);
       throw error;
     }
   }
 
-  read<Asked extends Question>(
-    question: Asked,
+  read<Sent extends Question>(
+    question: Sent,
     pages = NO_PAGES,
     onPart?: Sending["onPart"],
-  ): Promise<Answered<Answers[Asked["kind"]]>> {
+  ): Promise<Answered<PortAnswer<Sent["kind"]>>> {
     const { rights } = this.#options;
     const reader = rights && senderOf(rights);
-    const consistency = question.consistency ?? LINEARIZABLE;
     const request = (id: number, timeoutMs: number) =>
-      Object.assign({}, question as Question, { id, timeoutMs, reader, consistency }) as Request;
+      Object.assign(requestOf(question, id, timeoutMs), { reader });
     const forbidden = rights && forbiddenRequest(rights, request(0, 0));
     if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
     return this.#call(pages, {

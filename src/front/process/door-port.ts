@@ -12,8 +12,6 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
   const { setup, node, intake, onFault } = front;
   const server = new DoorServer(front, {
     ...config,
-    address: setup.address,
-    client: front.client,
     hasKeys: setup.key !== undefined,
     tls,
     node,
@@ -21,7 +19,7 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
     connectionsMax: front.shares.door,
     onSurplus: () => front.onSurplus("door"),
     onFault,
-    snapshot: snapshotMethod(setup),
+    snapshot: snapshotMethod(setup, front.timers),
     processMetrics: doorProcessMetrics,
   });
   const { listen, metricsListen } = config;

@@ -1,7 +1,8 @@
-import type { PulledSnapshot } from "../../client/snapshot-pull.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
-import type { Address } from "../../core/base/seams.ts";
+import type { Timers } from "../../core/base/seams.ts";
+import type { Question } from "../../core/calls/question.ts";
+import { type PulledSnapshot, pullSnapshot } from "../../core/calls/snapshot-pull.ts";
 import { decodeManifest } from "../../node/storage/format/snapshot-manifest.ts";
 import { NodeSnapshot } from "../../node/storage/offline/stored-stream.ts";
 import { SnapshotFileError } from "../../node/storage/snapshots/snapshot-file.ts";
@@ -19,8 +20,8 @@ const TIMEOUT_MS = 30_000;
 const MIB = 2 ** 20;
 
 export interface SnapshotNode {
-  /** The node's UDP address. */
-  readonly address: Address;
+  /** Its name. */
+  readonly node: string;
   readonly dataDirectory: string;
 }
 
@@ -31,13 +32,18 @@ type OpenFiles = { close(): Promise<void> }[];
  * Answers `etcdctl snapshot save` at a door. The node checks the caller's rights, as for `kvadm snapshot save`, and makes a
  * snapshot. The door reads the values from the node's own file, and writes only an index of the keys.
  */
-export function snapshotMethod(node: SnapshotNode): Service<"Maintenance">["Snapshot"] {
+export function snapshotMethod(
+  { node, dataDirectory }: SnapshotNode,
+  timers: Timers,
+): Service<"Maintenance">["Snapshot"] {
   // One conversion runs at a time, which bounds the door's memory.
   let converting: Promise<unknown> = Promise.resolve();
   return async function* (_request, call) {
     const files: OpenFiles = [];
     try {
-      const buckets = converting.then(() => convert(node, call, files));
+      const buckets = converting.then(async () =>
+        convert(await askNode(node, call, timers), dataDirectory, call, files),
+      );
       converting = buckets.then(
         () => undefined,
         () => undefined,
@@ -53,10 +59,13 @@ export function snapshotMethod(node: SnapshotNode): Service<"Maintenance">["Snap
   };
 }
 
-async function convert(node: SnapshotNode, call: DoorCall, files: OpenFiles): Promise<Buckets> {
-  const { address, dataDirectory } = node;
+async function convert(
+  pulled: PulledSnapshot,
+  dataDirectory: string,
+  call: DoorCall,
+  files: OpenFiles,
+): Promise<Buckets> {
   const crypto = new SystemCrypto();
-  const pulled = await askNode(address, call);
   const manifest = decodeManifest(crypto, pulled.manifest);
   const own = await NodeSnapshot.open(dataDirectory, manifest, crypto);
   if (own !== undefined) {
@@ -80,15 +89,21 @@ async function convert(node: SnapshotNode, call: DoorCall, files: OpenFiles): Pr
   return etcdBuckets(await receivedStream({ manifest, chunks: pulled.chunks() }, scratch, job), scratch, job);
 }
 
-async function askNode(address: Address, call: DoorCall): Promise<PulledSnapshot> {
-  const { signal, operator } = call;
-  const { timeoutMs } = call.options;
-  const least = await operator.watermark({ timeoutMs, signal }).catch(async (error: unknown) => {
-    if (!(error instanceof KvdError && error.failure.retryable)) throw error;
-    // As in etcd, a member without a quorum saves what it has.
-    return (await operator.status(address, { timeoutMs })).applied;
+async function askNode(servedBy: string, call: DoorCall, timers: Timers): Promise<PulledSnapshot> {
+  const port = call.port.with({ signal: call.signal, timeoutMs: TIMEOUT_MS });
+  // After a linearizable read the node has every write. As in etcd, a member without a quorum saves what it has.
+  await port
+    .with(call.options)
+    .read({ kind: "floor" })
+    .catch((error: unknown) => {
+      if (!(error instanceof KvdError && error.failure.retryable)) throw error;
+    });
+  const least = (await port.with(call.options).read({ kind: "status" })).status.applied;
+  const ask = async <Sent extends Question>(question: Sent) => ({
+    body: await port.read(question),
+    servedBy,
   });
-  return operator.snapshot(address, { least, signal, timeoutMs: TIMEOUT_MS });
+  return pullSnapshot(ask, { least }, timers);
 }
 
 /** The last sort may double the scratch file. As much again stays free for the node. */

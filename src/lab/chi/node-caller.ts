@@ -1,8 +1,8 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
-import { Writer } from "../../client/calls/writer.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { Address } from "../../core/base/seams.ts";
+import { Writer } from "../../core/calls/writer.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import { invalidReason } from "../../core/kv/command.ts";
 import type { ReplyBody } from "../../core/wire/reply-messages.ts";

@@ -1,8 +1,8 @@
-import type { RequestId } from "../../client/arguments/request-id.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { CLUSTER_0_5 } from "../../core/base/cluster-version.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
+import type { RequestId } from "../../core/calls/request-id.ts";
 import { isPrincipalRow } from "../../core/kv/access/principals.ts";
 import type { Batch, Command } from "../../core/kv/command.ts";
 import { isInInterval, type KeyInterval, type KeyRecord } from "../../core/kv/key-record.ts";

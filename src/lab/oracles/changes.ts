@@ -1,7 +1,7 @@
-import type { RequestId } from "../../client/arguments/request-id.ts";
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
 import type { ErrorCode, Failure } from "../../core/base/errors.ts";
 import { type Slot, slot } from "../../core/base/ids.ts";
+import type { RequestId } from "../../core/calls/request-id.ts";
 import type { Batch, Command, Result } from "../../core/kv/command.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";

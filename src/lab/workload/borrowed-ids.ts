@@ -1,4 +1,4 @@
-import type { RequestId } from "../../client/arguments/request-id.ts";
+import type { RequestId } from "../../core/calls/request-id.ts";
 import type { Program } from "./program.ts";
 import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 

@@ -1,8 +1,8 @@
-import { parseRequestId, type RequestId } from "../../client/arguments/request-id.ts";
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { Address, Crypto } from "../../core/base/seams.ts";
+import { parseRequestId, type RequestId } from "../../core/calls/request-id.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type { Answers } from "../oracles/answers.ts";

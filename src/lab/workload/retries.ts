@@ -1,7 +1,7 @@
-import { parseRequestId } from "../../client/arguments/request-id.ts";
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions } from "../../client/options.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
+import { parseRequestId } from "../../core/calls/request-id.ts";
 import type { Program } from "./program.ts";
 
 export const TIMEOUT_MS = 4000;

@@ -2,19 +2,34 @@ import t from "tap";
 import { consistencyOf, readTarget } from "../../../src/client/arguments/freshness.ts";
 import type { ReadOptions } from "../../../src/client/options.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import { slot } from "../../../src/core/base/ids.ts";
 import { threeNodes } from "../world.ts";
 
-const TOKEN = slot(5);
-
 t.test("each attempt asks with the token of its own moment", async (t) => {
-  const consistency = consistencyOf({ consistency: "sequential", minRevision: 3 });
-  t.strictSame(consistency(TOKEN), { level: "sequential", token: 5, minRevision: 3 });
-  t.strictSame(consistency(slot(6)), { level: "sequential", token: 6, minRevision: 3 });
-  t.strictSame(consistencyOf({})(TOKEN), { level: "linearizable" });
-  t.strictSame(consistencyOf({ consistency: "stale" })(TOKEN), { level: "stale" });
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  const tokens: number[] = [];
+  for (const node of nodes)
+    node.intercept = (request) => {
+      if (request.kind !== "get" || request.consistency.level !== "sequential") return undefined;
+      return tokens.push(request.consistency.token) === 1 ? "execute-and-drop" : undefined;
+    };
+  const reading = client.get("a", { consistency: "sequential" });
+  await world.run(100);
+  await world.resolve(client.put("a", "2"));
+  await world.resolve(reading);
+  const [first = 0, second = 0] = tokens;
+  t.ok(first > 0 && second > first, `the tokens were ${tokens}`);
+  client.close();
+});
+
+t.test("the options of a read become its consistency", async (t) => {
+  const sequential = consistencyOf({ consistency: "sequential", minRevision: 3 });
+  t.strictSame(sequential, { level: "sequential", token: 0, minRevision: 3 });
+  t.strictSame(consistencyOf({}), { level: "linearizable" });
+  t.strictSame(consistencyOf({ consistency: "stale" }), { level: "stale" });
   const bounded = consistencyOf({ consistency: "stale", maxStalenessMs: 0 });
-  t.strictSame(bounded(TOKEN), { level: "stale", maxStalenessMs: 0 });
+  t.strictSame(bounded, { level: "stale", maxStalenessMs: 0 });
 });
 
 t.test("invalid options are refused before anything is sent", async (t) => {

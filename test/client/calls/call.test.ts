@@ -1,6 +1,7 @@
 import t from "tap";
-import { newCall, timeUp, verdict } from "../../../src/client/calls/call.ts";
+import { newCall } from "../../../src/client/calls/call.ts";
 import { failure } from "../../../src/core/base/errors.ts";
+import { timeUp, verdict } from "../../../src/core/calls/call.ts";
 
 function call(changes: boolean, isDoubtful: boolean) {
   const made = newCall({

@@ -1,7 +1,7 @@
 import t from "tap";
-import { parseRequestId } from "../../../src/client/arguments/request-id.ts";
 import { present } from "../../../src/core/base/assert.ts";
 import type { KvdError } from "../../../src/core/base/errors.ts";
+import { parseRequestId } from "../../../src/core/calls/request-id.ts";
 import { type Intercept, refusal, threeNodes } from "../world.ts";
 
 const INCR = { op: "incr", argument: 5 } as const;

@@ -1,8 +1,8 @@
 import t from "tap";
-import { formatRequestId } from "../../../src/client/arguments/request-id.ts";
 import type { ChangeOptions, DeleteRangeOptions } from "../../../src/client/options.ts";
 import { type DeleteSource, deleteRange } from "../../../src/client/ranges/delete-range.ts";
 import { type Failure, failure, KvdError } from "../../../src/core/base/errors.ts";
+import { formatRequestId } from "../../../src/core/calls/request-id.ts";
 import type { OperationOf } from "../../../src/core/kv/command.ts";
 
 const REQUEST_ID = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1 };

@@ -1,25 +1,21 @@
 import t from "tap";
-import { walkHistory } from "../../../src/client/watches/history.ts";
+import type { Caller } from "../../../src/client/calls/caller.ts";
+import { historyOf } from "../../../src/client/watches/history.ts";
+import type { Question } from "../../../src/core/calls/question.ts";
 import { text } from "../../core/kv/test-state.ts";
 
 /** A key that was changed at revisions 1 to 9, and deleted at the even ones; pages of two. */
 async function walk(options: { readonly limit?: number; readonly before?: number }) {
   const asked: { readonly before: number }[] = [];
   const seen: number[] = [];
-  const question = {
-    key: text("a"),
-    consistency: () => ({ level: "linearizable" }) as const,
-    revisionAt: () => Promise.reject(new Error("no time was named")),
-  };
-  const walked = walkHistory(question, options, async (request) => {
-    const page = request(1, 1);
+  const ask = async (_target: unknown, page: Question<"history">) => {
     asked.push(page);
     const first = page.before === 0 ? 9 : page.before - 1;
     const count = Math.min(2, page.limit, first);
     const events = Array.from({ length: count }, (_, index) => eventAt(first - index));
-    return { events, more: first > count };
-  });
-  for await (const change of walked) {
+    return { body: { events, more: first > count } };
+  };
+  for await (const change of historyOf({ ask } as unknown as Caller, "a", options)) {
     t.equal(change.kind, change.revision % 2 === 0 ? "delete" : "put");
     seen.push(change.revision);
   }

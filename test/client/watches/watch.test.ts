@@ -1,15 +1,16 @@
 import { getEventListeners } from "node:events";
 import t from "tap";
+import type { AskOptions } from "../../../src/client/calls/exchange.ts";
 import { Watch } from "../../../src/client/watches/watch.ts";
-import type { Poll, WatchPage, WatchPlan } from "../../../src/client/watches/watch-poll.ts";
+import type { WatchPage, WatchPlan, WatchSource } from "../../../src/client/watches/watch-poll.ts";
 import { compacted, failure, KvdError } from "../../../src/core/base/errors.ts";
+import type { Question } from "../../../src/core/calls/question.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
-import type { WatchRequest } from "../../../src/core/wire/request-messages.ts";
 import { text } from "../../core/kv/test-state.ts";
 
-interface Asked {
-  readonly request: WatchRequest;
-  readonly poll: Poll;
+interface AskedPoll {
+  readonly request: Question<"watch">;
+  readonly poll: AskOptions & { readonly signal: AbortSignal };
   readonly answer: (
     next: number | { readonly next: number; readonly skip: number },
     ...events: readonly (readonly [key: string, revision: number])[]
@@ -19,19 +20,22 @@ interface Asked {
 
 /** A watch whose questions are answered by hand, and whose pauses end at once. */
 function begin(plan: Partial<WatchPlan> = {}) {
-  const asked: Asked[] = [];
+  const asked: AskedPoll[] = [];
   let ended = 0;
   let pauses = 0;
-  const ask = (poll: Poll): Promise<WatchPage> =>
+  const ask = (
+    _target: unknown,
+    request: Question<"watch">,
+    poll: AskedPoll["poll"],
+  ): Promise<{ body: WatchPage }> =>
     new Promise((resolve, reject) => {
-      const request = poll.request(asked.length, poll.timeoutMs) as WatchRequest;
       poll.signal.addEventListener("abort", () => reject(refusal("timeout")));
       asked.push({
         request,
         poll,
         answer: (at, ...events) => {
           const position = typeof at === "number" ? { next: at, skip: 0 } : at;
-          resolve({ kind: "events", events: events.map(put), ...position });
+          resolve({ body: { kind: "events", events: events.map(put), ...position } });
         },
         refuse: reject,
       });
@@ -42,12 +46,20 @@ function begin(plan: Partial<WatchPlan> = {}) {
     return { cancel: () => undefined };
   };
   const watch = new Watch(
-    { start: text("a"), end: text("b"), from: 0, previous: false, progress: false, timeoutMs: 700, ...plan },
     {
-      ask,
-      map: () => EMPTY_MAP,
+      start: text("a"),
+      end: text("b"),
+      from: 0,
+      previous: false,
+      progress: false,
+      timeoutMs: 700,
+      consistency: { level: "linearizable" },
+      ...plan,
+    },
+    {
+      ask: ask as unknown as WatchSource["ask"],
+      map: EMPTY_MAP,
       timers: { after, every: after, soon: setImmediate },
-      consistency: () => ({ level: "linearizable" }),
     },
     () => ended++,
   );

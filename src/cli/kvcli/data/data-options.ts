@@ -1,5 +1,4 @@
 import type { Options } from "yargs";
-import { parseRequestId } from "../../../client/arguments/request-id.ts";
 import type {
   ChangeOptions,
   FencedOptions,
@@ -15,6 +14,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
+import { parseRequestId } from "../../../core/calls/request-id.ts";
 import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { type InputKind, readBytes, readInput } from "../../../system/files/text-file.ts";

@@ -1,7 +1,7 @@
-import { pause } from "../../../client/calls/pause.ts";
 import { present } from "../../../core/base/assert.ts";
 import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
 import type { Timers } from "../../../core/base/seams.ts";
+import { pause } from "../../../core/calls/pause.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";

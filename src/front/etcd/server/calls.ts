@@ -1,7 +1,4 @@
-import type { Client } from "../../../client/client.ts";
-import type { Intake } from "../../../core/admission/intake.ts";
 import { assert } from "../../../core/base/assert.ts";
-import type { Clock } from "../../../core/base/seams.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -10,7 +7,6 @@ import type {
   RangeRequest,
   TxnRequest,
 } from "../../../system/etcd-protocol/messages.generated.ts";
-import type { NodePort } from "../../port/node-port.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
 import type { DoorCall, Services } from "../services/service.ts";
 import { isSerializable } from "../services/txn.ts";
@@ -26,7 +22,6 @@ import {
   OPEN_MESSAGE_BYTES_MAX,
   STRANGER_CALLS_MAX,
 } from "./limits.ts";
-import type { LocalNode } from "./local-node.ts";
 import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
 import { unimplemented } from "./unimplemented.ts";
 
@@ -41,15 +36,10 @@ const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLe
 
 type Handler = (requests: unknown, call: DoorCall) => Promise<Fields> | AsyncIterable<Fields>;
 
-export interface CallsOptions {
+export interface CallsOptions extends Omit<CallContext, "counts" | "heldBytes"> {
   readonly services: Services;
   readonly callers: Callers;
-  readonly node: LocalNode;
   readonly firstRevision: FirstRevision;
-  readonly port: NodePort;
-  readonly client: Client;
-  readonly clock: Clock;
-  readonly intake: Intake;
   /** Gets each error that is a bug. */
   readonly onFault: (error: unknown) => void;
 }

@@ -1,5 +1,4 @@
 import type { Server } from "node:http";
-import type { Client } from "../../../client/client.ts";
 import type { Intake } from "../../../core/admission/intake.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
@@ -41,9 +40,6 @@ export interface DoorOptions extends Required<CallersOptions>, ConnectionLimit {
   readonly tls: TlsPair | undefined;
   /** The door gets this method from outside, because it knows nothing of the storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
-  /** The node's UDP address, and a client with every right, for the service Maintenance. */
-  readonly address: Address;
-  readonly client: Client;
   readonly node: LocalNode;
   readonly intake: Intake;
   readonly processMetrics: () => Promise<readonly Metric[]>;
@@ -80,7 +76,7 @@ export class DoorServer {
       Auth: authService(node, callers),
       Health: healthService(node),
       Maintenance: {
-        ...maintenanceService(node, options.version, () => this.#measuredStatus(), options.address),
+        ...maintenanceService(node, options.version, () => this.#measuredStatus(), door.timers),
         Snapshot: options.snapshot,
       },
     };

@@ -4,7 +4,7 @@ import type { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 
-/** Turns the bytes of a call into requests. Its methods throw an `EtcdError`. */
+/** Cuts the bytes of a call into requests. Its methods throw an `EtcdError`. */
 export interface RequestReader {
   /** The bytes that were pushed and not yet taken as requests. */
   readonly heldBytes: number;
@@ -14,7 +14,7 @@ export interface RequestReader {
   readonly neededBytes: number;
   push(chunk: Buffer): void;
   /** The next request, if it is complete. */
-  next(): unknown;
+  next(): Buffer | undefined;
 }
 
 /** One call as its transport sees it, which is gRPC or JSON over HTTP/1.1. */
@@ -32,6 +32,8 @@ export interface HttpExchange {
   /** Emits `close` when the exchange is over, for whichever reason. */
   readonly output: Writable;
   reader(messageBytesMax: number): RequestReader;
+  /** Throws an `EtcdError`. */
+  decode(request: Buffer): unknown;
   /** The request of a call that has sent no bytes; undefined if that is an error. */
   readonly emptyRequest: unknown;
   encode(response: Fields): Parts;

@@ -84,7 +84,11 @@ class GrpcExchange implements HttpExchange {
   }
 
   reader(messageBytesMax: number): RequestReader {
-    return new GrpcReader(new FrameReader(messageBytesMax, this.#encoding), this.method.request);
+    return new FrameReader(messageBytesMax, this.#encoding);
+  }
+
+  decode(request: Buffer): unknown {
+    return decode(this.method.request, request, PARTS_MAX);
   }
 
   encode(response: Fields): Parts {
@@ -119,36 +123,5 @@ class GrpcExchange implements HttpExchange {
   destroy(): void {
     this.output.close(constants.NGHTTP2_CANCEL);
     this.output.destroy();
-  }
-}
-
-class GrpcReader implements RequestReader {
-  readonly #frames: FrameReader;
-  readonly #name: MessageName;
-
-  constructor(frames: FrameReader, name: MessageName) {
-    this.#frames = frames;
-    this.#name = name;
-  }
-
-  get heldBytes(): number {
-    return this.#frames.heldBytes;
-  }
-
-  get inflatedBytes(): number {
-    return this.#frames.inflatedBytes;
-  }
-
-  get neededBytes(): number {
-    return this.#frames.neededBytes;
-  }
-
-  push(chunk: Buffer): void {
-    this.#frames.push(chunk);
-  }
-
-  next(): unknown {
-    const bytes = this.#frames.next();
-    return bytes && decode(this.#name, bytes, PARTS_MAX);
   }
 }

@@ -156,11 +156,11 @@ class JsonExchange implements HttpExchange {
   reader(messageBytesMax: number): RequestReader {
     const length = this.input.headers["content-length"];
     // Base64 needs four bytes for three.
-    return new JsonReader(
-      this.method.request,
-      1.5 * messageBytesMax,
-      length === undefined ? undefined : Number(length),
-    );
+    return new JsonReader(1.5 * messageBytesMax, length === undefined ? undefined : Number(length));
+  }
+
+  decode(request: Buffer): unknown {
+    return fromJson(this.method.request, parseExactly(request.toString()), PARTS_MAX);
   }
 
   encode(response: Fields): Parts {
@@ -205,7 +205,6 @@ const [SPACE, QUOTE, BACKSLASH, OPEN, CLOSE] = [0x20, 0x22, 0x5c, 0x7b, 0x7d];
 /** Finds the ends of JSON objects that follow each other, which JSON.parse cannot do. */
 class JsonReader implements RequestReader {
   heldBytes = 0;
-  readonly #name: MessageName;
   readonly #bytesMax: number;
   readonly #announcedBytes: number | undefined;
   /** The beginning of the next object, which was scanned, and the bytes after that. */
@@ -214,8 +213,7 @@ class JsonReader implements RequestReader {
   #depth = 0;
   #state: "outside" | "string" | "escape" = "outside";
 
-  constructor(name: MessageName, bytesMax: number, announcedBytes: number | undefined) {
-    this.#name = name;
+  constructor(bytesMax: number, announcedBytes: number | undefined) {
     this.#bytesMax = bytesMax;
     this.#announcedBytes = announcedBytes;
   }
@@ -231,16 +229,16 @@ class JsonReader implements RequestReader {
     this.heldBytes += chunk.length;
   }
 
-  next(): unknown {
+  next(): Buffer | undefined {
     if (this.#depth === 0 && !this.#findStart()) return undefined;
     const end = this.#findEnd();
     this.#scanned.push(this.#remainder.subarray(0, end));
     this.#remainder = this.#remainder.subarray(end);
     if (this.heldBytes - this.#remainder.length > this.#bytesMax) throw etcdError("requestTooLarge");
     if (this.#depth > 0) return undefined;
-    const text = Buffer.concat(this.#scanned).toString();
+    const request = Buffer.concat(this.#scanned);
     [this.#scanned, this.heldBytes] = [[], this.#remainder.length];
-    return fromJson(this.#name, parseExactly(text), PARTS_MAX);
+    return request;
   }
 
   /** Drops white space. True if an object begins. */

@@ -1,4 +1,5 @@
-import type { Address } from "../../../core/base/seams.ts";
+import type { Timers } from "../../../core/base/seams.ts";
+import { pause } from "../../../core/calls/pause.ts";
 import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";
@@ -7,6 +8,8 @@ import { readable } from "../services/floor.ts";
 import { hashKeys } from "../services/hash.ts";
 import type { DoorCall, Service } from "../services/service.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
+
+const SHRINK_POLL_MS = 100;
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
   return {
@@ -31,7 +34,7 @@ export function maintenanceService(
   node: LocalNode,
   version: string,
   measuredStatus: () => Promise<NodeStatus>,
-  address: Address,
+  timers: Timers,
 ): Omit<Service<"Maintenance">, "Snapshot"> {
   return {
     Status: async (_request, call) => {
@@ -74,17 +77,14 @@ export function maintenanceService(
       if (status.role !== "leader") throw etcdError("notLeader");
       const target = members.find(({ id }) => BigInt(id) === targetID);
       if (target === undefined || target.isLearner) throw etcdError("badTransferee");
-      const leader = await call.operator.handOver(target.name, { timeoutMs: call.options.timeoutMs });
+      const { to: leader } = await call.port.read({ kind: "hand-over", to: target.name });
       if (leader !== target.name)
         throw new EtcdError("Aborted", `kvd: ${target.name} did not take over, and ${leader} leads now`);
       return { header: call.header(status.revision) };
     },
     Defragment: async (_request, call) => {
       if (hasLeader((await node.look()).status)) await discardHidden(call);
-      const { status } = await call.operator.shrink(address, {
-        timeoutMs: call.options.timeoutMs,
-        signal: call.signal,
-      });
+      const status = await shrink(call, timers);
       const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
       if (isDamaged)
         throw new EtcdError("DataLoss", "kvd: a file of this member is damaged; run kvadm check");
@@ -104,6 +104,17 @@ export function maintenanceService(
 async function discardHidden(call: DoorCall): Promise<void> {
   const { floor, compacted } = await readable(call);
   if (floor > Math.max(1, compacted)) await call.port.execute({ kind: "compact", revision: floor });
+}
+
+/** Makes the node return the unused space of its files. Resolves with its status when it has ended. */
+async function shrink(call: DoorCall, timers: Timers): Promise<NodeStatus> {
+  const port = call.port.with({ signal: call.signal });
+  await port.read({ kind: "shorten-log", keep: 0, shrink: true });
+  for (;;) {
+    const { status } = await port.read({ kind: "status" });
+    if (shrinkOf(status).phase === "idle") return status;
+    await pause(timers, SHRINK_POLL_MS);
+  }
 }
 
 function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {

@@ -1,11 +1,10 @@
 import { once, setMaxListeners } from "node:events";
-import type { Client } from "../../../client/client.ts";
-import type { Requester } from "../../../client/options.ts";
 import type { Intake, WorkKind } from "../../../core/admission/intake.ts";
 import type { Upload } from "../../../core/admission/uploads.ts";
 import { assert } from "../../../core/base/assert.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Clock } from "../../../core/base/seams.ts";
+import type { Requester } from "../../../core/calls/call.ts";
 import { STALE } from "../../../core/wire/request-messages.ts";
 import { type Fields, lengthOf, type Parts } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError, type GrpcCode, invalid } from "../../../system/etcd-protocol/errors.ts";
@@ -30,8 +29,6 @@ import type { LocalNode } from "./local-node.ts";
 /** What the calls of one door share. */
 export interface CallContext {
   readonly port: NodePort;
-  /** Has every right. Only the service Maintenance uses the library. */
-  readonly client: Client;
   readonly clock: Clock;
   readonly node: LocalNode;
   readonly counts: CallCounts;
@@ -86,10 +83,6 @@ export class OpenCall implements DoorCall, Requester {
 
   get port(): NodePort {
     return this.#context.port.with(this.options);
-  }
-
-  get operator(): DoorCall["operator"] {
-    return this.#context.client.onBehalfOf(this.options).operator;
   }
 
   get isOver(): boolean {
@@ -163,8 +156,9 @@ export class OpenCall implements DoorCall, Requester {
         if (this.#receivingMs === undefined || this.#isOver) return;
         try {
           this.#push(chunk, reader);
-          const request = reader.next();
-          if (request === undefined) return this.#awaitCapacity(reader.neededBytes);
+          const bytes = reader.next();
+          if (bytes === undefined) return this.#awaitCapacity(reader.neededBytes);
+          const request = this.exchange.decode(bytes);
           if (this.#upload !== undefined)
             this.#context.intake.uploads.onRead(this.#upload, this.#requestBytes);
           this.#receive(reader.inflatedBytes ?? 0);
@@ -193,7 +187,7 @@ export class OpenCall implements DoorCall, Requester {
         this.#push(chunk, reader);
         for (let request = reader.next(); request !== undefined; request = reader.next()) {
           this.#receivingMs = undefined;
-          yield request;
+          yield this.exchange.decode(request);
           if (this.#isOver) return;
         }
         this.#holdRequest(reader.heldBytes);

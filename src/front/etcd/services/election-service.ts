@@ -1,5 +1,5 @@
-import { throughOutages } from "../../../client/calls/outages.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
+import { throughOutages } from "../../../core/calls/outages.ts";
 import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
 import { decode } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";

@@ -1,6 +1,6 @@
-import { throughOutages } from "../../../client/calls/outages.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes, keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
+import { throughOutages } from "../../../core/calls/outages.ts";
 import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
 import type { OperationOf } from "../../../core/kv/command.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";

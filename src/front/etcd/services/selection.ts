@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import { compareBytes, EMPTY_BYTES, ownedBytes } from "../../../core/base/bytes.ts";
 import type { Encoded } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -54,6 +55,7 @@ export async function select(
 /** Call when the view has given the keys of a range in their order. */
 export async function countOf(request: RangeRequest, view: Keys): Promise<{ more: boolean; count: number }> {
   const count = view.seen < limitOf(request) ? view.seen : await view.count();
+  assert(count >= view.seen, "a count includes the keys that were shown");
   return { more: count > view.seen, count };
 }
 

@@ -1,4 +1,3 @@
-import type { Operator } from "../../../client/operator.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
 import type { Consistency } from "../../../core/wire/request-messages.ts";
@@ -22,8 +21,6 @@ export interface DoorCall {
   readonly source: string;
   /** Asks with `options`. */
   readonly port: NodePort;
-  /** For the service Maintenance, with the caller's rights. */
-  readonly operator: Operator;
   /**
    * Aborts when the call ends for any reason: the caller left, its deadline passed, or it lost its rights. It is made at
    * the first use, which is costly, so a method that only waits for the store does without it.

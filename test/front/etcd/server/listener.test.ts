@@ -7,7 +7,6 @@ import { setImmediate } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
-import type { Client } from "../../../../src/client/client.ts";
 import { Intake } from "../../../../src/core/admission/intake.ts";
 import { CAPACITY_BYTES } from "../../../../src/core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
@@ -122,7 +121,6 @@ async function openDoor(
     node,
     firstRevision: new FirstRevision(port, node),
     port,
-    client: {} as Client,
     clock,
     intake,
     onFault: (error) => world.faults.push(error),

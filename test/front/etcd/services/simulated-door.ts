@@ -40,7 +40,6 @@ export function callOf(port: NodePort, rights?: DoorCall["rights"]): DoorCall {
   const options = { timeoutMs: 7000, rights };
   return {
     port: port.with(options),
-    operator: {} as DoorCall["operator"],
     rights,
     source: "",
     signal: new AbortController().signal,

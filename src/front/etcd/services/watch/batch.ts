@@ -1,6 +1,6 @@
-import { pause } from "../../../../client/calls/pause.ts";
 import { failure, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
+import { pause } from "../../../../core/calls/pause.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import type { DoorCall } from "../service.ts";
 import { type Cursor, changeBytes, LAG_MS } from "./cursor.ts";

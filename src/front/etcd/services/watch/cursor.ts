@@ -1,3 +1,4 @@
+import { assert } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { TextInterval } from "../../../../core/kv/interval-index.ts";
 import type { KeyInterval } from "../../../../core/kv/key-record.ts";
@@ -53,6 +54,7 @@ export class Cursor {
 
   /** The feed has seen a change of its keys at this revision. */
   touch(revision: number): void {
+    assert(revision >= this.last, "a cursor learns of its changes in order");
     this.skipTo(revision);
     this.last = revision;
   }

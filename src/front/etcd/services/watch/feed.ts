@@ -1,8 +1,8 @@
-import { pauseForOutage } from "../../../../client/calls/outages.ts";
-import { pause } from "../../../../client/calls/pause.ts";
 import { assert } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
+import { pauseForOutage } from "../../../../core/calls/outages.ts";
+import { pause } from "../../../../core/calls/pause.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { Changes } from "../../../../core/wire/port-codec.ts";

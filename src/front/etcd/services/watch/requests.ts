@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
-import { throughOutages } from "../../../../client/calls/outages.ts";
 import { copyBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
+import { throughOutages } from "../../../../core/calls/outages.ts";
 import { intervalOf } from "../../../../system/etcd-protocol/intervals.ts";
 import type {
   WatchCreateRequest,

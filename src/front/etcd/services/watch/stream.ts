@@ -1,7 +1,7 @@
-import { pauseForOutage, throughOutages } from "../../../../client/calls/outages.ts";
 import { assert } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import type { Timer } from "../../../../core/base/seams.ts";
+import { pauseForOutage, throughOutages } from "../../../../core/calls/outages.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import type { Encoded } from "../../../../system/etcd-protocol/codec.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../../../system/etcd-protocol/errors.ts";

@@ -1,4 +1,5 @@
-import { fromHex, toHex } from "../../core/base/bytes.ts";
+import { fromHex, toHex } from "../base/bytes.ts";
+import { CLIENT_BYTES } from "../kv/command.ts";
 
 /** Identifies a change. All attempts with the same id are executed at most once in total. */
 export interface RequestId {
@@ -10,7 +11,23 @@ export interface RequestId {
   readonly deadlineMs: number;
 }
 
-export const CLIENT_BYTES = 16;
+/** A request id that is independent of a client object, for example one derived from an idempotency key. */
+export interface ChosenIdentity {
+  /** 16 bytes. */
+  readonly client: Uint8Array;
+  /** 1 or more. */
+  readonly sequence: number;
+  /** How long the request may still be executed, in ms of cluster time. Its reply is kept longer. */
+  readonly repeatableMs: number;
+}
+
+/** The options by which a caller supplies the id of a change. They exclude each other. */
+export interface IdOptions {
+  /** The id of an earlier attempt with an unknown outcome. The change is executed at most once in total. */
+  readonly requestId?: RequestId;
+  /** An id chosen by the caller. The change is executed at most once, whichever client sends it. */
+  readonly identity?: ChosenIdentity;
+}
 
 /** `CLIENT:SEQUENCE:DEADLINE`, the client in hexadecimal. */
 export function formatRequestId(id: RequestId): string {

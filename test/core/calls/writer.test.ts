@@ -1,7 +1,7 @@
 import t from "tap";
-import { ClusterTime } from "../../../src/client/calls/cluster-time.ts";
-import { DEADLINE_RESETS_MAX, Writer } from "../../../src/client/calls/writer.ts";
 import { failure } from "../../../src/core/base/errors.ts";
+import { ClusterTime } from "../../../src/core/calls/cluster-time.ts";
+import { DEADLINE_RESETS_MAX, Writer } from "../../../src/core/calls/writer.ts";
 import { decodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 
 const KEY = new Uint8Array([1]);

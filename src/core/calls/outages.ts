@@ -1,8 +1,8 @@
 // The outer retry. A call repeats its request until its deadline, and then fails. What has no deadline of its own, such as
 // a watch or the wait for a lock, makes a new call after a pause, for as long as the failure may pass.
 
-import { KvdError } from "../../core/base/errors.ts";
-import type { Timers } from "../../core/base/seams.ts";
+import { KvdError } from "../base/errors.ts";
+import type { Timers } from "../base/seams.ts";
 import { pause } from "./pause.ts";
 
 /** The failed call has backed off for seconds already, so this pause need not grow. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { formatRequestId, parseRequestId } from "../../../src/client/arguments/request-id.ts";
+import { formatRequestId, parseRequestId } from "../../../src/core/calls/request-id.ts";
 
 t.test("a request id survives being printed and typed", async (t) => {
   const id = {

@@ -1,6 +1,6 @@
 import t from "tap";
-import { SequenceWindow } from "../../../src/client/calls/sequence-window.ts";
 import { RESULT_GRACE_MS } from "../../../src/core/base/limits.ts";
+import { SequenceWindow } from "../../../src/core/calls/sequence-window.ts";
 
 t.test("acknowledged is the end of the finished prefix", async (t) => {
   const window = new SequenceWindow();

@@ -1,5 +1,5 @@
-import { assert } from "../../core/base/assert.ts";
-import { RESULT_GRACE_MS } from "../../core/base/limits.ts";
+import { assert } from "../base/assert.ts";
+import { RESULT_GRACE_MS } from "../base/limits.ts";
 
 interface Doubtful {
   readonly sequence: number;

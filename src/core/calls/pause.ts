@@ -1,4 +1,4 @@
-import type { Timers } from "../../core/base/seams.ts";
+import type { Timers } from "../base/seams.ts";
 
 /** Resolves after a time, or as soon as the signal fires. */
 export function pause(timers: Pick<Timers, "after">, delayMs: number, signal?: AbortSignal): Promise<void> {

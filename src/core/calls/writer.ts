@@ -1,15 +1,14 @@
-import type { Failure, Outcome } from "../../core/base/errors.ts";
-import { DEADLINE_AHEAD_MS_MAX } from "../../core/base/limits.ts";
-import type { Clock } from "../../core/base/seams.ts";
-import { type Rights, senderName } from "../../core/kv/access/rights.ts";
-import type { Operation } from "../../core/kv/command.ts";
-import { changedByChoice } from "../../core/kv/operations/txn/txn-steps.ts";
-import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
-import type { RequestId } from "../arguments/request-id.ts";
-import { formatRequestId } from "../arguments/request-id.ts";
-import type { ChangeOptions, ChosenIdentity } from "../options.ts";
+import type { Failure, Outcome } from "../base/errors.ts";
+import { DEADLINE_AHEAD_MS_MAX } from "../base/limits.ts";
+import type { Clock } from "../base/seams.ts";
+import { type Rights, senderName } from "../kv/access/rights.ts";
+import { isAudited, type Operation } from "../kv/command.ts";
+import { changedByChoice } from "../kv/operations/txn/txn-steps.ts";
+import { encodeCommand } from "../wire/commands/command-codec.ts";
+import type { Request } from "../wire/request-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
+import type { ChosenIdentity, IdOptions, RequestId } from "./request-id.ts";
+import { formatRequestId } from "./request-id.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 
 /**
@@ -28,8 +27,11 @@ export function senderOf(rights: Rights): string {
   return senderName(rights).slice(0, 96);
 }
 
-/** The options by which a caller supplies the id of a change. */
-export type IdOptions = Pick<ChangeOptions, "requestId" | "identity">;
+/** The principal and the address of the caller for which a front writes. */
+export interface Proxying {
+  readonly principal?: string | undefined;
+  readonly source?: string | undefined;
+}
 
 /** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
 export interface Mutation {
@@ -72,10 +74,11 @@ export class Writer {
   }
 
   /** The request of one attempt. Call only once cluster time is known. */
-  request(mutation: Mutation, id: number, timeoutMs: number, principal?: string): Request {
+  request(mutation: Mutation, id: number, timeoutMs: number, { principal, source }: Proxying = {}): Request {
     mutation.command ??= this.#encode(mutation);
     const request = { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false } as const;
-    return principal === undefined ? request : { ...request, principal };
+    if (principal !== undefined) Object.assign(request, { principal });
+    return source && isAudited(mutation.operation) ? Object.assign(request, { source }) : request;
   }
 
   /**

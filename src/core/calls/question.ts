@@ -1,0 +1,58 @@
+// A question is a request that needs no request id, such as a read, as its caller words it. Whoever carries the call adds
+// what differs between the attempts: the number that pairs it with its answer, and the time that is left.
+
+import type { AnswerOf } from "../wire/reply-messages.ts";
+import { type Consistency, LINEARIZABLE, type Request, type RequestOf } from "../wire/request-messages.ts";
+
+/** The kind of the answer to each kind of question. */
+export const ANSWER_KINDS = {
+  get: "record",
+  range: "range",
+  watch: "events",
+  history: "history",
+  floor: "floor",
+  leases: "leases",
+  principals: "principals",
+  map: "shards",
+  audit: "report",
+  "side-log": "report",
+  load: "report",
+  status: "status",
+  ping: "pong",
+  measure: "pong",
+  backup: "pong",
+  refetch: "pong",
+  "hand-over": "handed-over",
+  stand: "handed-over",
+  members: "members",
+  "change-members": "members",
+  "change-keys": "keys-changed",
+  "shorten-log": "shortening",
+  age: "age",
+  log: "log",
+  "state-hash": "state-hash",
+  snapshot: "snapshot",
+  chunk: "chunk",
+  recording: "chunk",
+} as const;
+
+export type QuestionKind = keyof typeof ANSWER_KINDS;
+
+/** A read is linearizable unless it names another consistency. */
+export type Question<Kind extends QuestionKind = QuestionKind> = Kind extends QuestionKind
+  ? Omit<RequestOf<Kind>, "id" | "timeoutMs" | "consistency"> & {
+      readonly consistency?: Consistency | undefined;
+    }
+  : never;
+
+export type AnswerTo<Kind extends QuestionKind> = AnswerOf<(typeof ANSWER_KINDS)[Kind]>;
+
+/** The request of one attempt. The encoding leaves out the fields that its kind does not have. */
+export function requestOf(
+  question: Question,
+  id: number,
+  timeoutMs: number,
+  consistency: Consistency = question.consistency ?? LINEARIZABLE,
+): Request {
+  return Object.assign({}, question, { id, timeoutMs, consistency }) as Request;
+}

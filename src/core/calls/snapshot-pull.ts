@@ -1,0 +1,80 @@
+import { failure, KvdError } from "../base/errors.ts";
+import type { Slot } from "../base/ids.ts";
+import { CHUNKS_ASKED_MAX } from "../base/limits.ts";
+import type { Timers } from "../base/seams.ts";
+import { pause } from "./pause.ts";
+import type { AnswerTo, Question } from "./question.ts";
+
+/** The polling interval while the node makes a snapshot. */
+const MAKING_MS = 200;
+
+/** How recent a snapshot must be. Meeting either bound is enough. */
+export interface SnapshotAge {
+  /** The snapshot includes every slot below this one. */
+  readonly least: Slot;
+  /** Also accepts a snapshot that includes all changes older than this, in cluster time. */
+  readonly maxAgeMs?: number;
+}
+
+/** A snapshot at one node. */
+export interface PulledSnapshot {
+  /** As storage encodes it. */
+  readonly manifest: Uint8Array;
+  /** The name of the node that has it. */
+  readonly servedBy: string;
+  /** Yields the sealed chunks in order, with only a few in memory. The caller verifies them. */
+  chunks(): AsyncGenerator<Uint8Array, void, undefined>;
+  /** Lets the node replace the snapshot, if the caller does not need its chunks. */
+  release(): Promise<void>;
+}
+
+/** Asks the node that has the snapshot. */
+type Ask<Kind extends "snapshot" | "chunk"> = (
+  question: Question<Kind>,
+) => Promise<{ readonly body: AnswerTo<Kind>; readonly servedBy: string }>;
+
+/** Asks a node for an existing or new snapshot. */
+export async function pullSnapshot(
+  ask: Ask<"snapshot"> & Ask<"chunk">,
+  { least, maxAgeMs = 0 }: SnapshotAge,
+  timers: Timers,
+): Promise<PulledSnapshot> {
+  for (;;) {
+    const { body, servedBy } = await ask({ kind: "snapshot", least, maxAgeMs });
+    if (body.offered !== undefined) {
+      const { manifest, hash, chunks } = body.offered;
+      const chunk = (index: number) => askChunk(ask, hash, index);
+      // A request for the last chunk tells the node that it may replace the snapshot.
+      const release = () => chunk(Math.max(0, chunks - 1)).then(ignore, ignore);
+      return { manifest, servedBy, chunks: () => inOrder(chunks, chunk), release };
+    }
+    await pause(timers, MAKING_MS);
+  }
+}
+
+async function askChunk(ask: Ask<"chunk">, hash: Uint8Array, index: number): Promise<Uint8Array> {
+  const { content } = (await ask({ kind: "chunk", hash, index })).body;
+  if (content !== undefined) return content;
+  const message =
+    "the node has replaced the snapshot, or found it damaged, before all of it was fetched; try again";
+  throw new KvdError(failure("unavailable", "not_applied", message));
+}
+
+async function* inOrder(
+  count: number,
+  ask: (index: number) => Promise<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const asked: Promise<Uint8Array>[] = [];
+  for (let next = 0; next < count || asked.length > 0; ) {
+    while (next < count && asked.length < CHUNKS_ASKED_MAX) {
+      const chunk = ask(next++);
+      // Avoids an unhandled rejection if the consumer stops early.
+      chunk.catch(ignore);
+      asked.push(chunk);
+    }
+    const first = asked.shift();
+    if (first !== undefined) yield await first;
+  }
+}
+
+function ignore(): void {}
