@@ -8,7 +8,7 @@ import type { KeyAccess } from "../../core/kv/access/key-access.ts";
 import { keyRefusal } from "../../core/kv/access/rights.ts";
 import type { Principal } from "./access/access.ts";
 import { Body } from "./http/body.ts";
-import { readOptionsOf, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
+import { readOptionsOf, refuseWeakChange, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
 import { refuseConditions } from "./http/entity-tags.ts";
 import { fenceOf } from "./http/fence-header.ts";
 import { HttpError } from "./http/http-error.ts";
@@ -39,6 +39,7 @@ export async function exchange(found: Route, request: FastifyRequest, scope: Req
   const input = inputOf(route, request, scope);
   // The context comes first, so that it notices a caller that leaves while its body is parsed.
   const context = contextOf(input, { ...scope, client: clientFor(route, request, scope) });
+  if (route.access === "write") refuseWeakChange(input.query);
   const plan = await route.plan(input);
   await scope.pause();
   // The sender relies on its condition, so a write must not ignore it.
@@ -154,7 +155,7 @@ function contextOf(input: Input, scope: RequestScope): Context {
     change: common,
     read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
     gone: gone.signal,
-    stopping: ending.signal,
+    ended: () => AbortSignal.any([gone.signal, ending.signal]),
   };
 }
 

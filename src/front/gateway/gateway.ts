@@ -165,7 +165,7 @@ export class Gateway {
       method: [...methodsOf(route)],
       url: route.path,
       // A limit of 0 would refuse the empty body that clients announce.
-      bodyLimit: Math.max(1, route.bodyBytesMax),
+      bodyLimit: route.bodyBytesMax || 1,
       onRequest: async (request, reply) => {
         const principal = await this.#authenticate(route, request);
         this.#principals.set(request, principal);

@@ -40,7 +40,7 @@ export class RequestGate {
     await this.#wait(route, sender, request);
     const bytes = await this.#expectedBytes(route, request);
     // A body above the route's limit is refused unread.
-    if (bytes <= SMALL_BODY_BYTES || bytes > route.bodyBytesMax || request.socket.destroyed) return;
+    if (bytes <= SMALL_BODY_BYTES || bytes > (route.bodyBytesMax ?? 0) || request.socket.destroyed) return;
     // In a long line every body would begin just before its caller gives up, and all work would be in vain.
     const waitMs = (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS) / 2;
     await new Promise<void>((begin, reject) => {
@@ -90,7 +90,7 @@ export class RequestGate {
   }
 
   /** A body in chunks does not tell its size. It counts as a large value, unless all of it arrives in this pass. */
-  async #expectedBytes({ bodyBytesMax }: Route, { headers, raw }: FastifyRequest): Promise<number> {
+  async #expectedBytes({ bodyBytesMax = 0 }: Route, { headers, raw }: FastifyRequest): Promise<number> {
     if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0);
     await new Promise<void>((resolve) => this.#services.timers.soon(resolve));
     return raw.complete ? 0 : Math.min(bodyBytesMax, VALUE_BYTES_MAX);

@@ -23,6 +23,11 @@ export function json(value: Readonly<Record<string, unknown>>, reply: ReplyMetad
   return { status, headers: headersOf(reply), body: { kind: "json", value } };
 }
 
+/** A JSON answer that is made of no single reply. */
+export function plainJson(value: object, headers: Answer["headers"] = {}): Answer {
+  return { status: 200, headers, body: { kind: "json", value } };
+}
+
 export function withHeaders(answer: Answer, headers: Readonly<Record<string, string>>): Answer {
   return { ...answer, headers: { ...answer.headers, ...headers } };
 }

@@ -25,7 +25,6 @@ export function fileRoute(
     path,
     access: "none",
     parameters: [],
-    bodyBytesMax: 0,
     document: { tag: "pages", summary: "A file of a page.", replies: {} },
     plan: () => ({
       touches: [],

@@ -1,10 +1,10 @@
 import type { ChosenIdentity } from "../../../client/options.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { CLIENT_BYTES } from "../../../core/kv/command.ts";
 import { badRequest } from "./http-error.ts";
 
 /** The minimum time for which a retry gets the answer to the first request. */
 const REPEATABLE_MS = 10 * 60_000;
-const CLIENT_BYTES = 16;
 const KEY = /^[\x20-\x7e]{1,255}$/;
 
 /**

@@ -1,4 +1,4 @@
-import type { LifetimeOptions } from "../../../client/options.ts";
+import type { IntervalOptions, LifetimeOptions } from "../../../client/options.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
@@ -46,6 +46,19 @@ export function intervalField(fields: Fields): KeyInterval & { readonly isNamed:
   };
 }
 
+/** Like `intervalField`, but `key` may name a single key instead. */
+export function keyOrInterval(fields: Fields): KeyInterval & { readonly isNamed: boolean } {
+  const key = fields.bytes("key");
+  if (key === undefined) return intervalField(fields);
+  const other = ["prefix", "start", "end", "after"].find((name) => fields.bytes(name) !== undefined);
+  if (other !== undefined) throw badRequest(`key cannot be combined with ${other}`);
+  return { start: checkedKey(key, ""), end: keyAfter(key), isNamed: true };
+}
+
+export function intervalOptions({ start, end }: KeyInterval): IntervalOptions {
+  return { start, ...(end && { end }) };
+}
+
 /** How long a key is to live, by `ttl`, `lease` and `keep_ttl`. */
 export function lifetimeField(fields: Lifetimes): LifetimeOptions {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
@@ -73,6 +86,11 @@ export function newTtlField(fields: Pick<Lifetimes, "duration">): { readonly ttl
 /** A key's record as every JSON answer shows it. */
 export function itemOf(key: Uint8Array, record: KeyRecord): Readonly<Record<string, unknown>> {
   return { ...octetsField("key", key), ...octetsField("value", record.value), ...headOf(record) };
+}
+
+/** The record that a change has replaced. */
+export function previousItem(key: Uint8Array, record: KeyRecord | undefined): unknown {
+  return record === undefined ? null : itemOf(key, record);
 }
 
 /** A record of a range, without its value when only keys were asked for. */

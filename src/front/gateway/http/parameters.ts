@@ -20,7 +20,7 @@ export type ParameterKind =
 /** A query parameter as a route declares it. */
 export type Parameter = ParameterKind & { readonly name: string; readonly describe: string };
 
-/** IdOptions values of a request, from its query or its body. */
+/** The named values of a request, from its query or its body. */
 export interface Fields {
   /** The bytes under `name`, or in base64 under `NAME_b64`. */
   bytes(name: string): Uint8Array | undefined;

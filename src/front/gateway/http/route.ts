@@ -44,7 +44,8 @@ export interface Route {
    */
   readonly access: "none" | "status" | "read" | "write";
   readonly parameters: readonly Parameter[];
-  readonly bodyBytesMax: number;
+  /** Absent if the route takes no body. */
+  readonly bodyBytesMax?: number;
   /** Whether the route checks `Kvd-Fence`. All others refuse the header. */
   readonly fence?: true;
   readonly document: RouteDocument;
@@ -94,13 +95,13 @@ export interface Context {
   readonly read: (byDefault: ReadLevel) => ReadOptions;
   /** Fires when the answer is sent, or the caller is gone. */
   readonly gone: AbortSignal;
-  /** Fires when the gateway stops or the principal is revoked: streams have to end. */
-  readonly stopping: AbortSignal;
+  /** Makes a signal for streams and long work. It also fires when the gateway stops or the principal is revoked. */
+  readonly ended: () => AbortSignal;
 }
 
 export type AnswerBody =
   | { readonly kind: "none" }
-  | { readonly kind: "json"; readonly value: Readonly<Record<string, unknown>> }
+  | { readonly kind: "json"; readonly value: object }
   | { readonly kind: "bytes"; readonly type: string; readonly bytes: Uint8Array }
   | { readonly kind: "text"; readonly text: string }
   /** Sent as fast as it is read. */

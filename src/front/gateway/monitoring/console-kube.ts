@@ -2,6 +2,7 @@ import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import { prefixEnd } from "../../../core/base/bytes.ts";
 import { REGISTRY } from "../../../tools/kube/objects/names.ts";
 import type { KubeRequest } from "../../console/reports.ts";
+import { plainJson } from "../http/answer.ts";
 import { badRequest } from "../http/http-error.ts";
 import type { Parameter } from "../http/parameters.ts";
 import type { Context, Input, Route } from "../http/route.ts";
@@ -50,11 +51,9 @@ export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
       document: { tag: "console", summary: "A part of the console.", replies: {} },
       plan: (input) => ({
         touches: [{ access, start, end: prefixEnd(start) }],
-        act: async ({ rights, source, gone, stopping }) => {
-          const value = {
-            ...(await report(requestOf(input), { rights, source }, AbortSignal.any([gone, stopping]))),
-          };
-          return { status: 200, headers: { "Cache-Control": "no-store" }, body: { kind: "json", value } };
+        act: async ({ rights, source, ended }) => {
+          const made = await report(requestOf(input), { rights, source }, ended());
+          return plainJson(made, { "Cache-Control": "no-store" });
         },
       }),
     };

@@ -3,6 +3,7 @@ import { isUnrestricted } from "../../../core/kv/access/principal.ts";
 import { mayWrite } from "../../../core/kv/access/rights.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
 import { bearerOf } from "../access/authenticator.ts";
+import { plainJson } from "../http/answer.ts";
 import { fileRoute, type ReadAsset } from "../http/file-route.ts";
 import type { Context, Input, Route } from "../http/route.ts";
 import { consoleKubeRoutes, type KubeReporter } from "./console-kube.ts";
@@ -89,15 +90,10 @@ function report(path: string, make: (context: Context, input: Input) => Promise<
     path,
     access: "status",
     parameters: [],
-    bodyBytesMax: 0,
     document: { tag: "console", summary: "A part of the console.", replies: {} },
     plan: (input) => ({
       touches: [],
-      act: async (context) => ({
-        status: 200,
-        headers: HEADERS,
-        body: { kind: "json", value: { ...(await make(context, input)) } },
-      }),
+      act: async (context) => plainJson(await make(context, input), HEADERS),
     }),
   };
 }

@@ -1,5 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import type { Address } from "../../../core/base/seams.ts";
+import { plainJson } from "../http/answer.ts";
 import { badRequest } from "../http/http-error.ts";
 import type { Answer, Context, Route } from "../http/route.ts";
 import { jsonContent, object, TEXT } from "../http/schemas.ts";
@@ -49,7 +50,7 @@ const CHECK_NAMES = CHECKS.map(({ name }) => name);
 
 /** `/livez`, `/readyz` and `/version`, which need no principal. */
 export function healthRoutes(options: HealthOptions): readonly Route[] {
-  const common = { method: "GET, HEAD", access: "none", bodyBytesMax: 0 } as const;
+  const common = { method: "GET, HEAD", access: "none" } as const;
   return [
     {
       ...common,
@@ -107,10 +108,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       },
       plan: () => ({
         touches: [],
-        act: async () => {
-          const value = { version: options.version, api: "v1", node: options.node };
-          return { status: 200, headers: {}, body: { kind: "json", value } };
-        },
+        act: async () => plainJson({ version: options.version, api: "v1", node: options.node }),
       }),
     },
   ];

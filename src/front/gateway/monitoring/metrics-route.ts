@@ -17,7 +17,6 @@ export function metricsRoute(options: MetricsOptions): Route {
     method: "GET, HEAD",
     path: "/metrics",
     access: "none",
-    bodyBytesMax: 0,
     parameters: [],
     document: {
       tag: "health",

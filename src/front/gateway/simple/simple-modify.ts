@@ -4,12 +4,12 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
 import { json, REPLAYED } from "../http/answer.ts";
-import { CHANGE_PARAMETERS, KEY, refuseWeakChange } from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS, KEY } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, newTtlField, touchKey } from "../http/keys.ts";
 import { octetsField, utf8Text } from "../http/octets.ts";
-import type { Parameter } from "../http/parameters.ts";
+import type { Fields, Parameter } from "../http/parameters.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
 import { requestFields } from "./request-fields.ts";
@@ -84,13 +84,7 @@ export const SIMPLE_MODIFY: Route = {
   plan: planModify,
 };
 
-interface Asked {
-  bytes(name: string): Uint8Array | undefined;
-  text(name: string): string | undefined;
-}
-
 async function planModify(input: Input): Promise<Plan> {
-  refuseWeakChange(input.query);
   const fields = await requestFields(input, FIELDS);
   const asked = fields instanceof JsonFields ? askedInJson(fields) : fields;
   const key = checkedKey(asked.bytes("key"), "name it as key, in the body or the query");
@@ -106,7 +100,7 @@ async function planModify(input: Input): Promise<Plan> {
  * Reads the fields of a JSON object. `arg` may be a number or an object there, since most people write
  * `{"op":"incr","arg":5}` and `{"op":"json-merge","arg":{}}`.
  */
-export function askedInJson(fields: JsonFields): Asked {
+export function askedInJson(fields: JsonFields): Fields {
   if (fields.has("expected") && fields.json("expected") === undefined)
     throw badRequest("expected is null; to create a key use op: set-if-absent");
   return {
@@ -119,7 +113,7 @@ export function askedInJson(fields: JsonFields): Asked {
  * The modification that `op`, `arg`, `expected` and `new` ask for. Throws a 400 when they do not fit
  * together.
  */
-export function modificationOf(asked: Asked): Modification {
+export function modificationOf(asked: Fields): Modification {
   const argument = asked.bytes("arg");
   const replacement = asked.bytes("new");
   const expected = asked.bytes("expected");
@@ -139,7 +133,7 @@ export function modificationOf(asked: Asked): Modification {
   return { op, argument: checkedValue(argument) };
 }
 
-function opOf(asked: Asked, isCas: boolean): Op {
+function opOf(asked: Fields, isCas: boolean): Op {
   const text = asked.text("op");
   if (text === undefined && isCas) return "cas";
   const op = choiceOf(text ?? "", OPS);

@@ -36,7 +36,6 @@ export const SIMPLE_READS: readonly Route[] = [
       },
       ...READ_PARAMETERS,
     ],
-    bodyBytesMax: 0,
     document: {
       tag: "keys and values",
       summary: "The keys, ascending; sequential by default. Accept: text/plain gives one per line.",
@@ -63,7 +62,6 @@ export const SIMPLE_READS: readonly Route[] = [
     path: "/kv/get",
     access: "read",
     parameters: [KEY, ...PAST_PARAMETERS, ...READ_PARAMETERS],
-    bodyBytesMax: 0,
     document: {
       tag: "keys and values",
       summary: "The value of a key; linearizable by default.",

@@ -3,7 +3,7 @@ import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../core/bas
 import { type Json, parseJson } from "../../../core/kv/arguments/json-text.ts";
 import { json } from "../http/answer.ts";
 import { FORM_TYPE } from "../http/body.ts";
-import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
 import { isString, JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, lifetimeField, touchKey } from "../http/keys.ts";
@@ -143,7 +143,6 @@ export const SIMPLE_WRITES: readonly Route[] = [
 ];
 
 async function planSet(input: Input): Promise<Plan> {
-  refuseWeakChange(input.query);
   const { fields, raw } = await askedToSet(input);
   const key = checkedKey(
     fields.bytes("key"),
@@ -228,7 +227,6 @@ function refuseItem(body: Uint8Array): void {
 }
 
 async function planDelete(input: Input): Promise<Plan> {
-  refuseWeakChange(input.query);
   const fields = namesAny(input, [KEY]) ? input.query : await requestFields(input, [KEY]);
   const key = checkedKey(fields.bytes("key"), "say /kv/delete?key=KEY");
   return {
@@ -244,7 +242,6 @@ async function planDelete(input: Input): Promise<Plan> {
 type PutArguments = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];
 
 async function planSetMulti(input: Input): Promise<Plan> {
-  refuseWeakChange(input.query);
   const entries = await entriesOf(input);
   if (entries.length === 0) throw badRequest("there is nothing to set; name at least one key");
   const seen = new Set<string>();

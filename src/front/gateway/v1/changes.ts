@@ -1,6 +1,5 @@
 import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
-import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { headOf, itemOf } from "../http/keys.ts";
+import { headOf, previousItem } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import { COUNT, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
@@ -51,9 +50,5 @@ export function stampFields({
 /** Adds the record that was there before, if it was asked for. */
 export function watchedFields(change: ChangeEvent, withPrevious: boolean): Readonly<Record<string, unknown>> {
   if (!withPrevious) return changeFields(change);
-  return { ...changeFields(change), previous: previousOf(change.key, change.previous) };
-}
-
-function previousOf(key: Uint8Array, record: KeyRecord | undefined): unknown {
-  return record === undefined ? null : itemOf(key, record);
+  return { ...changeFields(change), previous: previousItem(change.key, change.previous) };
 }

@@ -1,3 +1,4 @@
+import { plainJson } from "../http/answer.ts";
 import { AT, atOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { historyKey } from "../http/item-path.ts";
 import { touchKey } from "../http/keys.ts";
@@ -34,7 +35,6 @@ export const ITEM_HISTORY: Route = {
     { ...AT, describe: "only changes up to this time: an age such as 10m, or an ISO time" },
     ...READ_PARAMETERS,
   ],
-  bodyBytesMax: 0,
   document: {
     tag: "items",
     summary: "A key's changes in the retained window, newest first, with the path of the next page.",
@@ -75,8 +75,7 @@ function planHistory(input: Input): Plan {
         bytes += change.kind === "put" ? change.record.value.length : 0;
       }
       const next = more ? `/v1/kv/${remainder}?limit=${limit}&before=${last}` : null;
-      const value = { ...octetsField("key", key), changes, count: changes.length, more, next };
-      return { status: 200, headers: {}, body: { kind: "json", value } };
+      return plainJson({ ...octetsField("key", key), changes, count: changes.length, more, next });
     },
   };
 }

@@ -1,6 +1,6 @@
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { json, withHeaders } from "../http/answer.ts";
-import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { refuseConditions, tagOf } from "../http/entity-tags.ts";
 import { HttpError, notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
@@ -51,7 +51,6 @@ export const ITEM_PATCH: Route = {
 };
 
 async function planPatch(input: Input): Promise<Plan> {
-  refuseWeakChange(input.query);
   refuseConditions(input, "use op: cas, which compares the value");
   const key = itemKey(input.remainder);
   const { type } = input.body;

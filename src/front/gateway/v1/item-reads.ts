@@ -24,7 +24,6 @@ export const ITEM_READ: Route = {
     ...PAST_PARAMETERS,
     ...READ_PARAMETERS,
   ],
-  bodyBytesMax: 0,
   document: {
     tag: "items",
     summary:

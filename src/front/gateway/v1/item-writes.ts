@@ -4,11 +4,11 @@ import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { json, withHeaders } from "../http/answer.ts";
 import { FORM_TYPE } from "../http/body.ts";
-import { CHANGE_PARAMETERS, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS, LIFETIME_PARAMETERS } from "../http/common-parameters.ts";
 import { changeCondition, type HeaderCondition, preconditionFailed, tagOf } from "../http/entity-tags.ts";
 import { badRequest, notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
-import { checkedValue, itemOf, lifetimeField, touchKey } from "../http/keys.ts";
+import { checkedValue, lifetimeField, previousItem, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import type { Context, Input, Plan, Route } from "../http/route.ts";
@@ -102,7 +102,6 @@ interface PutPlan {
 }
 
 function planPut(input: Input): Plan {
-  refuseWeakChange(input.query);
   const key = itemKey(input.remainder);
   // `curl -X PUT --data-urlencode value=a+b`: here the body is the value, and `value=a%2Bb` was not meant.
   if (input.body.type === FORM_TYPE && namesValue(input.body.bytes))
@@ -120,7 +119,7 @@ function planPut(input: Input): Plan {
     act: async (context) => {
       const stored = await put(context, { key, value, lifetime, previous, condition });
       const { revision, createRevision, version } = stored;
-      const before = previous ? { previous: previousOf(key, stored.previous) } : {};
+      const before = previous ? { previous: previousItem(key, stored.previous) } : {};
       const head = {
         ...octetsField("key", key),
         revision,
@@ -149,7 +148,6 @@ async function put({ client, change }: Context, plan: PutPlan): Promise<Stored> 
 }
 
 function planDelete(input: Input): Plan {
-  refuseWeakChange(input.query);
   const key = itemKey(input.remainder);
   const previous = input.query.flag("prev");
   const condition = changeCondition(input);
@@ -162,12 +160,8 @@ function planDelete(input: Input): Plan {
       const { deleted, revision } = reply;
       const absent = `there is no key ${showOctets(key)}`;
       if (!deleted) throw condition.kind === "present" ? preconditionFailed(absent) : notFound(absent);
-      const before = previous ? { previous: previousOf(key, reply.previous) } : {};
+      const before = previous ? { previous: previousItem(key, reply.previous) } : {};
       return json({ ...octetsField("key", key), deleted, revision, ...before }, reply);
     },
   };
-}
-
-function previousOf(key: Uint8Array, record: KeyRecord | undefined): unknown {
-  return record === undefined ? null : itemOf(key, record);
 }

@@ -2,7 +2,7 @@ import type { LeasesPage } from "../../../client/replies.ts";
 import { LEASES_PAGE_MAX, TTL_MS_MAX, TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { json } from "../http/answer.ts";
-import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { base64Text, utf8Text } from "../http/octets.ts";
@@ -35,7 +35,6 @@ export const LEASE_ROUTES: readonly Route[] = [
       },
       ...READ_PARAMETERS,
     ],
-    bodyBytesMax: 0,
     document: {
       tag: TAG,
       summary: "The leases, ascending by id.",
@@ -76,7 +75,6 @@ export const LEASE_ROUTES: readonly Route[] = [
     path: "/v1/leases/:id",
     access: "read",
     parameters: READ_PARAMETERS,
-    bodyBytesMax: 0,
     document: {
       tag: TAG,
       summary: "A lease, with the names of its first 1,000 keys.",
@@ -144,8 +142,7 @@ function nextLink({ leases }: LeasesPage, limit: number | undefined): string | n
   return `/v1/leases?from=${last.id + 1}${limit === undefined ? "" : `&limit=${limit}`}`;
 }
 
-async function planGrant({ query, body }: Input): Promise<Plan> {
-  refuseWeakChange(query);
+async function planGrant({ body }: Input): Promise<Plan> {
   const fields = new JsonFields(await body.json(), ["ttl", "id"]);
   const ttlMs = fields.need(fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN), "ttl");
   const leaseId = fields.integer("id", IDS.min, IDS.max);
@@ -173,8 +170,7 @@ function planShow({ segments }: Input): Plan {
   };
 }
 
-function planRevoke({ query, segments }: Input): Plan {
-  refuseWeakChange(query);
+function planRevoke({ segments }: Input): Plan {
   const id = leaseId(segments);
   return {
     touches: [],
@@ -185,8 +181,7 @@ function planRevoke({ query, segments }: Input): Plan {
   };
 }
 
-function planKeepAlive({ query, segments }: Input): Plan {
-  refuseWeakChange(query);
+function planKeepAlive({ segments }: Input): Plan {
   const id = leaseId(segments);
   return {
     touches: [],

@@ -1,4 +1,4 @@
-import type { ClaimOptions } from "../../../client/options.ts";
+import { requestOptionsOf } from "../../../client/arguments/deadline.ts";
 import type { Claim } from "../../../client/replies.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Context } from "../http/route.ts";
@@ -32,18 +32,11 @@ export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
 }
 
 function claimFor(
-  { client, change, gone, stopping }: Context,
+  { client, change, ended }: Context,
   { name, value, waitMs }: Wanted,
   leaseId: number,
 ): Promise<Claim | undefined> {
-  const { timeoutMs } = change;
-  const options: ClaimOptions = {
-    value,
-    waitMs,
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    signal: AbortSignal.any([gone, stopping]),
-  };
-  return client.claimLock(name, leaseId, options);
+  return client.claimLock(name, leaseId, { ...requestOptionsOf(change), value, waitMs, signal: ended() });
 }
 
 /**

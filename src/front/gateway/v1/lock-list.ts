@@ -26,7 +26,6 @@ export const LOCK_LIST: Route = {
   path: "/v1/locks",
   access: "read",
   parameters: [TIMEOUT],
-  bodyBytesMax: 0,
   document: {
     tag: "locks",
     summary: `The locks and elections that are held, ascending by name; at most ${LOCKS_MAX}.`,

@@ -2,8 +2,8 @@ import { contenderInterval, contenderKey } from "../../../client/locks/contender
 import type { Holder } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
-import { json } from "../http/answer.ts";
-import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { json, plainJson } from "../http/answer.ts";
+import { CHANGE_PARAMETERS, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { fenceText } from "../http/fence-header.ts";
 import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
@@ -89,7 +89,6 @@ function routesOf(words: Words): readonly Route[] {
       method: "GET",
       access: "read",
       parameters: READ_PARAMETERS,
-      bodyBytesMax: 0,
       document: { ...document, summary: words.get, replies: { 200: SEEN_CONTENT } },
       plan: planGet,
     },
@@ -172,8 +171,7 @@ function planGet({ remainder, headers }: Input): Plan {
   };
 }
 
-async function planClaim({ remainder, query, headers, body }: Input): Promise<Plan> {
-  refuseWeakChange(query);
+async function planClaim({ remainder, headers, body }: Input): Promise<Plan> {
   const name = lockNameOf(remainder);
   if (headers["idempotency-key"] !== undefined)
     throw badRequest(
@@ -193,8 +191,7 @@ async function planClaim({ remainder, query, headers, body }: Input): Promise<Pl
   };
 }
 
-async function planKeep({ remainder, query, body }: Input): Promise<Plan> {
-  refuseWeakChange(query);
+async function planKeep({ remainder, body }: Input): Promise<Plan> {
   const name = lockNameOf(remainder);
   const fields = new JsonFields(await body.json(), ["lease", "value"]);
   const leaseId = fields.need(fields.lease("lease"), "lease");
@@ -223,7 +220,6 @@ async function planKeep({ remainder, query, body }: Input): Promise<Plan> {
 }
 
 function planRelease({ remainder, query }: Input): Plan {
-  refuseWeakChange(query);
   const name = lockNameOf(remainder);
   const leaseId = query.lease("lease");
   if (leaseId === undefined) throw badRequest("no lease is named; add ?lease=ID");
@@ -251,7 +247,7 @@ function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] 
 
 /** An answer that names no node, since it is made of several replies. */
 function answerWithoutNode(value: Readonly<Record<string, unknown>>, revision: number): Answer {
-  return { status: 200, headers: { "Kvd-Revision": `${revision}` }, body: { kind: "json", value } };
+  return plainJson(value, { "Kvd-Revision": `${revision}` });
 }
 
 function seen(holder: Holder | undefined): Readonly<Record<string, unknown>> {
@@ -270,12 +266,8 @@ function seen(holder: Holder | undefined): Readonly<Record<string, unknown>> {
  * Waits for the first state, so that an error can still be reported by the status. EventSource gives up at such a status,
  * so a reader that has reconnected gets an outage as an event.
  */
-async function observed(
-  { client, gone, stopping }: Context,
-  name: Uint8Array,
-  isResumed: boolean,
-): Promise<Answer> {
-  const holders = client.observe(name, { signal: AbortSignal.any([gone, stopping]), onOutage: endOnOutage });
+async function observed({ client, ended }: Context, name: Uint8Array, isResumed: boolean): Promise<Answer> {
+  const holders = client.observe(name, { signal: ended(), onOutage: endOnOutage });
   const first = holders.next();
   await first.catch((error: unknown) => {
     if (!(isResumed && error instanceof KvdError && error.failure.retryable)) throw error;

@@ -1,14 +1,15 @@
-import type { IntervalOptions, PastPoint } from "../../../client/options.ts";
+import type { PastPoint } from "../../../client/options.ts";
 import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
 import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
-import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { plainJson } from "../http/answer.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
-import { checkedKey, headOf, intervalField, itemOf, newTtlField, touchKey } from "../http/keys.ts";
+import { headOf, intervalOptions, itemOf, keyOrInterval, newTtlField } from "../http/keys.ts";
 import { base64Text, octetsField } from "../http/octets.ts";
 import type { Parameter, Parameters } from "../http/parameters.ts";
-import type { Answer, Input, Plan, Route } from "../http/route.ts";
+import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, ITEM, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { STAMP, stampFields } from "./changes.ts";
 import { INTERVAL } from "./range-routes.ts";
@@ -92,7 +93,6 @@ export const PAST_ROUTES: readonly Route[] = [
       },
       { name: "keys_only", kind: "flag", describe: "leaves the values out" },
     ],
-    bodyBytesMax: 0,
     document: {
       tag: "items",
       summary:
@@ -119,7 +119,6 @@ export const PAST_ROUTES: readonly Route[] = [
     path: "/v1/restore",
     access: "read",
     parameters: RESTORED,
-    bodyBytesMax: 0,
     document: {
       tag: "items",
       summary:
@@ -152,7 +151,7 @@ export const PAST_ROUTES: readonly Route[] = [
 
 function planDiff(input: Input): Plan {
   const { query } = input;
-  const keys = keysOf(query);
+  const keys = keyOrInterval(query);
   const [from, to] = [fromOf(input), pointOf(input, "to")];
   const limit = query.integer("limit", 1, PAGE_KEYS_MAX) ?? PAGE_KEYS;
   const keysOnly = query.flag("keys_only");
@@ -160,7 +159,12 @@ function planDiff(input: Input): Plan {
     touches: [{ access: "read", start: keys.start, end: keys.end }],
     act: async ({ client, timing }) => {
       const how = { ...timing, keysOnly, limit: limit + 1 };
-      const diff = await client.diff({ ...optionsOf(keys), from, ...(to !== undefined && { to }), ...how });
+      const diff = await client.diff({
+        ...intervalOptions(keys),
+        from,
+        ...(to !== undefined && { to }),
+        ...how,
+      });
       const page: Difference[] = [];
       let bytes = 0;
       let more = false;
@@ -175,7 +179,7 @@ function planDiff(input: Input): Plan {
       const next =
         more && last !== undefined ? nextLink(query, { ...ends, after_b64: base64Text(last.key) }) : null;
       const differences = page.map((found) => differenceFields(found, keysOnly));
-      return answerOf({ ...ends, differences, count: page.length, more, next });
+      return plainJson({ ...ends, differences, count: page.length, more, next });
     },
   };
 }
@@ -202,7 +206,7 @@ function lastChangeFields(found: Difference): object {
 
 function planRestore(input: Input): Plan {
   const { method, query } = input;
-  const keys = keysOf(query);
+  const keys = keyOrInterval(query);
   if (!keys.isNamed) throw badRequest("no keys are named; pass a key, a prefix, or start and end");
   const seen = parseRevisions(query.text("seen") ?? "");
   if (method === "POST" && seen === undefined)
@@ -214,17 +218,18 @@ function planRestore(input: Input): Plan {
     ifAbsent: query.flag("if_absent"),
     ...newTtlField(query),
   };
-  const options = { ...optionsOf(keys), from: fromOf(input), ...(seen !== undefined && { seen }), ...how };
+  const options = {
+    ...intervalOptions(keys),
+    from: fromOf(input),
+    ...(seen !== undefined && { seen }),
+    ...how,
+  };
   return {
     touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
-    act: async ({ client, timing, gone, stopping }) => {
-      const restore = await client.restore({
-        ...options,
-        ...timing,
-        signal: AbortSignal.any([gone, stopping]),
-      });
+    act: async ({ client, timing, ended }) => {
+      const restore = await client.restore({ ...options, ...timing, signal: ended() });
       const outcome = await outcomeOf(method === "POST" ? restore.apply() : restore.plan());
-      return answerOf({
+      return plainJson({
         from: formatRevisions(restore.from ?? 0),
         seen: formatRevisions(restore.seen),
         written: restore.written ?? null,
@@ -248,19 +253,6 @@ async function outcomeOf(all: AsyncIterable<RestoreStep>): Promise<object> {
   return { ...counts, steps };
 }
 
-function keysOf(query: Parameters): KeyInterval & { readonly isNamed: boolean } {
-  const interval = intervalField(query);
-  const key = query.bytes("key");
-  if (key === undefined) return interval;
-  if (interval.isNamed || query.bytes("after") !== undefined)
-    throw badRequest("key cannot be combined with prefix, start, end or after");
-  return { ...touchKey("read", checkedKey(key, "")), isNamed: true };
-}
-
-function optionsOf({ start, end }: KeyInterval): IntervalOptions {
-  return { start, ...(end && { end }) };
-}
-
 function fromOf(input: Input): PastPoint {
   const from = pointOf(input, "from");
   if (from !== undefined) return from;
@@ -272,8 +264,4 @@ function pointOf({ query, now }: Input, name: string): PastPoint | undefined {
   const point = text === undefined ? undefined : parsePoint(text, now);
   if (text === undefined || point !== undefined) return point;
   throw badRequest(`${name}=${text.slice(0, 40)}: a revision is needed, or a time such as ${MOMENT_FORMS}`);
-}
-
-function answerOf(value: Readonly<Record<string, unknown>>): Answer {
-  return { status: 200, headers: {}, body: { kind: "json", value } };
 }

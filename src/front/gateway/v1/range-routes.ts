@@ -3,16 +3,10 @@ import type { RangePage } from "../../../client/replies.ts";
 import { keyAfter } from "../../../core/base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { headersOf, json } from "../http/answer.ts";
-import {
-  CHANGE_PARAMETERS,
-  PAST_PARAMETERS,
-  pastOf,
-  READ_PARAMETERS,
-  refuseWeakChange,
-} from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
-import { intervalField, listedItem } from "../http/keys.ts";
+import { intervalField, intervalOptions, listedItem } from "../http/keys.ts";
 import { base64Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import { problemOf } from "../http/problem.ts";
@@ -68,7 +62,6 @@ export const RANGE_ROUTES: readonly Route[] = [
       ...PAST_PARAMETERS,
       ...READ_PARAMETERS,
     ],
-    bodyBytesMax: 0,
     document: {
       tag: "items",
       summary: `The records of a range, ascending: a page, or with Accept: ${LINES_TYPE} all of them, one per line.`,
@@ -142,7 +135,7 @@ function planRange(input: Input): Plan {
   const bytesMax = query.integer("max_bytes", 1, PAGE_BYTES_MAX);
   const isCount = query.flag("count_only");
   const isLines = preferredType(headers.accept, JSON_MEDIA_TYPE, LINES_TYPE) === LINES_TYPE;
-  const wanted = { start, ...(end === undefined ? {} : { end }), ...pastOf(input) };
+  const wanted = { ...intervalOptions({ start, end }), ...pastOf(input) };
   return {
     touches: [{ access: "read", start, end }],
     act: async (context) => {
@@ -181,53 +174,39 @@ async function counted({ client }: Context, options: CountOptions): Promise<Answ
   return json({ count: reply.count, revision: reply.revision }, reply);
 }
 
-/** Yields one page after another. Each is asked for when the one before has been taken. */
-async function* pagesOf({ client, gone, stopping }: Context, options: RangeOptions, limit: number) {
-  let left = limit;
-  let { start } = options;
-  while (left > 0) {
-    const page = await client.range({
-      ...options,
-      ...(start && { start }),
-      limit: Math.min(left, PAGE_KEYS),
-    });
-    yield page;
-    const last = page.items.at(-1);
-    if (!page.more || last === undefined) return;
-    if (gone.aborted) return;
-    if (stopping.aborted)
-      throw new HttpError(503, "unavailable", "the node is stopping; continue at another node");
-    left -= page.items.length;
-    start = keyAfter(last.key);
-  }
-}
-
+/** Streams a line for each record. Each page is asked for when the one before has been taken. */
 async function streamed(
-  context: Context,
-  { keysOnly = false, ...options }: RangeOptions,
+  { client, gone, ended }: Context,
+  options: RangeOptions,
   limit: number,
 ): Promise<Answer> {
-  const pages = pagesOf(context, { ...options, keysOnly }, limit);
+  const read = (left: number, from?: { start: Uint8Array }) =>
+    client.range({ ...options, ...from, limit: Math.min(left, PAGE_KEYS) });
   // An error before the first line is still reported by the status.
-  const first = await pages.next();
-  const page = first.done === true ? undefined : first.value;
-  const headers = page === undefined ? {} : headersOf(page);
-  const chunks = linesOf(page, pages, keysOnly);
-  return { status: 200, headers, body: { kind: "stream", type: LINES_TYPE, chunks } };
-}
-
-/**
- * A line for each record. When it cannot go on, the last line has the reason, and then the connection is cut.
- */
-async function* linesOf(first: RangePage | undefined, rest: AsyncIterable<RangePage>, keysOnly: boolean) {
-  if (first === undefined) return;
-  yield linesOfPage(first, keysOnly);
-  try {
-    for await (const page of rest) yield linesOfPage(page, keysOnly);
-  } catch (error) {
-    yield `${JSON.stringify({ error: problemOf(error, "", false).body })}\n`;
-    throw error;
+  let page = await read(limit);
+  async function* lines(): AsyncIterable<string> {
+    const signal = ended();
+    try {
+      for (let left = limit; ; ) {
+        yield linesOfPage(page, options.keysOnly ?? false);
+        left -= page.items.length;
+        const last = page.items.at(-1);
+        if (!page.more || last === undefined || left <= 0 || gone.aborted) return;
+        if (signal.aborted)
+          throw new HttpError(503, "unavailable", "the node is stopping; continue at another node");
+        page = await read(left, { start: keyAfter(last.key) });
+      }
+    } catch (error) {
+      // The last line has the reason, and then the connection is cut.
+      yield `${JSON.stringify({ error: problemOf(error, "", false).body })}\n`;
+      throw error;
+    }
   }
+  return {
+    status: 200,
+    headers: headersOf(page),
+    body: { kind: "stream", type: LINES_TYPE, chunks: lines() },
+  };
 }
 
 function linesOfPage({ items }: RangePage, keysOnly: boolean): string {
@@ -235,7 +214,6 @@ function linesOfPage({ items }: RangePage, keysOnly: boolean): string {
 }
 
 function planDeleteRange({ query }: Input): Plan {
-  refuseWeakChange(query);
   const { start, end, isNamed } = intervalField(query);
   const expectedCount = query.integer("confirm", 0, SLOT_KEYS_MAX);
   const isDry = query.flag("dry_run");
@@ -243,7 +221,7 @@ function planDeleteRange({ query }: Input): Plan {
     throw badRequest("no range is given; pass a prefix, or start and end (the prefix '' matches every key)");
   if ((expectedCount === undefined) !== isDry)
     throw badRequest("add confirm=N, the number of keys to delete, or dry_run=true, which returns it");
-  const interval = { start, ...(end === undefined ? {} : { end }) };
+  const interval = intervalOptions({ start, end });
   return {
     touches: [{ access: isDry ? "read" : "write", start, end }],
     act: async (context) => {

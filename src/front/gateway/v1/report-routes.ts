@@ -4,10 +4,10 @@ import { LOAD_GROUPINGS, LOAD_ORDERS, type Traffic } from "../../../core/base/lo
 import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
 import { furtherAccessText } from "../../../core/kv/access/access-change.ts";
 import { AUDIT_KINDS } from "../../../core/kv/audit/entry.ts";
-import { json } from "../http/answer.ts";
+import { json, plainJson } from "../http/answer.ts";
 import { READ_PARAMETERS, TIMEOUT } from "../http/common-parameters.ts";
 import { octetsField } from "../http/octets.ts";
-import type { Answer, Input, Plan, Route, Schema } from "../http/route.ts";
+import type { Input, Plan, Route, Schema } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -28,7 +28,7 @@ const ENTRY = object({
   "revision?": orNull(COUNT),
   dropped_before: COUNT,
 });
-const FOR_ADMINS = { method: "GET", access: "read", bodyBytesMax: 0 } as const;
+const FOR_ADMINS = { method: "GET", access: "read" } as const;
 const TAG = "administration";
 
 /** `/v1/audit`, `/v1/load` and `/v1/principals`. The client library refuses them for all but admins. */
@@ -191,7 +191,7 @@ function planAudit({ query, now }: Input): Plan {
     touches: [],
     act: async ({ client, timing }) => {
       const page = await client.operator.audit({ ...timing, ...filter, before });
-      return plain({ ...auditJson(page), next: nextLink(page, filter) });
+      return plainJson({ ...auditJson(page), next: nextLink(page, filter) });
     },
   };
 }
@@ -220,7 +220,7 @@ function planLoad({ query }: Input): Plan {
   return {
     touches: [],
     act: async ({ client, timing }) =>
-      plain(loadJson(wanted.by, await client.operator.load({ ...timing, ...wanted }))),
+      plainJson(loadJson(wanted.by, await client.operator.load({ ...timing, ...wanted }))),
   };
 }
 
@@ -241,8 +241,4 @@ function planPrincipals(): Plan {
       return json({ principals, count: principals.length }, reply);
     },
   };
-}
-
-function plain(value: Json): Answer {
-  return { status: 200, headers: {}, body: { kind: "json", value } };
 }

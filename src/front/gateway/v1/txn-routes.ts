@@ -16,7 +16,7 @@ import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { choiceAccess } from "../../../core/kv/operations/txn/txn-steps.ts";
 import { json } from "../http/answer.ts";
 import { tooMany } from "../http/body.ts";
-import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
+import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, headOf, intervalField, lifetimeField, newTtlField } from "../http/keys.ts";
@@ -115,8 +115,8 @@ export const TXN_ROUTES: readonly Route[] = [
 
 const LISTS = ["compare", "then", "else"];
 
-async function planTxn(input: Input): Promise<Plan> {
-  const fields = await bodyFields(input, LISTS);
+async function planTxn({ body }: Input): Promise<Plan> {
+  const fields = new JsonFields(await body.list(TXN_OPERATIONS_MAX), LISTS);
   const request = requestOf(fields, "", { entries: 0 });
   const hasElse = fields.json("else") !== undefined;
   return {
@@ -131,8 +131,8 @@ async function planTxn(input: Input): Promise<Plan> {
   };
 }
 
-async function planBatch(input: Input): Promise<Plan> {
-  const fields = await bodyFields(input, ["operations"]);
+async function planBatch({ body }: Input): Promise<Plan> {
+  const fields = new JsonFields(await body.list(TXN_OPERATIONS_MAX), ["operations"]);
   fields.need(fields.json("operations"), "operations");
   const request = { do: listOf(fields.items("operations"), "operations", { entries: 0 }, stepOf) };
   if (request.do.length === 0) throw badRequest("there is nothing to do; name at least one operation");
@@ -143,11 +143,6 @@ async function planBatch(input: Input): Promise<Plan> {
       return json({ revision: reply.revision, answers: answersOf(request, reply) }, reply);
     },
   };
-}
-
-async function bodyFields({ query, body }: Input, names: readonly string[]): Promise<JsonFields> {
-  refuseWeakChange(query);
-  return new JsonFields(await body.list(TXN_OPERATIONS_MAX), names);
 }
 
 /** The compares and operations of a request so far, those of nested transactions included. */

@@ -32,7 +32,6 @@ export const USAGE_ROUTE: Route = {
     { name: "keys", kind: "flag", describe: "lists single keys as well as folders" },
     ...READ_PARAMETERS,
   ],
-  bodyBytesMax: 0,
   document: {
     tag: "items",
     summary: "The space that keys take, now and in the history, as a tree of folders.",
@@ -64,9 +63,8 @@ function plan({ query }: Input): Plan {
   };
   return {
     touches: [{ access: "read", start: prefix, end: prefixEnd(prefix) }],
-    act: async ({ client, read, gone, stopping }) => {
-      const signal = AbortSignal.any([gone, stopping]);
-      const reply = await client.usage({ ...read("linearizable"), ...options, signal });
+    act: async ({ client, read, ended }) => {
+      const reply = await client.usage({ ...read("linearizable"), ...options, signal: ended() });
       return json(entryJson(reply), reply);
     },
   };

@@ -1,11 +1,11 @@
 import type { WatchOptions } from "../../../client/options.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
-import { keyAfter } from "../../../core/base/bytes.ts";
 import type { KvdError } from "../../../core/base/errors.ts";
+import { plainJson } from "../http/answer.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
-import { checkedKey, intervalField } from "../http/keys.ts";
+import { intervalOptions, keyOrInterval } from "../http/keys.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
@@ -57,7 +57,6 @@ export const WATCH_ROUTE: Route = {
     },
     TIMEOUT,
   ],
-  bodyBytesMax: 0,
   document: {
     tag: "watch",
     summary: `Changes, each once and in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or one poll at a time.`,
@@ -96,7 +95,7 @@ type Form = "events" | "lines" | "poll";
 
 function planWatch(input: Input): Plan {
   const { query, headers } = input;
-  const interval = watchedInterval(input);
+  const interval = keyOrInterval(query);
   const start = startOf(input);
   // A reader that has reconnected goes on from its last event.
   const at = headers["last-event-id"] === undefined ? atOf(input) : {};
@@ -107,16 +106,15 @@ function planWatch(input: Input): Plan {
   return {
     touches: [{ access: "read", start: interval.start, end: interval.end }],
     act: async (context) => {
-      const { start: first, end } = interval;
       const options: WatchOptions = {
-        start: first,
-        ...(end === undefined ? {} : { end }),
+        ...intervalOptions(interval),
         ...(start.from === undefined ? {} : { from: start.from }),
         ...(start.cursor === undefined ? {} : { cursor: start.cursor }),
         ...(context.change.timeoutMs === undefined ? {} : { timeoutMs: context.change.timeoutMs }),
         ...at,
         previous: withPrevious,
         progress: true,
+        signal: context.ended(),
         onOutage: endOnOutage,
       };
       const wanted = { options, start, withPrevious };
@@ -124,17 +122,6 @@ function planWatch(input: Input): Plan {
       return streamed(context, wanted, { form, isResumed: headers["last-event-id"] !== undefined });
     },
   };
-}
-
-function watchedInterval({ query }: Input): {
-  readonly start: Uint8Array;
-  readonly end: Uint8Array | undefined;
-} {
-  const key = query.bytes("key");
-  if (key === undefined) return intervalField(query);
-  if (["prefix", "start", "end"].some((name) => query.bytes(name) !== undefined))
-    throw badRequest("key cannot be combined with prefix, start or end");
-  return { start: checkedKey(key, ""), end: keyAfter(key) };
 }
 
 /** `42` is the last event of revision 42, `42.3` the third of several. Under a sharded prefix the id is a cursor. */
@@ -169,24 +156,13 @@ export function endOnOutage(error: KvdError): never {
   throw error;
 }
 
-/** A watch that ends with the request, or when the gateway stops. */
-function begin({ client, gone, stopping }: Context, options: WatchOptions) {
-  const watch = client.watch(options);
-  const close = (): void => watch.close();
-  for (const signal of [gone, stopping]) {
-    signal.addEventListener("abort", close, { once: true });
-    if (signal.aborted) close();
-  }
-  return watch;
-}
-
 async function polled(
   context: Context,
   { options, start, withPrevious }: Wanted,
   waitMs: number,
 ): Promise<Answer> {
   const { timers } = context;
-  const watch = begin(context, options);
+  const watch = context.client.watch(options);
   let next = await watch.started;
   const changes: object[] = [];
   let skip = start.skip;
@@ -213,7 +189,7 @@ async function polled(
     events: changes.slice(0, whole),
     ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }),
   };
-  return { status: 200, headers: NO_STORE, body: { kind: "json", value } };
+  return plainJson(value, NO_STORE);
 }
 
 interface Streamed {
@@ -226,7 +202,7 @@ interface Streamed {
 }
 
 async function streamed(context: Context, wanted: Wanted, { form, isResumed }: Streamed): Promise<Answer> {
-  const watch = begin(context, wanted.options);
+  const watch = context.client.watch(wanted.options);
   if (!(form === "events" && isResumed)) await watch.started;
   const chunks = form === "events" ? eventsOf(watch, wanted) : linesOf(watch, wanted);
   const type = form === "events" ? EVENTS_TYPE : LINES_TYPE;
