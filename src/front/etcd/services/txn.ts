@@ -2,6 +2,7 @@
 // cannot write is a read: it takes no slot, and the door evaluates its compares at one revision. In both cases the node
 // adds the first page of each range and of each previous value to its answer, and the reply is built from those.
 
+import { assert } from "../../../core/base/assert.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { StepAnswer } from "../../../core/kv/arguments/operation-parts.ts";
@@ -90,6 +91,7 @@ function queriesOf(operations: readonly RequestOp[]): Queries {
 
 /** The node leaves a page empty that a Compact has hidden meanwhile. */
 function firstPages(queries: Queries, pages: readonly Page[]): FirstPages {
+  assert(pages.length <= queries.size, "the node sends only the pages that were asked for");
   const askers = [...queries.keys()];
   return new Map(pages.flatMap((page, index) => (page.readAt < page.oldest ? [] : [[askers[index], page]])));
 }
@@ -97,7 +99,7 @@ function firstPages(queries: Queries, pages: readonly Page[]): FirstPages {
 /** Takes the branches at the current revision, and writes nothing. Throws if a range in them cannot be read. */
 async function dryRun(request: TxnRequest, call: DoorCall, ofRanges: Queries) {
   const queries: Queries = new Map();
-  for (const compare of request.compare) {
+  for (const compare of comparesOf(request)) {
     const interval = intervalOf(compare);
     const page = { limit: isOneKey(compare) ? 1 : RANGE_PAGE_KEYS_MAX, counts: false, isBefore: false };
     if (interval) queries.set(compare, { ...interval, ...page, keysOnly: compare.target !== "VALUE" });
@@ -107,6 +109,12 @@ async function dryRun(request: TxnRequest, call: DoorCall, ofRanges: Queries) {
   const revisions = await readable(call, consistency, { success: [...queries.values()], failure: [] });
   const state = { ...revisions, first: firstPages(queries, revisions.pages) };
   return { ...state, ...(await choose(request, call, state)) };
+}
+
+function comparesOf({ compare, success, failure }: TxnRequest): readonly Compare[] {
+  return compare.concat(
+    ...[...success, ...failure].map(({ requestTxn }) => (requestTxn ? comparesOf(requestTxn) : [])),
+  );
 }
 
 async function choose(

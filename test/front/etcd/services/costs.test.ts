@@ -145,6 +145,24 @@ t.test("a transaction that only reads is one call, and takes no slot", async (t)
   t.same(cost, { slots: 0, toNode: [0], toDoor: [0, 1, 2, 0], onNetwork: 0 });
 });
 
+t.test(
+  "a nested guard that fails needs no second call, whether or not the transaction may write",
+  async (t) => {
+    const door = await openDoor(t);
+    const key = bytes("pods/100");
+    for (const [step, slots, toDoor] of [
+      [{ requestPut: { key } }, 1, [1, 0]],
+      [{ requestRange: { key: bytes("none") } }, 0, [0, 0, 1, 0]],
+    ] as const) {
+      const compare = [{ key, target: "MOD", modRevision: door.revision + 1 } as const];
+      const requestTxn = { compare, success: [step], failure: [{ requestRange: { key } }] };
+      const { answer, cost } = await door.costOf(() => door.txn({ success: [{ requestTxn }] }));
+      t.equal(answer.responses[0]?.responseTxn?.responses[0]?.responseRange?.kvs[0]?.value.length, 4096);
+      t.same(cost, { slots, toNode: [0], toDoor, onNetwork: 0 });
+    }
+  },
+);
+
 t.test("a get is one message each way", async (t) => {
   const door = await openDoor(t);
   const { cost } = await door.costOf(() => door.list({ key: bytes("pods/100"), rangeEnd: bytes("") }));
