@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -35,15 +35,31 @@ function openFilesOf(pid: number): Promise<readonly string[]> {
 }
 
 t.test("a defragmentation returns the space of what was deleted and compacted", async (t) => {
-  const { etcd } = await ownDoors(t, {});
+  const { cluster, etcd } = await ownDoors(t, {});
+  const directory = cluster.list()[0]!.dir;
+  const journalBytes = statSync(join(directory, "log", "journal")).size;
   const sizes = async () => {
     const { dbSize, dbSizeInUse } = await etcd.call("Maintenance.Status", {});
-    return { all: Number(dbSize), used: Number(dbSizeInUse) };
+    return { all: Number(dbSize) - journalBytes, used: Number(dbSizeInUse) - journalBytes };
   };
   await etcd.call("KV.Put", { key: bytes("kept"), value: bytes("v") });
   for (let at = 0; at < 6; at++)
     await etcd.call("KV.Put", { key: bytes(`large/${at}`), value: Buffer.alloc(1_000_000) });
   await until("the values are in the state", async () => (await sizes()).used > 11_000_000);
+  t.match(
+    await runProgram("kvadm", [
+      "snapshot",
+      "save",
+      join(cluster.dir, "saved"),
+      "-E",
+      cluster.endpoints().join(),
+    ]),
+    { status: 0 },
+  );
+  await until("dbSize is what du says, with the snapshot", async () => {
+    const du = spawnSync("du", ["-sB1", directory], { encoding: "utf8" }).stdout;
+    return (await sizes()).all + journalBytes === Number.parseInt(du, 10);
+  });
   const { header } = await etcd.call("KV.DeleteRange", { key: bytes("large/"), rangeEnd: bytes("large0") });
   await etcd.call("KV.Compact", { revision: header?.revision ?? 0 });
   await etcd.call("Maintenance.Defragment", {});

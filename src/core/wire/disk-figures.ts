@@ -62,11 +62,10 @@ export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
   return { filesBytes, unusedBytes: Math.min(filesBytes, unusedBytes) };
 }
 
-/** The sizes as etcd names them: the second counts against the quota, and a defragmentation returns the difference. */
+/** The sizes as etcd names them: the first is on disk, and a defragmentation returns the difference. */
 export function databaseSizes(status: NodeStatus): { readonly dbSize: number; readonly dbSizeInUse: number } {
-  const figures = status.measures?.figures;
-  const dbSizeInUse = figures?.get("disk_used_bytes") ?? status.logBytes + status.stateBytes;
-  return { dbSize: dbSizeInUse + (figures?.get("disk_unused_bytes") ?? 0), dbSizeInUse };
+  const { filesBytes = status.logBytes + status.stateBytes, unusedBytes = 0 } = diskUseOf(status) ?? {};
+  return { dbSize: filesBytes, dbSizeInUse: filesBytes - unusedBytes };
 }
 
 /** How far another member has fetched a snapshot. Its sender reports that, because a new member knows no operator's key yet. */

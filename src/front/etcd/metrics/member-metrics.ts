@@ -58,12 +58,12 @@ function storeMetrics({ status }: MemberFacts): readonly Metric[] {
   const figures = status.measures?.figures;
   const sizes = figures?.has("disk_used_bytes") === true ? databaseSizes(status) : undefined;
   return [
+    scalar("etcd_mvcc_db_total_size_in_bytes", "bytes of the data directory", sizes?.dbSize),
     scalar(
-      "etcd_mvcc_db_total_size_in_bytes",
-      "bytes in use, and those that a defragmentation returns",
-      sizes?.dbSize,
+      "etcd_mvcc_db_total_size_in_use_in_bytes",
+      "bytes that a defragmentation leaves",
+      sizes?.dbSizeInUse,
     ),
-    scalar("etcd_mvcc_db_total_size_in_use_in_bytes", "bytes of log and state in use", sizes?.dbSizeInUse),
     scalar(
       "etcd_server_quota_backend_bytes",
       "size at which writes are refused: disk.quota, or what the disk can hold",
