@@ -51,9 +51,11 @@ export class SnapshotSavers {
   #offer(link: LinkId, request: SnapshotRequest, { nowMs, timeMs }: SaverMoment): ReplyBody {
     const { snapshotStorage, state, consensus } = this.#context;
     const { least, maxAgeMs } = request;
-    const { latest } = snapshotStorage;
+    const { latest, isWriting } = snapshotStorage;
     if (latest !== undefined && (latest.watermark >= least || isYoung(latest, timeMs, maxAgeMs))) {
-      this.#asked.set(link, nowMs);
+      // The next snapshot would replace this one while it is being saved.
+      if (isWriting) return { kind: "snapshot", offered: undefined };
+      if (latest.chunks > 0) this.#asked.set(link, nowMs);
       const { encoded: manifest, hash, chunks } = latest;
       return { kind: "snapshot", offered: { manifest, hash, chunks } };
     }

@@ -69,6 +69,20 @@ t.test("a snapshot stays while it is saved, and not for a saver that vanished", 
   t.notOk(savers.isSaving(50_000));
 });
 
+t.test("a snapshot that is about to be replaced is not offered", async (t) => {
+  const { snapshots, ask } = setUp();
+  snapshots.latest = manifestAt(50);
+  snapshots.write(() => undefined);
+  t.same(ask(10), { kind: "snapshot", offered: undefined });
+});
+
+t.test("an empty snapshot is not kept, because no request for its last chunk would release it", async (t) => {
+  const { snapshots, savers, ask } = setUp();
+  snapshots.latest = { ...manifestAt(50), chunks: 0 };
+  t.match(ask(10), { offered: { chunks: 0 } });
+  t.notOk(savers.isSaving(0));
+});
+
 t.test("a saver whose link has ended does not hold up the next snapshot", async (t) => {
   const { snapshots, savers, links, ask } = setUp();
   snapshots.latest = manifestAt(50);
