@@ -227,6 +227,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "wire",
       "storage",
       "io",
+      "calls",
       "client",
       "text",
       "files",

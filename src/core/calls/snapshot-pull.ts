@@ -24,6 +24,11 @@ export interface PulledSnapshot {
   readonly servedBy: string;
   /** Yields the sealed chunks in order, with only a few in memory. The caller verifies them. */
   chunks(): AsyncGenerator<Uint8Array, void, undefined>;
+  /**
+   * Makes the node keep the snapshot for another 30 s, even if all chunks are read meanwhile. So they can be read again,
+   * until `release`.
+   */
+  keep(): Promise<void>;
   /** Lets the node replace the snapshot, if the caller does not need its chunks. */
   release(): Promise<void>;
 }
@@ -43,13 +48,26 @@ export async function pullSnapshot(
     const { body, servedBy } = await ask({ kind: "snapshot", least, maxAgeMs });
     if (body.offered !== undefined) {
       const { manifest, hash, chunks } = body.offered;
-      const chunk = (index: number) => askChunk(ask, hash, index);
-      // A request for the last chunk tells the node that it may replace the snapshot.
-      const release = () => chunk(Math.max(0, chunks - 1)).then(ignore, ignore);
-      return { manifest, servedBy, chunks: () => inOrder(chunks, chunk), release };
+      return { manifest, servedBy, ...readerOf(chunks, (index) => askChunk(ask, hash, index)) };
     }
     await pause(timers, MAKING_MS);
   }
+}
+
+/** A request for the last chunk tells the node that it may replace the snapshot, and one for any other that it may not. */
+function readerOf(
+  count: number,
+  ask: (index: number) => Promise<Uint8Array>,
+): Pick<PulledSnapshot, "chunks" | "keep" | "release"> {
+  let last: Uint8Array | undefined;
+  const chunkAt = async (index: number) => (index === count - 1 && last) || ask(index);
+  return {
+    chunks: () => inOrder(count, chunkAt),
+    keep: async () => {
+      if (count > 0) [last] = await Promise.all([chunkAt(count - 1), count > 1 && ask(0)]);
+    },
+    release: () => ask(Math.max(0, count - 1)).then(ignore, ignore),
+  };
 }
 
 async function askChunk(ask: Ask<"chunk">, hash: Uint8Array, index: number): Promise<Uint8Array> {

@@ -13,10 +13,7 @@ import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { stateRows, tableRows } from "./offline-base.ts";
 
-/**
- * A temporary state, in which the last row of each key counts. Rows from several sources have to pass through one,
- * because a snapshot may have several rows for a key, and a manifest needs exact counts.
- */
+/** A temporary state, in which the last row of each key counts. A snapshot may have several, and a manifest needs exact counts. */
 export class JoinedRows {
   readonly #environment: LmdbEnvironment;
   readonly #crypto: Crypto;
@@ -52,18 +49,11 @@ export class JoinedRows {
   /** Counts the keys and hashes all rows. The other fields come from `base`. Awaits `onChunk` after each chunk. */
   async manifest(base: SnapshotManifest, onChunk: () => Promise<void>): Promise<SnapshotManifest> {
     let progress = STREAM_START;
-    for (const cut of this.#cuts(this.manifestOf(base, progress))) {
+    for (const cut of this.#cuts(this.#manifestOf(base, progress))) {
       progress = cut.progress;
       for (const _ of cut.sealed) await onChunk();
     }
-    return this.manifestOf(base, progress);
-  }
-
-  /** The manifest of a stream that leads to as many rows as these. The other fields come from `base`. */
-  manifestOf(base: SnapshotManifest, { chunks, bytes, chain }: StreamProgress): SnapshotManifest {
-    const machine = { ...base.machine, keyCount: this.count("keys"), expiryCount: this.count("expiries") };
-    const counts = { eventRows: this.count("events"), tombstones: this.count("tombstones") };
-    return makeManifest(this.#crypto, { ...base, machine, counts, chunks, bytes, chain });
+    return this.#manifestOf(base, progress);
   }
 
   /** The sealed chunks of that manifest. */
@@ -73,6 +63,12 @@ export class JoinedRows {
 
   close(): Promise<void> {
     return this.#environment.close();
+  }
+
+  #manifestOf(base: SnapshotManifest, { chunks, bytes, chain }: StreamProgress): SnapshotManifest {
+    const machine = { ...base.machine, keyCount: this.count("keys"), expiryCount: this.count("expiries") };
+    const counts = { eventRows: this.count("events"), tombstones: this.count("tombstones") };
+    return makeManifest(this.#crypto, { ...base, machine, counts, chunks, bytes, chain });
   }
 
   *#cuts(mark: StateMark): Generator<CutChunks> {

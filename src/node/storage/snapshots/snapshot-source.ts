@@ -31,7 +31,7 @@ export async function openSnapshotSource(
     throw new SnapshotFileError("damaged", "the snapshot has no manifest; use another copy");
   }
   const { manifest, format, savedMs } = first.value;
-  return { manifest, format, savedMs, rows: () => rowsOf(crypto, items) };
+  return { manifest, format, savedMs, rows: () => rowsIn(crypto, contentsOf(items)) };
 }
 
 async function* itemsOf(
@@ -43,14 +43,17 @@ async function* itemsOf(
   reader.end();
 }
 
-async function* rowsOf(
+async function* contentsOf(items: AsyncIterable<SnapshotFileItem>): AsyncGenerator<Uint8Array> {
+  for await (const item of items) if (item.kind === "chunk") yield item.content;
+}
+
+/** The verified rows in the contents of a snapshot's chunks. Throws SnapshotFileError. */
+export async function* rowsIn(
   crypto: Crypto,
-  items: AsyncIterable<SnapshotFileItem>,
+  contents: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<readonly StoredRow[], void, undefined> {
   const joiner = new RowJoiner();
-  for await (const item of items) {
-    if (item.kind === "chunk") yield attempt(() => wholeRows(crypto, joiner.add(item.content)));
-  }
+  for await (const content of contents) yield attempt(() => wholeRows(crypto, joiner.add(content)));
   attempt(() => joiner.end());
 }
 

@@ -2,6 +2,10 @@ import { join } from "node:path";
 import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { isInUse } from "../../../core/kv/shards/map.ts";
+import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
+import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
+import { filePieces } from "../../../system/files/text-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { groupName } from "../../monitor/group-poll.ts";
 import { type Part, type Parts, partOf, partsOf } from "../snapshot/joined-snapshot.ts";
 import { contradictionOf, type Recovering, type Recovery, writeBestPath } from "./best-path.ts";
@@ -40,7 +44,7 @@ export async function recoverGroups(
     const onProgress: Job["onProgress"] = (fraction, what) =>
       job.onProgress(fraction, `${groupName(id)}: ${what}`);
     const { recovery, manifest } = await writeBestPath(own, file, { ...job, onProgress });
-    return { recovery, part: partOf(id, file, manifest) };
+    return { recovery, part: partOf(id, manifest, () => rowsOf(file)) };
   };
   const home = await recoverOne(HOME_GROUP, plan);
   const { map } = home.part.ownedShards;
@@ -61,6 +65,10 @@ export async function recoverGroups(
     }
   }
   return { home: home.recovery, others, parts: partsOf(home.part, parts, "salvage") };
+}
+
+async function* rowsOf(file: string): AsyncGenerator<readonly StoredRow[]> {
+  yield* (await openSnapshotSource(new SystemCrypto(), filePieces(file))).rows();
 }
 
 /** Whether each group with shards has a majority of sound directories. */

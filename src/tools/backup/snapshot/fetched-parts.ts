@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { setMaxListeners } from "node:events";
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
@@ -6,50 +6,57 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { entryFor, type Scope, shardsIn } from "../../../core/kv/shards/shard.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
-import { WholeFile } from "../../../system/files/whole-file.ts";
 import { showScope } from "../../../system/text/shard-text.ts";
 import { askGroup, groupPoll } from "../../monitor/group-poll.ts";
 import { pollMembers } from "../../monitor/poll.ts";
-import { type Part, type Parts, partOf, partsOf } from "./joined-snapshot.ts";
-import { type Fetching, fetchSnapshot } from "./snapshot-fetch.ts";
-import { type SnapshotStream, writeSnapshot } from "./snapshot-job.ts";
+import { type Part, type Parts, partsOf } from "./joined-snapshot.ts";
+import type { KeptSnapshots } from "./kept-snapshots.ts";
+import { type Fetching, fetchSnapshot, type RemoteSnapshot } from "./snapshot-fetch.ts";
 
 const ROUNDS_MAX = 8;
 /** Each group takes a few seconds to bring its state to disk, so several are asked together. */
 const GROUPS_AT_ONCE = 8;
 
 /**
- * Fetches snapshots into `scratch` until they hold every shard. Shards that are missed because they moved meanwhile are
- * fetched from their new owner in the next round.
+ * Asks for snapshots until they hold every shard. They stay at their nodes. Shards that are missed because they moved meanwhile
+ * come from their new owner in the next round.
  */
-export async function fetchParts(first: SnapshotStream, scratch: string, fetching: Fetching): Promise<Parts> {
+export async function fetchParts(
+  first: RemoteSnapshot,
+  kept: KeptSnapshots,
+  fetching: Fetching,
+): Promise<Parts> {
   const { client, timeoutMs, job } = fetching;
-  let files = 0;
-  const keep = async (id: GroupId, snapshot: SnapshotStream): Promise<Part> => {
-    const file = join(scratch, `part-${files++}`);
-    await writeSnapshot(snapshot, await WholeFile.create(file, false), job);
-    return partOf(id, file, snapshot.manifest);
-  };
-  let parts = partsOf(await keep(HOME_GROUP, first), [], "backup");
-  for (let round = 0; parts.cover.gaps.length > 0; round++) {
-    if (round === ROUNDS_MAX) throw uncovered(parts.cover.gaps);
+  // Each open request listens to the signal, and Node would print a warning at the eleventh.
+  setMaxListeners(0, job.signal);
+  let home = await kept.add(HOME_GROUP, first);
+  const others = new Map<GroupId, Part>();
+  for (let round = 0; ; round++) {
+    const parts = partsOf(home, [...others.values()], "backup");
+    const { gaps } = parts.cover;
+    if (gaps.length === 0) return parts;
+    if (round === ROUNDS_MAX) throw uncovered(gaps);
     const members = await pollMembers(client, timeoutMs);
     const { map, groups } = groupPoll(await viewOf(client), members);
-    const wanted = ownersOf(map, parts.cover.gaps);
+    const wanted = ownersOf(map, gaps);
     // Only the target group knows whether released shards have changed since.
     if (round > 0 && map.move !== undefined && wanted.has(map.move.from)) wanted.add(map.move.to);
     const recent = round === 0 ? fetching : { ...fetching, maxAgeMs: 0 };
     const fetched = await inBatches(
       groups.filter(({ id }) => wanted.has(id)),
-      async (group) => keep(group.id, await fetchSnapshot(await askGroup(client, group, members), recent)),
+      async (group) => {
+        // A node makes no new snapshot while it keeps one.
+        kept.release(group.id);
+        return kept.add(group.id, await fetchSnapshot(await askGroup(client, group, members), recent));
+      },
     );
-    const home = fetched.find(({ ownedShards }) => ownedShards.group === HOME_GROUP) ?? parts.home;
-    parts = partsOf(home, [...fetched.filter((part) => part !== home), ...parts.others], "backup");
+    for (const part of fetched)
+      if (part.ownedShards.group === HOME_GROUP) home = part;
+      else others.set(part.ownedShards.group, part);
   }
-  return parts;
 }
 
-/** If one fetch fails, waits for the rest of its batch, so that nothing writes to the scratch directory afterwards. */
+/** If one fetch fails, waits for the rest of its batch, so that no snapshot is kept afterwards. */
 async function inBatches<Item>(
   items: readonly Item[],
   fetch: (item: Item) => Promise<Part>,

@@ -8,7 +8,7 @@ import { ALL_HOME, groupOf } from "../../../core/kv/shards/map.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import { targetGroups } from "../../../core/kv/shards/plans.ts";
 import type { MachineMeta } from "../../../core/kv/state.ts";
-import { type RowTable, readUserKey } from "../../../node/storage/format/schema.ts";
+import { type RowTable, readUserKey, userKey } from "../../../node/storage/format/schema.ts";
 import {
   type CutChunks,
   cutChunks,
@@ -16,38 +16,41 @@ import {
   type StoredRow,
   streamOf,
 } from "../../../node/storage/format/snapshot-chunks.ts";
+import { makeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
-import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
-import { filePieces } from "../../../system/files/text-file.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import { merged } from "./merged-rows.ts";
 import { ShardCover } from "./shard-cover.ts";
-import { type Sink, writeSnapshot } from "./snapshot-job.ts";
+import type { SnapshotStream } from "./snapshot-job.ts";
 
 const crypto = new SystemCrypto();
 const HOME_TABLES: ReadonlySet<RowTable> = new Set(["leases", "principals", "audit"]);
 /** Each takes a few MiB of memory while it is read. */
 const MERGED_PARTS_MAX = 16;
 
-/** The snapshot of one group, in a temporary file. */
+/** Gets the rows of keys that a part does not contribute. They have the part's group, and no values. */
+type OnOmitted = (rows: readonly StoredRow[]) => Promise<void>;
+
+/** The snapshot of one group, at a node or in a file. */
 export interface Part {
-  readonly file: string;
   readonly manifest: SnapshotManifest;
   readonly ownedShards: OwnedShards;
+  /** Each call yields the same verified rows. */
+  rows(): AsyncIterable<readonly StoredRow[]>;
 }
 
-/** The snapshots of a cluster's groups, and which keys each contributes. */
+/** The snapshots of a cluster's groups, one of each, and which keys each contributes. */
 export interface Parts {
   readonly home: Part;
   readonly others: readonly Part[];
   readonly cover: ShardCover;
 }
 
-export function partOf(group: GroupId, file: string, manifest: SnapshotManifest): Part {
-  return { file, manifest, ownedShards: new OwnedShards(group, manifest.machine.sharding) };
+export function partOf(group: GroupId, manifest: SnapshotManifest, rows: Part["rows"]): Part {
+  return { manifest, rows, ownedShards: new OwnedShards(group, manifest.machine.sharding) };
 }
 
 export function partsOf(home: Part, others: readonly Part[], purpose: "backup" | "salvage"): Parts {
@@ -56,67 +59,75 @@ export function partsOf(home: Part, others: readonly Part[], purpose: "backup" |
 }
 
 /**
- * Writes one snapshot in which home has every key, without history. A file begins with its hash and its number of keys, so this
- * reads the parts twice. Only the keys, without their values, pass through `scratch`.
+ * Makes one snapshot in which home has every key, without history. Its manifest has its hash and its number of keys, so this
+ * reads the parts once, and its chunks read them again.
+ *
+ * A part may have several rows for a key, and only its manifest says how many keys remain. So a temporary state in `scratch`
+ * counts those that are left out, which are few: the keys of shards that are moving.
  */
-export async function writeJoined(
-  parts: Parts,
-  { scratch, sink }: { readonly scratch: string; readonly sink: Sink },
-  job: Job,
-): Promise<SnapshotManifest> {
-  const manifest = await joinedManifest(parts, join(scratch, "keys"), job);
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    for await (const { sealed } of cutsOf(parts)) for (const { chunk } of sealed) yield chunk;
-  }
-  await writeSnapshot({ manifest, chunks: chunks() }, sink, job);
-  return manifest;
-}
-
-/** A part may have several rows for a key, so a temporary state at `path` counts the keys. */
-async function joinedManifest(parts: Parts, path: string, job: Job): Promise<SnapshotManifest> {
-  const counted = await local(path, async () => new JoinedRows(path, crypto));
+export async function joinedSnapshot(parts: Parts, scratch: string, job: Job): Promise<SnapshotStream> {
+  const path = join(scratch, "keys");
+  const omitted = await local(path, async () => new JoinedRows(path, crypto));
   try {
-    const bytesMax = [parts.home, ...parts.others].reduce((sum, { manifest }) => sum + manifest.bytes, 0);
+    const total = (of: (manifest: SnapshotManifest) => number): number =>
+      [parts.home, ...parts.others].reduce((sum, { manifest }) => sum + of(manifest), 0);
+    const bytesMax = total(({ bytes }) => bytes);
     let progress = STREAM_START;
-    for await (const cut of cutsOf(parts)) {
+    for await (const cut of cutsOf(parts, (rows) => local(path, () => omitted.add(rows)))) {
       job.signal.throwIfAborted();
       progress = cut.progress;
-      const keys = cut.rows
-        .filter(isOfKey)
-        .map(({ table, key, value }) => ({ table, key, value: value && EMPTY_BYTES }));
-      await local(path, () => counted.add(keys));
       job.onProgress(Math.min(1, progress.bytes / bytesMax), "joining the keys of the groups");
     }
-    return counted.manifestOf({ ...parts.home.manifest, machine: joinedMeta(parts) }, progress);
+    const machine = {
+      ...joinedMeta(parts),
+      keyCount: total(({ machine }) => machine.keyCount) - omitted.count("keys"),
+      expiryCount: total(({ machine }) => machine.expiryCount) - omitted.count("expiries"),
+    };
+    const { chunks, bytes, chain } = progress;
+    const fields = { machine, counts: { eventRows: 0, tombstones: 0 }, chunks, bytes, chain };
+    return { manifest: makeManifest(crypto, { ...parts.home.manifest, ...fields }), chunks: chunksOf(parts) };
   } finally {
-    await counted.close();
+    await omitted.close();
     await rm(path, { recursive: true });
   }
 }
 
-/** The chunks of the joined snapshot, with the rows that went into them. Each call yields the same. */
-async function* cutsOf(parts: Parts): AsyncGenerator<CutChunks & { readonly rows: readonly StoredRow[] }> {
+async function* chunksOf(parts: Parts): AsyncGenerator<Uint8Array> {
+  for await (const { sealed } of cutsOf(parts)) for (const { chunk } of sealed) yield chunk;
+}
+
+/** The chunks of the joined snapshot. Each call yields the same. */
+async function* cutsOf(parts: Parts, onOmitted?: OnOmitted): AsyncGenerator<CutChunks> {
   const all = [parts.home, ...parts.others];
   let progress = STREAM_START;
   for (let at = 0; at < all.length; at += MERGED_PARTS_MAX) {
-    const sources = all.slice(at, at + MERGED_PARTS_MAX).map((part) => takenRows(part, parts.cover));
+    const sources = all
+      .slice(at, at + MERGED_PARTS_MAX)
+      .map((part) => takenRows(part, parts.cover, onOmitted));
     for await (const rows of merged(sources)) {
       const cut = cutChunks(crypto, { progress, streams: [streamOf(rows)], isEnd: false });
       progress = cut.progress;
-      yield { ...cut, rows };
+      yield cut;
     }
   }
-  yield { ...cutChunks(crypto, { progress, streams: [], isEnd: true }), rows: [] };
+  yield cutChunks(crypto, { progress, streams: [], isEnd: true });
 }
 
-async function* takenRows({ file, ownedShards }: Part, cover: ShardCover): AsyncGenerator<StoredRow[]> {
-  const takes = cover.filterOf(ownedShards);
-  const isTaken = (row: StoredRow): boolean =>
-    isOfKey(row)
-      ? takes(readUserKey(row.key))
-      : ownedShards.group === HOME_GROUP && HOME_TABLES.has(row.table);
-  for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows())
-    yield rows.filter(isTaken);
+async function* takenRows(part: Part, cover: ShardCover, onOmitted?: OnOmitted): AsyncGenerator<StoredRow[]> {
+  const { group } = part.ownedShards;
+  const takes = cover.filterOf(part.ownedShards);
+  for await (const rows of part.rows()) {
+    const [taken, omitted]: [StoredRow[], StoredRow[]] = [[], []];
+    for (const row of rows) {
+      const { table, key, value } = row;
+      if (isOfKey(row) ? takes(readUserKey(key)) : group === HOME_GROUP && HOME_TABLES.has(table))
+        taken.push(row);
+      else if (isOfKey(row))
+        omitted.push({ table, key: userKey(group, readUserKey(key)), value: value && EMPTY_BYTES });
+    }
+    await onOmitted?.(omitted);
+    yield taken;
+  }
 }
 
 function isOfKey({ table }: StoredRow): boolean {

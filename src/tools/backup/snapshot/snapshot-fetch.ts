@@ -4,14 +4,14 @@ import { HOME_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
-import type { Address } from "../../../core/base/seams.ts";
+import type { Address, Timers } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import type { PulledSnapshot } from "../../../core/calls/snapshot-pull.ts";
 import { decodeManifest } from "../../../node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import type { AskedGroup } from "../../monitor/group-poll.ts";
 import { leaderOf, type PolledMember } from "../../monitor/poll.ts";
-import type { SnapshotStream } from "./snapshot-job.ts";
 
 /** The default timeout of each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
@@ -34,20 +34,24 @@ export interface Fetching extends Source {
   readonly maxAgeMs: number;
   /** Fails if no quorum answers, instead of taking what one node has. */
   readonly needsQuorum?: boolean;
+  /** By default those of the system. */
+  readonly timers?: Timers;
+}
+
+/** A snapshot that a node has stored. */
+export interface RemoteSnapshot extends Omit<PulledSnapshot, "manifest"> {
+  readonly manifest: SnapshotManifest;
 }
 
 /** Asks a member of a group for a snapshot. */
-export async function fetchSnapshot(
-  group: AskedGroup,
-  fetching: Fetching,
-): Promise<SnapshotStream & { readonly node: string }> {
+export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Promise<RemoteSnapshot> {
   const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
   const address = group.id === HOME_GROUP && sender !== undefined ? sender : bestOf(group).address;
   const least = await watermarkOf(fetching, group, address);
   job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
   const limits = { timeoutMs: chunkTimeoutMs, signal: job.signal };
   const snapshot = await group.operator.snapshot(address, { least, maxAgeMs, ...limits });
-  return { manifest: manifestOf(snapshot.manifest), chunks: snapshot.chunks(), node: snapshot.servedBy };
+  return { ...snapshot, manifest: manifestOf(snapshot.manifest) };
 }
 
 /** A slot above all acknowledged changes. If no quorum answers, it warns and takes what the node has applied. */

@@ -1,6 +1,8 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
+import { ChunkChain, openChunk } from "../../../node/storage/format/snapshot-chunks.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
-import { SnapshotFileWriter } from "../../../node/storage/snapshots/snapshot-file.ts";
+import { damaged, SnapshotFileWriter } from "../../../node/storage/snapshots/snapshot-file.ts";
 import type { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 
@@ -11,6 +13,21 @@ export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
 export interface SnapshotStream {
   readonly manifest: SnapshotManifest;
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+}
+
+/** The content of each chunk. Throws SnapshotFileError, at the latest after the last one. */
+export async function* verifiedContents({ manifest, chunks }: SnapshotStream): AsyncGenerator<Uint8Array> {
+  const crypto = new SystemCrypto();
+  const chain = new ChunkChain(crypto);
+  let index = 0;
+  for await (const chunk of chunks) {
+    const content = openChunk(crypto, index, chunk);
+    if (content === undefined) throw damaged(`chunk ${index} fails its check`);
+    chain.add(content);
+    index++;
+    yield content;
+  }
+  if (!equalBytes(chain.hash, manifest.chain)) throw damaged("its hash does not match its content");
 }
 
 /** Verifies a snapshot while it writes it, and completes the sink or else abandons it. */

@@ -2,11 +2,15 @@ import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { pollMembers } from "../../monitor/poll.ts";
 import { fetchParts } from "./fetched-parts.ts";
-import { writeJoined } from "./joined-snapshot.ts";
+import { joinedSnapshot } from "./joined-snapshot.ts";
+import { KeptSnapshots, SnapshotGoneError } from "./kept-snapshots.ts";
 import { type Fetching, fetchSnapshot } from "./snapshot-fetch.ts";
-import { type Sink, writeSnapshot } from "./snapshot-job.ts";
+import { type Sink, type SnapshotStream, writeSnapshot } from "./snapshot-job.ts";
+
+const ATTEMPTS_MAX = 3;
 
 export interface Saved {
   readonly manifest: SnapshotManifest;
@@ -16,18 +20,43 @@ export interface Saved {
   readonly groups: readonly GroupId[];
 }
 
-/** Writes one snapshot with the keys of all groups. It joins them beside that file, or else among the temporary files. */
+type Whole = Saved & SnapshotStream;
+
+/**
+ * Writes one snapshot with the keys of all groups. It reads their snapshots at the nodes, and stores none of them. A small scratch
+ * directory lies beside the named file, or else among the temporary files.
+ */
 export async function saveWhole(sink: Sink, beside: string | undefined, fetching: Fetching): Promise<Saved> {
+  const { job, timers = new SystemTimers() } = fetching;
+  for (let attempt = 1; ; attempt++) {
+    const kept = new KeptSnapshots(timers);
+    let whole: Whole | undefined;
+    try {
+      whole = await wholeSnapshot(kept, beside, fetching);
+      await writeSnapshot(whole, sink, job);
+      return whole;
+    } catch (error) {
+      // A sink cannot take back what it has got.
+      if (!(error instanceof SnapshotGoneError) || whole !== undefined || attempt === ATTEMPTS_MAX)
+        throw error;
+    } finally {
+      kept.close();
+    }
+  }
+}
+
+async function wholeSnapshot(
+  kept: KeptSnapshots,
+  beside: string | undefined,
+  fetching: Fetching,
+): Promise<Whole> {
   const { client, timeoutMs, job } = fetching;
   const members = await pollMembers(client, timeoutMs);
   const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
-  if (new OwnedShards(HOME_GROUP, home.manifest.machine.sharding).isWhole) {
-    await writeSnapshot(home, sink, job);
-    return { ...home, groups: [] };
-  }
-  return withScratch(beside, async (scratch) => {
-    const parts = await fetchParts(home, scratch, fetching);
-    const groups = [...new Set(parts.others.map(({ ownedShards }) => ownedShards.group))];
-    return { manifest: await writeJoined(parts, { scratch, sink }, job), node: home.node, groups };
-  });
+  const { manifest, servedBy: node } = home;
+  if (new OwnedShards(HOME_GROUP, manifest.machine.sharding).isWhole)
+    return { manifest, chunks: home.chunks(), node, groups: [] };
+  const parts = await fetchParts(home, kept, fetching);
+  const joined = await withScratch(beside, (scratch) => joinedSnapshot(parts, scratch, job));
+  return { ...joined, node, groups: parts.others.map(({ ownedShards }) => ownedShards.group) };
 }

@@ -17,7 +17,8 @@ export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetch
   refuseSharded(home.manifest);
   const manifest = { ...home.manifest, bytes: 0 };
   await ScratchFile.during(directory, async (scratch) => {
-    const buckets = await etcdBuckets(await receivedStream(home, scratch, job), scratch, job);
+    const stream = await receivedStream({ ...home, chunks: home.chunks() }, scratch, job);
+    const buckets = await etcdBuckets(stream, scratch, job);
     let stage: Stage | undefined;
     for await (const { blob, remainingBytes } of boltSnapshot(buckets)) {
       await sink.write(blob);
@@ -29,5 +30,5 @@ export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetch
     }
   });
   await sink.finish();
-  return { manifest, node: home.node, groups: [] };
+  return { manifest, node: home.servedBy, groups: [] };
 }

@@ -1,16 +1,8 @@
-import { equalBytes } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
-import {
-  CHUNK_BYTES,
-  ChunkChain,
-  openChunk,
-  type StoredRow,
-  splitRows,
-} from "../../../node/storage/format/snapshot-chunks.ts";
+import { CHUNK_BYTES, type StoredRow, splitRows } from "../../../node/storage/format/snapshot-chunks.ts";
 import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
-import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import type { SnapshotStream } from "../../backup/snapshot/snapshot-job.ts";
+import { type SnapshotStream, verifiedContents } from "../../backup/snapshot/snapshot-job.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
 /** The bytes of consecutive rows. */
@@ -45,23 +37,18 @@ export function* rowPages(stream: StoredStream, parts: readonly StreamPart[]): G
 
 /** Verifies a snapshot that arrives from elsewhere, and stores it at the end of the scratch file. Rejects with SnapshotFileError. */
 export async function receivedStream(
-  { manifest, chunks }: SnapshotStream,
+  snapshot: SnapshotStream,
   scratch: ScratchFile,
   job: Job,
 ): Promise<StoredStream> {
-  const crypto = new SystemCrypto();
-  const chain = new ChunkChain(crypto);
+  const { manifest } = snapshot;
   const start = scratch.bytes;
-  let index = 0;
-  for await (const chunk of chunks) {
+  let done = 0;
+  for await (const content of verifiedContents(snapshot)) {
     job.signal.throwIfAborted();
-    const content = openChunk(crypto, index, chunk);
-    if (content === undefined) throw damaged(`chunk ${index} fails its check`);
-    chain.add(content);
     await scratch.append(content);
-    job.onProgress(++index / manifest.chunks, `${index} of ${manifest.chunks} chunks read`);
+    job.onProgress(++done / manifest.chunks, `${done} of ${manifest.chunks} chunks read`);
   }
-  if (!equalBytes(chain.hash, manifest.chain)) throw damaged("its hash does not match its content");
   await scratch.flush();
   return { manifest, read: (offset, target) => scratch.readInto(start + offset, target) };
 }

@@ -22,7 +22,8 @@ import {
 } from "../../../../tools/backup/recovery/recovered-groups.ts";
 import { hasMap, planRecovery, type RecoveryPlan } from "../../../../tools/backup/recovery/recovery-plan.ts";
 import { openStoppedNodes, type StoppedNode } from "../../../../tools/backup/recovery/stopped-nodes.ts";
-import { writeJoined } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import { joinedSnapshot } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
@@ -100,13 +101,13 @@ function recoverSharded(
       if (file === undefined) printResult(run, resultOf(groups.home, undefined, groups));
       if (haveMajorities(groups)) refuseMajority(plan);
       if (file === undefined) return EXIT_CODES.done;
-      const sink = await WholeFile.create(file, run.args.flag("force"));
-      const manifest = await writeJoined(groups.parts, { scratch, sink }, job).finally(() => sink.abandon());
+      const joined = await joinedSnapshot(groups.parts, scratch, job);
+      await writeSnapshot(joined, await WholeFile.create(file, run.args.flag("force")), job);
       for (const gap of groups.parts.cover.gaps)
         run.terminal.err(
           `kvadm: the snapshot lacks ${showScope(gap)}, which none of these directories has\n`,
         );
-      return resultOf(groups.home, { file, manifest }, groups);
+      return resultOf(groups.home, { file, manifest: joined.manifest }, groups);
     }),
   );
 }
