@@ -73,6 +73,7 @@ export class Mover {
     const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
     if (nowMs < this.#nextMs && !isOutdated) return false;
     this.#epoch = map.epoch;
+    if (this.#awaited !== undefined) this.#progress?.onTimeout(this.#awaited);
     const errand = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
     if (errand === undefined || this.#isIdle) this.#noteAnswer(nowMs);
     this.#isIdle = errand === undefined;

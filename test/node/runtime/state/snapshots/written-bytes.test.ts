@@ -68,6 +68,7 @@ t.test("each kind of copy is written once where it arrives, and at most once whe
   const once = { ...NOTHING, snapshot: 1, state: 1 };
   t.same(await timesWritten(() => node(3).release()), once, "a member that was away");
 
+  await ended(client.put("newer", ""));
   const fetching = { client, timeoutMs: 10_000, job: QUIET_JOB, maxAgeMs: 0 };
   const save = () => saveWhole(memorySink(), undefined, fetching);
   t.same(await timesWritten(save), { ...NOTHING, snapshot: 1 }, "a saved snapshot");
@@ -79,6 +80,8 @@ t.test("each kind of copy is written once where it arrives, and at most once whe
   const add = () => operator.changeMembers({ epoch: cluster.membership.epoch, step });
   t.same(await timesWritten(add), once, "a new member");
 
+  // Such a disk takes longer for a page than the mover waits at first.
+  for (const { storage } of cluster.members) storage.pace = [250, 250];
   const move = () => shards.spread("s/", 1).then(() => shards.settled());
   t.same(await timesWritten(move), { ...NOTHING, log: 3, state: 3 }, "a move also passes through three logs");
 });
