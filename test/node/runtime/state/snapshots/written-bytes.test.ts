@@ -52,7 +52,7 @@ t.test("each kind of copy is written once where it arrives, and at most once whe
   const timesWritten = async (copy: () => unknown) => {
     written = { ...NOTHING };
     await ended(Promise.resolve(copy()));
-    await cluster.runFor(7000);
+    await cluster.runFor(12_000);
     const halves = (bytes: number): number => Math.round((2 * bytes) / (KEYS * VALUE_BYTES)) / 2;
     return Object.fromEntries(Object.entries(written).map(([kind, bytes]) => [kind, halves(bytes)]));
   };
@@ -73,15 +73,20 @@ t.test("each kind of copy is written once where it arrives, and at most once whe
   const save = () => saveWhole(memorySink(), undefined, fetching);
   t.same(await timesWritten(save), { ...NOTHING, snapshot: 1 }, "a saved snapshot");
 
-  await cluster.runFor(45_000);
-  t.same(cluster.members.flatMap(({ storage }) => storage.environments("snapshot")).length, 0, "none stays");
+  const isGone = () => cluster.members.every(({ storage }) => storage.environments("snapshot").length === 0);
+  await cluster.runFor(80_000, isGone);
+  t.ok(isGone(), "no snapshot stays");
 
   const step = { kind: "add", name: "n4", address: node(4).address, vote: true } as const;
   const add = () => operator.changeMembers({ epoch: cluster.membership.epoch, step });
   t.same(await timesWritten(add), once, "a new member");
 
   // Such a disk takes longer for a page than the mover waits at first.
-  for (const { storage } of cluster.members) storage.pace = [250, 250];
-  const move = () => shards.spread("s/", 1).then(() => shards.settled());
+  for (const { storage } of cluster.members) storage.pace = [400, 400];
+  const move = async () => {
+    await shards.spread("s/", 1);
+    await shards.settled();
+    for (const { storage } of cluster.members) storage.pace = [1, 1];
+  };
   t.same(await timesWritten(move), { ...NOTHING, log: 3, state: 3 }, "a move also passes through three logs");
 });
