@@ -59,9 +59,9 @@ export interface Sending extends CallTerms {
   /** Set for a call of the door, whose keys and changes come in etcd's encoding. */
   readonly pages?: PageQueries;
   /** Gets each page that `pages` has asked for, and each part of the changes. */
-  onPart?(part: Page | Changes): void;
+  readonly onPart?: ((part: Page | Changes) => void) | undefined;
   /** The delay before the call is sent again with a corrected request. Undefined if the refusal is final. */
-  repeatInMs?(refusal: Failure, answer: Answer): number | undefined;
+  readonly repeatInMs?: ((refusal: Failure, answer: Answer) => number | undefined) | undefined;
   settle(answer: Answer): void;
 }
 

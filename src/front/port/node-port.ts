@@ -17,7 +17,7 @@ import {
   type Page,
   type PageQueries,
 } from "../../core/wire/port-codec.ts";
-import type { Consistency } from "../../core/wire/request-messages.ts";
+import type { Consistency, Request } from "../../core/wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import type { CallStream, Sending } from "./call-stream.ts";
 
@@ -69,7 +69,7 @@ export class NodePort {
 
   /** The same port with some other options, such as those of a caller. */
   with(options: Partial<PortOptions>): NodePort {
-    return new NodePort(this.#stream, { ...this.#options, ...options });
+    return new NodePort(this.#stream, Object.assign({}, this.#options, options));
   }
 
   /** A read with this consistency sees all that this front has seen, and needs no leader. */
@@ -115,28 +115,27 @@ export class NodePort {
     onPart?: Sending["onPart"],
   ): Promise<Answered<PortAnswer<Sent["kind"]>>> {
     const { rights } = this.#options;
-    const reader = rights && senderOf(rights);
-    const request = (id: number, timeoutMs: number) =>
-      Object.assign(requestOf(question, id, timeoutMs), { reader });
-    const forbidden = rights && forbiddenRequest(rights, request(0, 0));
+    const asked: Request = Object.assign(requestOf(question, 0, 0), rights && { reader: senderOf(rights) });
+    const forbidden = rights && forbiddenRequest(rights, asked);
     if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
-    return this.#call(pages, {
-      request,
-      changes: false,
-      ...(onPart && { onPart }),
-    }) as Promise<never>;
+    const request = (id: number, timeoutMs: number) => Object.assign(asked, { id, timeoutMs });
+    return this.#call(pages, { request, changes: false, onPart }) as Promise<never>;
   }
 
   /** One page of changes. While the node waits, `onPart` gets each change at once, and the answer has only the rest. */
   follow({ waits, ...followed }: Followed, onPart?: (part: Changes) => void) {
     const waitMs = waits ? WAIT_MS : 0;
     const question = { ...WATCH, ...followed, waitMs, ...(onPart && { inParts: true as const }) };
-    return this.with({ timeoutMs: waitMs + this.#options.timeoutMs }).read(question, NO_PAGES, onPart);
+    return this.with({ timeoutMs: waitMs + this.#options.timeoutMs }).read(
+      question,
+      NO_PAGES,
+      onPart as Sending["onPart"],
+    );
   }
 
   #call(
     queries: PageQueries,
-    call: Pick<Sending, "changes" | "request" | "repeatInMs" | "onPart">,
+    { changes, request, repeatInMs, onPart }: Pick<Sending, "changes" | "request" | "repeatInMs" | "onPart">,
   ): Promise<Answered<Answer["body"]>> {
     const { timeoutMs, requester, signal } = this.#options;
     const pages: Page[] = [];
@@ -147,7 +146,10 @@ export class NodePort {
         giveUpMs: this.#stream.clock.nowMs() + timeoutMs,
         requester,
         pages: queries,
-        onPart: (page: Page) => pages.push(page),
+        changes,
+        request,
+        repeatInMs,
+        onPart: onPart ?? ((page) => pages.push(page as Page)),
         settle({ body, revision }) {
           signal?.removeEventListener("abort", abort);
           resolve(Object.assign(body, { revision, pages }));
@@ -157,7 +159,6 @@ export class NodePort {
           const isSharded = final.code === "moved" || final.code === "cross_shard";
           reject(new KvdError(isSharded ? failure("bad_request", final.outcome, SHARDED) : final));
         },
-        ...call,
       });
       if (signal?.aborted) abort();
       else if (open.id > 0) signal?.addEventListener("abort", abort);

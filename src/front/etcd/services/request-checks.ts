@@ -53,18 +53,18 @@ export function writeOf({ requestPut: put, requestDeleteRange: deletion }: Reque
 
 /** The writes of both branches. Two that can run together may share a key only if both delete it. */
 function checkedWrites({ success, failure }: TxnRequest): Write[] {
-  return [success, failure].flatMap((list) => {
-    const earlier: Write[] = [];
-    for (const operation of list) {
-      const writes = operation.requestTxn
-        ? checkedWrites(operation.requestTxn)
-        : [writeOf(operation) ?? []].flat();
-      for (const write of writes) {
-        if (earlier.some((other) => (write.isPut || other.isPut) && overlap(write, other)))
-          throw etcdError("duplicateKey");
-      }
-      earlier.push(...writes);
-    }
-    return earlier;
-  });
+  return checkedList(success).concat(checkedList(failure));
+}
+
+function checkedList(list: readonly RequestOp[]): Write[] {
+  const earlier: Write[] = [];
+  for (const operation of list) {
+    const own = writeOf(operation);
+    const writes = operation.requestTxn ? checkedWrites(operation.requestTxn) : own ? [own] : [];
+    for (const write of writes)
+      if (earlier.some((other) => (write.isPut || other.isPut) && overlap(write, other)))
+        throw etcdError("duplicateKey");
+    earlier.push(...writes);
+  }
+  return earlier;
 }

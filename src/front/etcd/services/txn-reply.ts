@@ -27,26 +27,27 @@ export interface TxnResult {
 /** The pages that have come with the node's answer, by the compare or operation that has asked for them. */
 export type FirstPages = ReadonlyMap<object | undefined, Page>;
 
-type Outcome = TxnResult & { readonly revision: number; readonly first: FirstPages };
+type Outcome = TxnResult & { readonly revision: number };
 
 /** An operation that ran. */
 interface Step {
   readonly operation: RequestOp;
   readonly answer: StepAnswer;
+  /** Its place in the reply. It is empty until the keys are read. */
+  readonly response: Sparse<ResponseOp>;
 }
 
-function branchOf(request: TxnRequest, { succeeded, answers }: TxnResult): Step[] {
-  return (succeeded ? request.success : request.failure).map((operation, index) => {
-    return { operation, answer: present(answers[index], "the store answers each step") };
+/** Adds the ranges, puts and deletes that ran to `steps`, in their order. Returns the response in which they belong. */
+function unfold(request: TxnRequest, { succeeded, answers }: TxnResult, steps: Step[]): Sparse<TxnResponse> {
+  const responses = (succeeded ? request.success : request.failure).map((operation, index) => {
+    const answer = present(answers[index], "the store answers each step");
+    if (operation.requestTxn && answer.kind === "txn")
+      return { responseTxn: unfold(operation.requestTxn, answer, steps) };
+    const response = {};
+    steps.push({ operation, answer, response });
+    return response;
   });
-}
-
-/** The ranges, puts and deletes that ran, in their order. */
-function stepsOf(request: TxnRequest, outcome: TxnResult): Step[] {
-  return branchOf(request, outcome).flatMap((step) => {
-    const { operation, answer } = step;
-    return operation.requestTxn && answer.kind === "txn" ? stepsOf(operation.requestTxn, answer) : step;
-  });
+  return { header: {}, succeeded, responses };
 }
 
 /**
@@ -55,38 +56,27 @@ function stepsOf(request: TxnRequest, outcome: TxnResult): Step[] {
  */
 export class TxnReply {
   readonly #call: DoorCall;
-  readonly #request: TxnRequest;
-  readonly #outcome: Outcome;
-  readonly #steps: readonly Step[];
+  readonly #reply: Sparse<TxnResponse>;
+  readonly #first: FirstPages;
+  readonly #steps: Step[] = [];
   /** The index of the first step that changed a key; -1 if none did. */
   readonly #firstChange: number;
   readonly #before: number;
   readonly #after: number;
 
-  constructor(call: DoorCall, request: TxnRequest, outcome: Outcome) {
+  constructor(call: DoorCall, request: TxnRequest, outcome: Outcome, first: FirstPages) {
     this.#call = call;
-    this.#request = request;
-    this.#outcome = outcome;
-    this.#steps = stepsOf(request, outcome);
+    this.#first = first;
+    this.#reply = unfold(request, outcome, this.#steps);
     this.#firstChange = this.#steps.findIndex(({ answer }) => hasChanged(answer));
     this.#after = outcome.revision;
     this.#before = revisionBefore(outcome);
   }
 
   async build(): Promise<Sparse<TxnResponse>> {
-    const responses = (
-      await Promise.all(this.#steps.map((step, index) => this.#respond(step, index)))
-    ).values();
-    const nested = (request: TxnRequest, outcome: TxnResult): Sparse<TxnResponse> => ({
-      header: {},
-      succeeded: outcome.succeeded,
-      responses: branchOf(request, outcome).map(({ operation: { requestTxn }, answer }) =>
-        requestTxn && answer.kind === "txn"
-          ? { responseTxn: nested(requestTxn, answer) }
-          : present(responses.next().value, "each step has a response"),
-      ),
-    });
-    return { ...nested(this.#request, this.#outcome), header: this.#call.header(this.#after) };
+    const responses = await Promise.all(this.#steps.map((step, index) => this.#respond(step, index)));
+    for (const [index, { response }] of this.#steps.entries()) Object.assign(response, responses[index]);
+    return Object.assign(this.#reply, { header: this.#call.header(this.#after) });
   }
 
   async #respond({ operation, answer }: Step, index: number): Promise<Sparse<ResponseOp>> {
@@ -119,7 +109,7 @@ export class TxnReply {
       steps.flatMap((step) => writeOf(step.operation) ?? []).filter((write) => overlap(write, interval));
     const isFinal = writesIn(this.#steps.slice(index)).length === 0;
     const parts = this.#parts(interval, isFinal ? [interval] : writesIn(this.#steps.slice(0, index)));
-    const first = this.#outcome.first.get(operation);
+    const first = this.#first.get(operation);
     return new View(
       this.#call,
       parts,

@@ -16,6 +16,7 @@ import { writeOf } from "./request-checks.ts";
 
 const RELATIONS = { EQUAL: "=", NOT_EQUAL: "!=", LESS: "<", GREATER: ">" } as const;
 const TARGETS = { VERSION: "version", CREATE: "create-revision", MOD: "mod-revision" } as const;
+const FIELDS = { VERSION: "version", CREATE: "createRevision", MOD: "modRevision", LEASE: "lease" } as const;
 const NOTHING: TxnStep = { kind: "txn", compares: [], steps: [], otherwise: [] };
 
 /** The ranges, puts and deletes of a list, with those of both branches of each transaction in it. */
@@ -28,23 +29,20 @@ export function leavesOf(list: readonly RequestOp[]): readonly RequestOp[] {
 
 /**
  * The transaction that the store runs, with one step for each operation. It returns no record, so its answer is always
- * small enough to be kept for a retry.
+ * small enough to be kept for a retry. `leaves` are those of the whole request.
  */
-export function choiceOf(request: TxnRequest): Choice {
-  const deleted: KeyInterval[] = [];
-  for (const operation of leavesOf([{ requestTxn: request }])) {
-    const interval = operation.requestDeleteRange && writeOf(operation);
-    if (interval !== undefined) deleted.push(interval);
-  }
-  const stepOf = (operation: RequestOp): TxnStep =>
-    operation.requestTxn ? { kind: "txn", ...nested(operation.requestTxn) } : leafStep(operation, deleted);
-  const nested = ({ compare, success, failure }: TxnRequest): Choice => {
-    return { compares: compare.flatMap(testsOf), steps: success.map(stepOf), otherwise: failure.map(stepOf) };
+export function operationOf(request: TxnRequest, leaves: readonly RequestOp[]): Choice & { kind: "txn" } {
+  const deleted = leaves.filter((one) => one.requestDeleteRange).map(writeOf);
+  const stepOf = (one: RequestOp): TxnStep =>
+    one.requestTxn ? nested(one.requestTxn) : leafStep(one, deleted);
+  const nested = ({ compare, success, failure }: TxnRequest): Choice & { kind: "txn" } => {
+    const compares = compare.flatMap(testsOf);
+    return { kind: "txn", compares, steps: success.map(stepOf), otherwise: failure.map(stepOf) };
   };
   return nested(request);
 }
 
-function leafStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnStep {
+function leafStep(operation: RequestOp, deleted: readonly (KeyInterval | undefined)[]): TxnStep {
   const { requestPut, requestRange, requestDeleteRange } = operation;
   if (requestPut !== undefined) return putStep(requestPut);
   const keys = requestRange ?? requestDeleteRange;
@@ -53,9 +51,16 @@ function leafStep(operation: RequestOp, deleted: readonly KeyInterval[]): TxnSte
   if (interval === undefined) return NOTHING;
   // The range is read afterwards. This step makes the store check the right to read it before anything is written.
   if (requestRange !== undefined)
-    return { kind: "range", ...interval, limit: 0, keysOnly: false, counts: false };
+    return {
+      kind: "range",
+      start: interval.start,
+      end: interval.end,
+      limit: 0,
+      keysOnly: false,
+      counts: false,
+    };
   // Only ranges may delete a key twice. They are costlier, because the store reserves a whole slot for them.
-  const isAlone = isOneKey(keys) && deleted.filter((other) => overlap(interval, other)).length === 1;
+  const isAlone = isOneKey(keys) && deleted.filter((other) => overlap(other, interval)).length === 1;
   return isAlone ? { kind: "delete", key: keys.key, previous: false } : { kind: "delete-range", ...interval };
 }
 
@@ -83,15 +88,14 @@ export function testsOf(compare: Compare): Test[] {
     const exists: Test[] = relation === "!=" ? [{ ...keys, target: "exists", exists: true }] : [];
     return [{ ...keys, target: "value", relation, value }, ...exists];
   }
-  const { version: VERSION, createRevision: CREATE, modRevision: MOD, lease: LEASE } = compare;
-  const number = Number({ VERSION, CREATE, MOD, LEASE }[target] ?? 0);
+  const number = Number(compare[FIELDS[target]] ?? 0);
   // An empty range compares as zero.
   if (keys === undefined) return constant(related(-number, relation));
   if (target === "LEASE") {
-    const ids = leaseIdsOf(LEASE ?? 0n);
+    const ids = leaseIdsOf(compare.lease ?? 0n);
     return [{ ...keys, target: "lease", relation, number: ids.leaseId, ...wideIdOf(ids) }];
   }
   // A number that kvd cannot represent lies on the same side of all that it can.
   if (number < 0 || !Number.isSafeInteger(number)) return constant(related(-number, relation));
-  return [{ ...keys, target: TARGETS[target], relation, number }];
+  return [{ target: TARGETS[target], relation, number, ...keys }];
 }

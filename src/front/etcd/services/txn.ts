@@ -25,7 +25,7 @@ import { writeOf } from "./request-checks.ts";
 import { readingOf } from "./selection.ts";
 import type { DoorCall } from "./service.ts";
 import { type FirstPages, TxnReply, type TxnResult } from "./txn-reply.ts";
-import { choiceOf, leavesOf, testsOf } from "./txn-request.ts";
+import { leavesOf, operationOf, testsOf } from "./txn-request.ts";
 import { ALL, View } from "./view.ts";
 
 /** By the compare or operation that needs it. */
@@ -41,27 +41,24 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
 
 /** Runs a checked transaction. */
 export async function txn(request: TxnRequest, call: DoorCall): Promise<Sparse<TxnResponse>> {
-  const operations = leavesOf([{ requestTxn: request }]);
-  if (!operations.some(writeOf))
-    return new TxnReply(call, request, await dryRun(request, call, queriesOf(operations))).build();
+  const [ifHeld, otherwise] = [leavesOf(request.success), leavesOf(request.failure)];
+  const operations = ifHeld.concat(otherwise);
+  if (!operations.some(writeOf)) {
+    const outcome = await dryRun(request, call, queriesOf(operations));
+    return new TxnReply(call, request, outcome, outcome.first).build();
+  }
   // A range at a revision that cannot be read fails the transaction before it writes, but only if its branch runs.
   if (operations.some(({ requestRange }) => (requestRange?.revision ?? 0) > 0))
     await dryRun(request, call, new Map());
   const deletesRange = operations.some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd.length);
-  const [success, failure] = [queriesOf(leavesOf(request.success)), queriesOf(leavesOf(request.failure))];
-  const result = await (deletesRange ? call.port.with(call.rangeDeleteOptions) : call.port)
-    .execute(
-      { kind: "txn", ...choiceOf(request) },
-      {
-        success: [...success.values()],
-        failure: [...failure.values()],
-      },
-    )
-    .catch((error: unknown) => {
-      throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
-    });
+  const [success, failure] = [queriesOf(ifHeld), queriesOf(otherwise)];
+  const pages = { success: [...success.values()], failure: [...failure.values()] };
+  const port = deletesRange ? call.port.with(call.rangeDeleteOptions) : call.port;
+  const result = await port.execute(operationOf(request, operations), pages).catch((error: unknown) => {
+    throw hasCode(error, "condition_failed") ? etcdError("keyNotFound") : error;
+  });
   const first = firstPages(result.succeeded ? success : failure, result.pages);
-  return new TxnReply(call, request, { ...result, first }).build().catch((error: unknown) => {
+  return await new TxnReply(call, request, result, first).build().catch((error: unknown) => {
     // Every other error would promise that nothing was written.
     throw result.answers.some(hasChanged) ? etcdError("timeout") : error;
   });
@@ -78,8 +75,10 @@ function queriesOf(operations: readonly RequestOp[]): Queries {
     const { limit, keysOnly } = range ? readingOf(range) : { limit: ALL, keysOnly: false };
     const isBefore = operations.slice(index).some((later) => overlap(writeOf(later), interval));
     const counts = range !== undefined && !isOneKey(range);
+    const { start, end } = interval;
     queries.set(operation, {
-      ...interval,
+      start,
+      end,
       limit: Math.min(limit, RANGE_PAGE_KEYS_MAX),
       keysOnly,
       counts,
