@@ -2,7 +2,8 @@ import type { Change, Condition, Lifetime } from "../../core/kv/arguments/operat
 import type { OperationOf } from "../../core/kv/command.ts";
 import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
-import { misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
+import { misuse, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
+import { LIFETIME_NAMES } from "./option-names.ts";
 
 /**
  * How a value is made from the present one. Numbers are signed 64-bit integers, stored as decimal text; a
@@ -57,10 +58,8 @@ export function modifyOperation(
   };
 }
 
-const LIFETIME: Names<LifetimeOptions> = { ttlMs: true, leaseId: true, keepTtl: "flag" };
-
 function onlyLifetime(lifetime: LifetimeOptions): { readonly lifetime?: Lifetime } {
-  refuseUnfit("part of a lifetime", lifetime, LIFETIME);
+  refuseUnfit("part of a lifetime", lifetime, LIFETIME_NAMES);
   return lifetimeOf(lifetime);
 }
 

@@ -52,8 +52,8 @@ const WRITE: Names<WriteOptions> = {
   ifRevision: true,
   ifValue: true,
 };
-const LIFETIME: Names<LifetimeOptions> = { ttlMs: true, leaseId: true, keepTtl: "flag" };
-const PUT: Names<PutOptions> = { ...WRITE, ...LIFETIME };
+export const LIFETIME_NAMES: Names<LifetimeOptions> = { ttlMs: true, leaseId: true, keepTtl: "flag" };
+const PUT: Names<PutOptions> = { ...WRITE, ...LIFETIME_NAMES };
 const INTERVAL: Names<IntervalOptions> = { prefix: true, start: true, end: true };
 const GRANT: Names<GrantOptions> = { ...CHANGE, ttlMs: true, leaseId: true, wideLeaseId: true };
 export const MODIFY_NAMES: Names<ModifyOptions> = { ...FENCED, previous: "flag", value: "flag", ttlMs: true };

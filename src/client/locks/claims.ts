@@ -16,7 +16,7 @@ export interface ClaimRequests extends QueueRequests {
   /** Creates the key, or takes over the one that this lease already has. */
   readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
   /** Deletes the key if it was changed last at this revision. */
-  readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<void>;
+  readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<unknown>;
 }
 
 /** A key in the queue: created at `token`, last changed at `revision`. */
@@ -55,8 +55,7 @@ export async function claimPlace(
         return !lost.signal.aborted;
       },
     };
-    const leave = (): Promise<void> =>
-      requests.leave(key, revision, { timeoutMs: LEAVE_MS }).catch(() => undefined);
+    const leave = () => requests.leave(key, revision, { timeoutMs: LEAVE_MS }).catch(() => undefined);
     const over = new AbortController();
     const timer = requests.timers.after(waitMs, () => over.abort());
     if (waitMs === 0) over.abort();

@@ -18,7 +18,7 @@ export interface LeaseRenewal {
   readonly leaseId: number;
   readonly ttlMs: number;
   /** Sends one keep-alive. Rejects with a KvdError. */
-  readonly keepAlive: (timeoutMs: number) => Promise<void>;
+  readonly keepAlive: (timeoutMs: number) => Promise<unknown>;
   readonly clock: Clock;
   readonly timers: Timers;
 }

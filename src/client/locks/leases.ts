@@ -37,9 +37,7 @@ export class Leases {
 
   /** Keeps a lease alive that was last confirmed by a request sent at `sentMs`. */
   hold({ leaseId, ttlMs }: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number): HeldLease {
-    const keepAlive = async (timeoutMs: number): Promise<void> => {
-      await this.keepAlive(leaseId, { timeoutMs });
-    };
+    const keepAlive = (timeoutMs: number) => this.keepAlive(leaseId, { timeoutMs });
     const { clock, timers } = this.#caller;
     const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
     this.#held = [...this.#held.filter((other) => other.isHeld), held];

@@ -22,7 +22,7 @@ export interface QueueRequests {
   /** `keysOnly`: without their values. */
   readonly contenders: (
     name: Uint8Array,
-    options: ReadOptions & { readonly keysOnly: boolean },
+    options: ReadOptions & { readonly keysOnly?: true },
   ) => Promise<Contenders>;
   /** Waits until the key is deleted, at `from` or later; false when `signal` ended the wait. */
   readonly whenDeleted: (key: Uint8Array, from: number, signal: AbortSignal) => Promise<boolean>;
@@ -36,7 +36,7 @@ export interface QueueEntry {
   /** Whether the place still exists, as far as this process knows. */
   readonly lease: Pick<HeldLease, "isHeld" | "lost">;
   /** Leaves the queue, so that others need not wait for the lease to expire. Never rejects. */
-  readonly leave: () => Promise<void>;
+  readonly leave: () => Promise<unknown>;
 }
 
 /** A contender's position in the queue as of `revision`. */

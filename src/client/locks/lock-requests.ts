@@ -52,9 +52,7 @@ export function lockRequests(
       return leases.hold(await client.grantLease({ ...options, ttlMs }), sentMs);
     },
     enqueue: (entry, options) => enqueue(client, entry, options),
-    leave: async (key, revision, options) => {
-      await client.delete(key, { ...options, ifRevision: revision });
-    },
+    leave: (key, revision, options) => client.delete(key, { ...options, ifRevision: revision }),
     contenders: async (name, options) => {
       const found: Contender[] = [];
       let revision: number | undefined;
@@ -68,9 +66,7 @@ export function lockRequests(
       return { found, revision: revision ?? 0 };
     },
     whenDeleted: (key, from, signal) => whenDeleted(client, { key, from, signal }),
-    revoke: async (leaseId, options) => {
-      await client.revokeLease(leaseId, options);
-    },
+    revoke: (leaseId, options) => client.revokeLease(leaseId, options),
     watch: (options) => client.watch(options),
   };
 }

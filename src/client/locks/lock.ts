@@ -1,4 +1,4 @@
-import { failure, KvdError } from "../../core/base/errors.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { Bytes, Fence } from "../options.ts";
 import type { HeldLease } from "./held-lease.ts";
 
@@ -11,7 +11,7 @@ export interface AcquiredKey {
   /** Whether the key was deleted; false when `signal` ended the wait. */
   readonly whenDeleted: (signal: AbortSignal) => Promise<boolean>;
   /** Ends the lease, and with it the key. */
-  readonly revoke: () => Promise<void>;
+  readonly revoke: () => Promise<unknown>;
 }
 
 /**
@@ -74,7 +74,7 @@ export class Lock {
     try {
       await this.#acquired.revoke();
     } catch (error) {
-      if (!(error instanceof KvdError) || error.failure.code !== "lease_not_found") throw error;
+      if (!hasCode(error, "lease_not_found")) throw error;
     }
   }
 

@@ -16,7 +16,7 @@ const TTL_MS = 15_000;
 export interface LockRequests extends ClaimRequests {
   /** Grants a lease and keeps it alive. */
   readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
-  readonly revoke: (leaseId: number, options: RequestOptions) => Promise<void>;
+  readonly revoke: (leaseId: number, options: RequestOptions) => Promise<unknown>;
 }
 
 /** A place whose lease this process keeps alive. */
@@ -71,10 +71,7 @@ export class Locks {
 
   /** Returns the holder and the number of waiters. */
   async holder(name: Bytes, options: ReadOptions): Promise<LockReply> {
-    const { found, revision } = await this.#requests.contenders(lockName(name), {
-      ...options,
-      keysOnly: false,
-    });
+    const { found, revision } = await this.#requests.contenders(lockName(name), options);
     const [holder, ...waiters] = inOrder(found);
     return { holder, waiters: waiters.length, revision };
   }

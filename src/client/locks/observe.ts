@@ -22,7 +22,7 @@ export async function* observeHolder(
   const until = signal === undefined ? {} : { signal };
   let told: Holder | undefined | "nothing" = "nothing";
   while (signal?.aborted !== true) {
-    const { found, revision } = await requests.contenders(name, { ...until, keysOnly: false });
+    const { found, revision } = await requests.contenders(name, until);
     const queue = new Map(found.map((contender) => [toHex(contender.key), contender]));
     const [first] = inOrder(queue.values());
     if (told === "nothing" || !isSame(told, first)) {

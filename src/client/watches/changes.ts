@@ -1,8 +1,6 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { WATCH_WAIT_MS_MAX } from "../../core/base/limits.ts";
-import { invalidRangeReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
-import { intervalOf } from "../arguments/key-bytes.ts";
 import { positiveRevision, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
@@ -10,15 +8,14 @@ import type { Caller } from "../calls/caller.ts";
 import type { ChangesOptions } from "../options.ts";
 import type { ChangesPage } from "../replies.ts";
 import { eventsOf, pollPage } from "./watch-poll.ts";
+import { watchedInterval } from "./watches.ts";
 
 const SHARDED = "the range reaches into a sharded prefix, whose changes have no single order";
 
 /** Makes one poll of a watch, for a caller that keeps the position itself. */
 export async function changesPage(caller: Caller, options: ChangesOptions): Promise<ChangesPage> {
   refuseUnfit("option", options, READ_NAMES.changes);
-  const interval = intervalOf(options);
-  const invalid = invalidRangeReason(interval);
-  if (invalid !== undefined) throw new KvdError(invalid);
+  const interval = watchedInterval(options);
   const waitMs = Math.min(Math.ceil(options.waitMs ?? 0), WATCH_WAIT_MS_MAX);
   const { previous = false, timeoutMs = caller.timeoutMs } = options;
   const plan = { ...atOf(options, "from"), previous, timeoutMs, consistency: LINEARIZABLE };

@@ -16,7 +16,8 @@ function world(ttlMs = 300) {
     {
       leaseId: 7,
       ttlMs,
-      keepAlive: (timeoutMs) => new Promise((resolve, reject) => asked.push({ timeoutMs, resolve, reject })),
+      keepAlive: (timeoutMs) =>
+        new Promise<void>((resolve, reject) => asked.push({ timeoutMs, resolve, reject })),
       clock: { nowMs: () => nowMs, wallMs: () => 0 },
       timers: { after, every: after, soon: (action) => action() },
     },

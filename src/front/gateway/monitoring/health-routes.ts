@@ -1,7 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { plainJson } from "../http/answer.ts";
-import { badRequest } from "../http/http-error.ts";
 import type { Answer, Context, Route } from "../http/route.ts";
 import { jsonContent, object, TEXT } from "../http/schemas.ts";
 
@@ -90,9 +89,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       },
       plan: ({ query }) => {
         const isVerbose = query.flag("verbose");
-        const excluded = query.text("exclude");
-        if (excluded !== undefined && !CHECK_NAMES.includes(excluded))
-          throw badRequest(`exclude=${excluded}: one of ${CHECK_NAMES.join(", ")} is needed`);
+        const excluded = query.choice("exclude", CHECK_NAMES);
         const checks = CHECKS.filter(({ name }) => name !== excluded);
         return { touches: [], act: (context) => ready(context, { ...options, checks, isVerbose }) };
       },

@@ -48,9 +48,7 @@ async function claimByGrant(context: Context, wanted: Wanted, ttlMs: number): Pr
   const { leaseId } = await client.grantLease({ ...change, ttlMs });
   let isTold = false;
   try {
-    const claimed = await whileHeld(context, { leaseId, waits: wanted.waitMs > 0 }, () =>
-      claimFor(context, wanted, leaseId),
-    );
+    const claimed = await (wanted.waitMs > 0 ? claimWhileHeld : claimFor)(context, wanted, leaseId);
     isTold = claimed !== undefined && !gone.aborted;
     return claimed;
   } finally {
@@ -58,15 +56,11 @@ async function claimByGrant(context: Context, wanted: Wanted, ttlMs: number): Pr
   }
 }
 
-async function whileHeld(
-  { client, change }: Context,
-  { leaseId, waits }: { readonly leaseId: number; readonly waits: boolean },
-  act: () => Promise<Claim | undefined>,
-): Promise<Claim | undefined> {
-  if (!waits) return act();
+async function claimWhileHeld(context: Context, wanted: Wanted, leaseId: number): Promise<Claim | undefined> {
+  const { client, change } = context;
   const held = await client.holdLease(leaseId);
   try {
-    const claimed = await act();
+    const claimed = await claimFor(context, wanted, leaseId);
     // Renew once more, so that the caller gets the lease's full time to live.
     if (claimed !== undefined) await client.keepLeaseAlive(leaseId, change);
     return claimed;
