@@ -51,6 +51,8 @@ export class Comparison {
 
   /** Rejects with the first `Difference`. */
   async run(count: number): Promise<void> {
+    const { version } = await this.#etcd.client.call("Maintenance.Status", {});
+    this.#requests.hidesLeases = !/^3\.[0-6]\./.test(version);
     try {
       // This also tells the revision.
       await this.#both("Lease.LeaseLeases", {});

@@ -24,6 +24,8 @@ export class Requests {
   /** The store's revision and the last compaction; the caller keeps them up to date. */
   revision = 1;
   floor = 0;
+  /** From 3.7 on, etcd leaves the leases out of a range of keys only, unless it sorts that range by value. */
+  hidesLeases = false;
   readonly #random: SeededRandom;
 
   constructor(random: SeededRandom) {
@@ -37,7 +39,7 @@ export class Requests {
     const limit = random.pick([0, 0, 0, 1, 1, 2, 5, -1]);
     // With a limit and no order, etcd cuts the range before it sorts.
     const hasTarget = sortOrder !== "NONE" || (limit <= 0 && random.isLucky(0.3));
-    return {
+    const range = {
       ...this.#keys(0.7),
       limit,
       revision: random.isLucky(0.25) ? this.#past() : 0,
@@ -50,7 +52,8 @@ export class Requests {
       maxModRevision: bound(),
       minCreateRevision: bound(),
       maxCreateRevision: bound(),
-    };
+    } as const;
+    return this.hidesLeases && range.sortTarget !== "VALUE" ? { ...range, keysOnly: false } : range;
   }
 
   put(): RequestOf<"KV.Put"> {
