@@ -4,12 +4,12 @@ import type { Failure } from "../../core/base/errors.ts";
 import { failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
+import { Pauses, pauseMsOf } from "../../core/base/pauses.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
 import { TickTimer } from "../../core/base/tick-timer.ts";
 import { CLOSED, givenUp, SHARDED, timeUp, verdict } from "../../core/calls/call.ts";
 import { ClusterTime } from "../../core/calls/cluster-time.ts";
-import { Pauses, TOLERANCES_MS } from "../../core/transport/pauses.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
 import { routedPayload } from "../../core/wire/clients/shard-codec.ts";
@@ -69,7 +69,7 @@ export class Dispatcher implements Calls, LinksHandler {
   #lastId = 0;
   #unsettled = 0;
   /** Whether the last tick put the sweep off. Two in a row never do, or a slow process would never time out. */
-  readonly #pauses = new Pauses(TOLERANCES_MS.clientCalls);
+  readonly #pauses = new Pauses();
   #lastSweepMs: number;
   /** No call times out before this. */
   #giveUpMs = Number.POSITIVE_INFINITY;
@@ -396,7 +396,7 @@ export class Dispatcher implements Calls, LinksHandler {
 
   #tick(lateMs: number): void {
     const nowMs = this.#system.clock.nowMs();
-    const pauseMs = this.#pauses.lengthMs(lateMs);
+    const pauseMs = pauseMsOf(lateMs);
     // Datagrams that arrived meanwhile must be read before a call times out.
     if (this.#pauses.skips(lateMs)) this.#lastSweepMs = nowMs;
     if (pauseMs > 0) this.#forgive(pauseMs, nowMs);

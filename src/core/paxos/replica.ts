@@ -9,7 +9,8 @@ import {
   type Slot,
   slot,
 } from "../base/ids.ts";
-import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from "../base/limits.ts";
+import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from "../base/limits.ts";
+import { pauseMsOf } from "../base/pauses.ts";
 import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
@@ -48,13 +49,8 @@ import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
 
 const WITHOUT_BOUNDS: LogTailBounds = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
-/**
- * When two inputs are further apart, this process was not running, and what it knows about the others' timing
- * is stale.
- */
-const PAUSE_MS = 3 * HEARTBEAT_MS;
-/** When two inputs are further apart, the duration of a write in between says nothing about the disk. */
-const STALL_MS = 3 * TICK_MS;
+/** The next input of a running replica is due within this time; see `dueMs`. */
+const INPUT_GAP_MS_MAX = 2 * HEARTBEAT_MS;
 
 export interface ReplicaOptions {
   /** In its own log this node need not be a member yet: a joining node learns from the log that it is one. */
@@ -154,8 +150,9 @@ export class Replica {
     const sinceMs = nowMs - this._nowMs;
     this._nowMs = nowMs;
     this._proposer.leadership?.onStep(nowMs);
-    if (sinceMs > STALL_MS) this._writeAge.onStall(sinceMs);
-    if (sinceMs > PAUSE_MS) this._onPause(sinceMs - PAUSE_MS);
+    this._writeAge.onStep(sinceMs);
+    const pauseMs = pauseMsOf(sinceMs - INPUT_GAP_MS_MAX);
+    if (pauseMs > 0) this._onPause(pauseMs);
     this._route(input);
     this._settle();
     const effects = this._outbox.take();
@@ -163,11 +160,16 @@ export class Replica {
     return effects;
   }
 
-  /** When a tick is due: at the next heartbeat, or when that is overdue. A node that waits for more gives a past time. */
+  /** The earliest deadline of any role. There always is one: a heartbeat to send, or to expect. */
   get dueMs(): number {
-    const lacksSlots = this._log.damagedCount > 0 || this._peers.isAnyAbove(this._log.learned);
-    if (lacksSlots) return this._nowMs;
-    return this._proposer.leadership?.dueMs ?? this._election.overdueMs;
+    const nowMs = this._nowMs;
+    return Math.min(
+      this._proposer.leadership?.dueMs ?? this._election.dueMs(this._mayStand(), nowMs),
+      this._proposer.resendMs,
+      this._remoteRead.dueMs(this._election.leader(nowMs)),
+      this._catchUp.dueMs(nowMs),
+      nowMs + this._writeAge.dueInMs,
+    );
   }
 
   /** Whether a batch of `bytes` fits the window now. If not, the caller keeps the batch and may add to it. */

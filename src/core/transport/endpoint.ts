@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
+import { Pauses } from "../base/pauses.ts";
 import type { Address } from "../base/seams.ts";
 import { MemoryBudget } from "./delivery/memory-budget.ts";
 import { Drops } from "./drops.ts";
@@ -31,7 +32,6 @@ import {
 } from "./packets/packet.ts";
 import { ChecksumProtection, type Protection } from "./packets/protection.ts";
 import { datagramBytesFor, windowOffered } from "./path/path.ts";
-import { Pauses } from "./pauses.ts";
 import type {
   DownReason,
   EndpointOptions,

@@ -296,10 +296,12 @@ export class Link {
 
   /** When a tick has work, unless the link sends or receives before. Leaves out the time-outs that take seconds. */
   get tickDueMs(): number {
-    if (this.#acknowledger.isPending || this.#windows.isPaced) return Number.NEGATIVE_INFINITY;
-    const oldest = this.#sent.oldest;
-    if (oldest === undefined) return Number.POSITIVE_INFINITY;
-    return oldest.number < this.#sent.largestAcked ? Number.NEGATIVE_INFINITY : this.#probeDueMs(oldest);
+    if (this.#windows.isPaced) return Number.NEGATIVE_INFINITY;
+    const { oldest, largestAcked } = this.#sent;
+    if (oldest === undefined) return this.#acknowledger.dueMs;
+    const lostMs =
+      oldest.number < largestAcked ? oldest.sentMs + this.#lossDelayMs() : Number.POSITIVE_INFINITY;
+    return Math.min(this.#acknowledger.dueMs, lostMs, this.#probeDueMs(oldest));
   }
 
   /** Checks all time-outs. Returns why the link ended, if it did. */
@@ -398,10 +400,12 @@ export class Link {
   #detectLost(nowMs: number): void {
     const oldest = this.#sent.oldest;
     if (oldest === undefined || oldest.number > this.#sent.largestAcked) return;
-    const delayMs = this.#rtt.lossDelayMs * (this.#sent.isReordering ? REORDERING_FACTOR : 1);
-    const nothingMs = this.#sent.detectLost(nowMs - delayMs, this.#onLost);
-    this.#windows.onNothingArrived(nothingMs);
+    this.#windows.onNothingArrived(this.#sent.detectLost(nowMs - this.#lossDelayMs(), this.#onLost));
     this.#resume();
+  }
+
+  #lossDelayMs(): number {
+    return this.#rtt.lossDelayMs * (this.#sent.isReordering ? REORDERING_FACTOR : 1);
   }
 
   /** Asks for a flush if messages wait, since the windows may have opened. */

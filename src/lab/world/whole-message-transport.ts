@@ -1,12 +1,12 @@
 import { unreachable } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { Pauses } from "../../core/base/pauses.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { Drops } from "../../core/transport/drops.ts";
 import { Attempt } from "../../core/transport/handshake/attempt.ts";
 import { HANDSHAKE_TIMEOUT_MS } from "../../core/transport/handshake/handshake.ts";
 import { type Remote, UNPROVEN } from "../../core/transport/handshake/keyring.ts";
 import { readU32 } from "../../core/transport/packets/octets.ts";
-import { Pauses } from "../../core/transport/pauses.ts";
 import type {
   DownReason,
   EndpointOptions,

@@ -47,14 +47,15 @@ export class Applier {
 
   /** Applies what is chosen, slot by slot. `groups` share the iteration. True when there is more to do at once. */
   run(groups = 1): boolean {
-    const { state, time, proposals, compaction, clock } = this.#context;
-    if (this.isPaused) return state.isBehind;
+    const { state, time, proposals, compaction, consensus, clock } = this.#context;
+    if (this.isPaused) return false;
     const startMs = clock.nowMs();
     const isResuming = state.isMidSlot;
     for (let count = 0; count < SLOTS_PER_ITERATION_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
       const slot = state.applied;
+      assert(slot < consensus.view.chosen, "I14: only a chosen slot is applied");
       this.#pauseAtMs = clock.nowMs() + RUN_MS;
       const outcomes = state.apply(value, proposals.batchOf(slot, value), this.#mustPause);
       if (outcomes === undefined) {
@@ -74,7 +75,7 @@ export class Applier {
       this.isPaused = tookMs >= RUN_MS || isResuming;
       if (this.isPaused || tookMs >= RUN_MS / groups) break;
     }
-    return state.isBehind;
+    return !this.isPaused && state.isBehind;
   }
 
   /** Call when a state from a snapshot is in place. The log holds the slots from its watermark to `chosen`. */

@@ -126,7 +126,7 @@ export class DatagramQueue {
   }
 }
 
-interface Waiting {
+interface WaitingDatagram {
   readonly datagram: Uint8Array;
   readonly from: Address;
   sinceMs: number;
@@ -137,7 +137,7 @@ interface Sender {
   readonly cost: 1;
   readonly port: number;
   readonly principal: Principal;
-  readonly waiting: Fifo<Waiting>;
+  readonly waiting: Fifo<WaitingDatagram>;
 }
 
 interface Principal {
@@ -174,7 +174,7 @@ class Queue {
   }
 
   /** Whether this repeats its sender's next datagram. That one then keeps its position, and counts as new. */
-  renew({ datagram, from, sinceMs }: Waiting, principal: string): boolean {
+  renew({ datagram, from, sinceMs }: WaitingDatagram, principal: string): boolean {
     const next = this.#principals.get(principal)?.senders.get(from.port)?.waiting.peek();
     if (next === undefined || !equalBytes(next.datagram, datagram)) return false;
     next.sinceMs = sinceMs;
@@ -182,7 +182,7 @@ class Queue {
   }
 
   /** Returns about how long the datagram will wait, or undefined when the queue is full. */
-  add(waiting: Waiting, name: string): number | undefined {
+  add(waiting: WaitingDatagram, name: string): number | undefined {
     const {
       sinceMs,
       from: { port },
@@ -197,7 +197,12 @@ class Queue {
       sinceMs,
       quanta: 0,
     };
-    const sender = principal.senders.get(port) ?? { cost: 1, port, principal, waiting: new Fifo<Waiting>() };
+    const sender = principal.senders.get(port) ?? {
+      cost: 1,
+      port,
+      principal,
+      waiting: new Fifo<WaitingDatagram>(),
+    };
     if (sender.waiting.length === 0) {
       this.#principals.set(name, principal);
       principal.senders.set(port, sender);
@@ -213,7 +218,7 @@ class Queue {
     );
   }
 
-  shift(): Waiting | undefined {
+  shift(): WaitingDatagram | undefined {
     // The share counts only the first datagram of a quantum by itself.
     this.#serving?.principal.share.charge(1);
     const sender = this.#serving ?? this.#root.shift();

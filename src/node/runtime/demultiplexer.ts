@@ -1,5 +1,6 @@
 import { HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
+import type { Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
@@ -13,16 +14,24 @@ import type { NodeContext } from "./node-context.ts";
 import type { Arrival, Router } from "./requests/router.ts";
 
 /**
- * The messages of home that are handled without waiting for more datagrams, because those would share none of their work.
- * Only a heartbeat and its acknowledgement let a quiescent node stay quiescent.
+ * A `quick` payload is handled without waiting for more datagrams, because those would share none of its work. A `heartbeat`
+ * is quick too, and is the only kind that lets a quiescent node stay quiescent. Any other payload gathers with those that follow.
  */
-export type QuickMessage = "heartbeat" | "heartbeat-ack" | "accepted";
+export type Haste = "quick" | "heartbeat" | undefined;
+
+/** For the messages of home. */
+const HASTES: Partial<Record<Message["kind"], Haste>> = {
+  heartbeat: "heartbeat",
+  "heartbeat-ack": "heartbeat",
+  accepted: "quick",
+  "read-index": "quick",
+  "read-index-reply": "quick",
+};
 
 /** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
 export class Demultiplexer {
   readonly #groups: Groups;
   readonly #router: Router;
-
   readonly #members: Members;
   readonly #context: NodeContext;
   /** Holds for a run of requests in one datagram. Any other payload may change the rights. */
@@ -31,12 +40,11 @@ export class Demultiplexer {
   constructor(context: NodeContext, groups: Groups, router: Router, members: Members) {
     this.#groups = groups;
     this.#router = router;
-
     this.#members = members;
     this.#context = context;
   }
 
-  take(link: LinkId, payload: Uint8Array): QuickMessage | undefined {
+  take(link: LinkId, payload: Uint8Array): Haste {
     const kind = payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
@@ -45,7 +53,10 @@ export class Demultiplexer {
     peers.followRoster();
     this.#arrival = kind === "request" ? this.#router.arrivalAt(link) : undefined;
     if (this.#arrival !== undefined) return void this.#router.onRequest(this.#arrival, payload);
-    if (kind === "reply") return void this.#router.onReply(link, payload);
+    if (kind === "reply") {
+      this.#router.onReply(link, payload);
+      return "quick";
+    }
     if (kind === undefined) return this.#drop("payload_unknown");
     const from = peers.memberOf(link);
     if (from === undefined) return this.#drop("peer_message_from_stranger");
@@ -75,7 +86,7 @@ export class Demultiplexer {
     this.#groups.shrinker.turns.onHeard(from, decoded.phase);
   }
 
-  #onPeerMessage(from: NodeId, payload: Uint8Array): QuickMessage | undefined {
+  #onPeerMessage(from: NodeId, payload: Uint8Array): Haste {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     const { peers, founding, disks } = this.#members;
@@ -96,10 +107,7 @@ export class Demultiplexer {
     disks.witness(from, decoded);
     if (isHome) this.#context.quiescence.onReceived(from, decoded);
     group.receive(from, decoded);
-    const { kind } = message;
-    return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")
-      ? kind
-      : undefined;
+    return isHome ? HASTES[message.kind] : undefined;
   }
 
   /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */

@@ -94,9 +94,16 @@ export class Group {
     return [...this.#ackedMs].filter(([, atMs]) => atMs > sinceMs).map(([id]) => id);
   }
 
-  /** Whether the group is idle, and every command is applied and answered. */
+  /** Whether a leader is known, nothing is under way, and every command is applied and answered. */
   get isSettled(): boolean {
-    return this.isIdle && this.context.proposals.isEmpty && this.state.applied === this.consensus.view.chosen;
+    const { leader, chosen, end, damaged, needed } = this.consensus.view;
+    if (leader === NOBODY || chosen !== end || damaged > 0 || needed !== undefined) return false;
+    return !this.#applier.isPaused && this.context.proposals.isEmpty && this.state.applied === chosen;
+  }
+
+  /** The time until the group needs a tick; 0 or less if it needs one now. */
+  get dueInMs(): number {
+    return this.#applier.isPaused ? 0 : this.consensus.dueInMs;
   }
 
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
@@ -105,8 +112,6 @@ export class Group {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
       this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
     }
-    // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
-    if (this.id === HOME_GROUP) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -134,6 +139,11 @@ export class Group {
     for (const write of writes) {
       if (write.kind === "entry")
         this.peerSender.durableEnd = Math.max(this.peerSender.durableEnd, write.entry.slot + 1);
+      if (write.kind === "learned")
+        assert(
+          write.watermark <= this.consensus.view.chosen,
+          "I15: the log on disk is never ahead of the replica",
+        );
       if (write.kind === "install") installed = write.watermark;
       if (write.kind === "learned" || write.kind === "install") this.state.onLearned(write.watermark);
     }
@@ -152,15 +162,9 @@ export class Group {
     return this.queries.run() || isBehind;
   }
 
-  /** Whether a leader is known and nothing is under way. */
-  get isIdle(): boolean {
-    const { leader, chosen, end, damaged, needed } = this.consensus.view;
-    if (this.#applier.isPaused) return false;
-    return leader !== NOBODY && chosen === end && damaged === 0 && needed === undefined;
-  }
-
   /** Checks all time-outs. */
   tick(): void {
+    this.peerSender.withdraw(this.consensus.view);
     const effects = this.#take({ kind: "tick" });
     this.#applier.isPaused = false;
     this.#follow(effects);

@@ -10,7 +10,7 @@ export class LogWriter {
   readonly #groups: Groups;
   readonly #disks: PeerDisks;
   readonly #context: NodeContext;
-  /** Runs after each commit, when its effects are performed. */
+  /** Runs after each commit, when its effects are performed. It has to begin the next one. */
   readonly #afterCommit: () => void;
 
   constructor(context: NodeContext, groups: Groups, disks: PeerDisks, afterCommit: () => void) {
@@ -32,7 +32,7 @@ export class LogWriter {
 
   /** Reports a durable commit to each group that wrote to it, and sends the messages that waited for it. */
   #onCommitted(commit: Commit, elapsedMs: number): void {
-    const { measures, counters, commits, transport, clock } = this.#context;
+    const { measures, counters, commits } = this.#context;
     measures.committed(elapsedMs);
     counters.add("log_commits");
     counters.add("log_commit_ms", elapsedMs);
@@ -42,9 +42,6 @@ export class LogWriter {
       this.#groups.get(group)?.onDurable(writeSequence, writes);
     for (const peer of commit.peers) this.#disks.onRemembered(peer);
     for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.peerSender.send(envelopes);
-    // The answers leave before the next commit is encoded.
-    transport.flush(clock.nowMs());
-    this.begin();
     this.#afterCommit();
   }
 }

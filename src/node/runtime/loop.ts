@@ -1,5 +1,5 @@
 import { assert } from "../../core/base/assert.ts";
-import { HEARTBEAT_MS, TICK_MS } from "../../core/base/limits.ts";
+import { TICK_MS } from "../../core/base/limits.ts";
 import type { Address, Clock, Timers } from "../../core/base/seams.ts";
 import { TickTimer } from "../../core/base/tick-timer.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
@@ -18,8 +18,6 @@ import type { Members } from "./members/members.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { Router } from "./requests/router.ts";
 
-/** When the transport's deadline wakes the node this long after the last full tick, all parts tick. That saves a wake-up. */
-const TICK_ALONG_MS = HEARTBEAT_MS - 2 * TICK_MS;
 /** Node's timers fire up to this much too early. */
 const EARLY_MS = 1;
 /** One pass of the event loop reads at most 32 datagrams. After this many with requests, more are probably waiting. */
@@ -53,7 +51,7 @@ interface LoopParts {
  * | after                                      | the iteration ends                                             |
  * |--------------------------------------------|----------------------------------------------------------------|
  * | a tick                                     | at once                                                        |
- * | a commit, or a datagram of `QuickMessage`s | at once, unless its end is scheduled, writes wait for a batch, |
+ * | a commit, or a datagram of quick payloads  | at once, unless its end is scheduled, writes wait for a batch, |
  * |                                            | or another group is awake; then as in the next row             |
  * | any other datagram, or work that was left  | after this pass of the event loop, or up to `PASSES_MAX`       |
  * |                                            | passes while many clients send                                 |
@@ -61,8 +59,8 @@ interface LoopParts {
  * While packets of clients wait, a scheduled iteration goes on for up to `DRAIN_MS`, and a tick does not end it.
  * A follower that begins a commit at a scheduled end leaves the rest until that commit is done; see `#onIterationDue`.
  *
- * The node has one timer, and each iteration brings it forward to the earliest deadline. A part that waits for something
- * is due at once, and so gets a tick every TICK_MS. The next heartbeat is always a deadline, and a tick asks every part.
+ * The node has one timer, and each iteration brings it forward to the earliest deadline. A part that waits for an event
+ * needs none, because the event brings an iteration. The next heartbeat is always a deadline, and a tick asks every part.
  * So slow time-outs need no deadline, and a forgotten one makes its work late by a heartbeat, but cannot stall it.
  */
 export class Loop {
@@ -75,9 +73,8 @@ export class Loop {
   readonly #demultiplexer: Demultiplexer;
   readonly #mover: Mover;
   readonly #logWriter: LogWriter;
-  /** Whether the datagram that is being received has held only quick messages; undefined before its first payload. */
+  /** Whether the datagram that is being received has held only quick payloads; undefined before its first payload. */
   #isQuick: boolean | undefined;
-  #tickedMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(context: NodeContext, parts: LoopParts) {
@@ -85,7 +82,7 @@ export class Loop {
     this.#context = context;
     this.#parts = parts;
     this.#groups = groups;
-    this.#timer = new TickTimer(context, () => this.#onTimer());
+    this.#timer = new TickTimer(context, () => this.#tick());
     this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
@@ -97,13 +94,14 @@ export class Loop {
     this.#iterations = new IterationSchedule(context, this.#datagrams, () => this.#onIterationDue());
     this.#demultiplexer = new Demultiplexer(context, groups, router, members);
     this.#mover = new Mover(context, groups, router);
-    this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#endIterationEarly());
+    this.#logWriter = new LogWriter(context, groups, members.disks, () => this.#answerFirst());
   }
 
   start(): void {
     const { network, frontStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
     frontStream?.onMessage((message) => this.#onFrontMessage(message));
+    frontStream?.onDrain?.(() => this.#parts.router.admission.awaitsFront && this.#iterations.schedule());
     this.#iterations.schedule();
   }
 
@@ -148,17 +146,14 @@ export class Loop {
 
   #onDatagram(datagram: Uint8Array, from: Address): void {
     if (this.#isStopped) return;
-    const nowMs = this.#context.clock.nowMs();
-    this.#context.transport.receive(datagram, from, nowMs);
+    this.#context.transport.receive(datagram, from, this.#context.clock.nowMs());
     if (this.#demultiplexer.endDatagram()) this.#iterations.onRequests();
     const isQuick = this.#isQuick;
     this.#isQuick = undefined;
     // The iteration may now go on for DRAIN_MS, and ticks must acknowledge the packets meanwhile.
     if (this.#datagrams.isBehind) this.#planTick();
-    if (!isQuick) return this.#iterations.schedule();
-    // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
-    if (!this.#iterations.isScheduled) this.#context.transport.flush(nowMs);
-    this.#endIterationEarly();
+    if (isQuick && !this.#iterations.isScheduled) this.#answerFirst();
+    else this.#iterations.schedule();
   }
 
   #onFrontMessage(message: Uint8Array): void {
@@ -172,9 +167,9 @@ export class Loop {
   }
 
   onPayload(link: LinkId, payload: Uint8Array): void {
-    const quick = this.#demultiplexer.take(link, payload);
-    if (quick === undefined || quick === "accepted") this.wake();
-    this.#isQuick = quick !== undefined && this.#isQuick !== false;
+    const haste = this.#demultiplexer.take(link, payload);
+    if (haste !== "heartbeat") this.wake();
+    this.#isQuick = haste !== undefined && this.#isQuick !== false;
   }
 
   /** Nothing can be answered over this link any more. */
@@ -201,31 +196,22 @@ export class Loop {
     if (this.#context.quiescence.end()) this.#groups.home.peerSender.sendWake();
   }
 
-  #onTimer(): void {
-    const { clock, transport } = this.#context;
-    const nowMs = clock.nowMs();
-    transport.tick(nowMs);
-    if (nowMs >= Math.min(this.#dueMs(nowMs), this.#tickedMs + TICK_ALONG_MS)) this.#tick(nowMs);
-    else this.#send();
-  }
-
-  #tick(nowMs: number): void {
-    const { storage, space, quiescence } = this.#context;
+  #tick(): void {
+    const { clock, transport, storage, space, quiescence } = this.#context;
     const { members, router, lifetimes, principalsCopy } = this.#parts;
     const group = this.#groups.home;
-    this.#tickedMs = nowMs;
+    const nowMs = clock.nowMs();
+    assert(!this.#isStopped, "a stopped node has no timer");
+    transport.tick(nowMs);
     // Applying may take longer than TICK_MS, and should then go on without a gap.
-    if (!group.isIdle) this.#timer.tickBy(nowMs, nowMs);
+    if (group.state.isBehind) this.#timer.tickBy(nowMs, nowMs);
     if (space.isDue) space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     lifetimes?.tick(nowMs);
     members.peers.tick(nowMs);
     members.vouching.tick(nowMs);
     members.disks.save(nowMs);
-    group.peerSender.withdraw(group.consensus.view);
     group.tick();
     this.change(members.founding.tick());
-    // This must follow `withdraw`, which would otherwise drop the held Accepts because their slots are chosen.
-    group.peerSender.spare.release();
     this.#groups.tick(nowMs);
     router.tick();
     this.#context.auditNotes.send(router);
@@ -240,18 +226,12 @@ export class Loop {
     }
   }
 
-  /** When the parts above the transport need a tick. Only ticks during a commit tell a slow disk from a stalled process. */
-  #dueMs(nowMs: number): number {
-    return this.#context.commits.isWriting || this.#parts.router.isWaiting
-      ? nowMs
-      : this.#groups.dueMs(nowMs);
-  }
-
   #planTick(): void {
     const { clock, transport } = this.#context;
     const nowMs = clock.nowMs();
     if (!this.#timer.isNear(nowMs)) {
-      const dueMs = Math.min(this.#dueMs(nowMs), transport.tickDueMs()) + EARLY_MS;
+      const { front } = this.#parts.router;
+      const dueMs = Math.min(this.#groups.dueMs(nowMs), front.dueMs, transport.tickDueMs()) + EARLY_MS;
       assert(
         dueMs < nowMs + 2 * QUIESCENT_HEARTBEAT_MS,
         "a node always has a heartbeat to send or to expect",
@@ -275,23 +255,30 @@ export class Loop {
     else this.#endIteration();
   }
 
-  /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
-  #endIterationEarly(): void {
+  /**
+   * Sends the answers that an input has allowed, before the node spends time on commits, slots and watches. Then ends the
+   * iteration without another pass of the event loop, unless requests are gathering, which more datagrams could join.
+   */
+  #answerFirst(): void {
+    const { frontStream, transport, clock } = this.#context;
+    frontStream?.flush();
+    transport.flush(clock.nowMs());
+    this.#logWriter.begin();
     if (this.#iterations.isScheduled || this.#isStopped) return;
     if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#iterations.schedule();
     else this.#endIteration();
   }
 
   #endIteration(): void {
-    const { admission } = this.#parts.router;
-    admission.run();
+    const { router } = this.#parts;
+    router.run();
     const hasMore = this.#groups.endIteration();
     const hasAsked = this.#mover.run();
     this.#parts.members.peers.followRoster();
     this.#parts.members.handshakes.followRoster();
     this.#send();
     this.#iterations.onEnded();
-    if (hasMore || hasAsked || admission.isReady) this.#iterations.schedule();
+    if (hasMore || hasAsked || router.admission.isReady) this.#iterations.schedule();
   }
 
   /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */

@@ -15,6 +15,7 @@ const COPIED_BYTES_MAX = 1024;
 export class SocketStream implements MessageStream {
   #socket: Duplex | undefined;
   #handler: ((message: Uint8Array) => void) | undefined;
+  #onDrain: (() => void) | undefined;
 
   get unsentBytes(): number {
     return this.#socket?.writableLength ?? 0;
@@ -47,7 +48,7 @@ export class SocketStream implements MessageStream {
   }
 
   onDrain(handler: () => void): void {
-    this.#socket?.on("drain", handler);
+    this.#onDrain = handler;
   }
 
   send(head: Uint8Array, body: Uint8Array): void {
@@ -73,6 +74,7 @@ export class SocketStream implements MessageStream {
 
   #use(socket: Duplex): void {
     this.#socket = socket;
+    socket.on("drain", () => this.#onDrain?.());
     // An error also closes the socket.
     socket.on("error", () => {}).once("close", () => this.#handler?.(EMPTY_BYTES));
     if (this.#handler === undefined) socket.pause();

@@ -1,6 +1,6 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { Applier } from "../../../src/node/runtime/applier.ts";
 import { fakeContext } from "./fake-context.ts";
 
@@ -10,7 +10,11 @@ function slotsPerIteration(slotMs: number, groups = 1, iterationsPerTick = 1): n
   const ignore = () => undefined;
   const context = fakeContext({
     clock: { nowMs: () => applied * slotMs },
+    consensus: { view: { chosen: slot(101) } },
     state: {
+      get applied() {
+        return slot(1 + applied);
+      },
       next: () => (applied < 100 ? { kind: "batch", bytes: EMPTY_BYTES } : undefined),
       apply() {
         applied++;
@@ -29,9 +33,9 @@ function slotsPerIteration(slotMs: number, groups = 1, iterationsPerTick = 1): n
   const listener = { onApplied: ignore } as never;
   const applier = new Applier(context, listener, listener);
   const iterations = [];
-  for (let hasMore = true; hasMore; ) {
+  while (applied < 100) {
     const before = applied;
-    hasMore = applier.run(groups);
+    t.equal(applier.run(groups), applied < 100 && !applier.isPaused, "a pause needs no further iteration");
     if (iterations.push(applied - before) % iterationsPerTick === 0) applier.isPaused = false;
   }
   return iterations;

@@ -1,6 +1,7 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
+import { FULL_LOAD } from "../../../src/core/paxos/leader/leadership.ts";
 import { virtualCluster } from "./virtual-cluster.ts";
 
 /** A follower whose commits take `commitMs`. */
@@ -9,14 +10,15 @@ async function follower(members: number, commitMs: number) {
   await cluster.runFor(2000);
   const member = node((leader().id % members) + 1);
   member.storage.pace = [commitMs, commitMs];
-  const puts = async () => {
-    for (let count = 0; count < 100; count++) await client.put("key", "value");
+  const puts = async (total: number) => {
+    for (let count = 0; count < total; count++) await client.put("key", "value");
   };
-  return { cluster, home: present(member.groups[0], "the follower runs"), put: () => ended(puts()) };
+  const home = present(member.groups[0], "the follower runs");
+  return { cluster, home, put: (total = 100) => ended(puts(total)) };
 }
 
 t.test("a follower answers an Accept before it applies the slots that came with it", async (t) => {
-  // With two members the follower is never spare.
+  // Only under full load does the news of a chosen slot come with an Accept.
   const { cluster, home, put } = await follower(2, 1);
   const commitsMs = new Set<number>();
   const appliesMs: number[] = [];
@@ -29,9 +31,9 @@ t.test("a follower answers an Accept before it applies the slots that came with 
     appliesMs.push(cluster.scheduler.nowMs);
     return apply(...args);
   };
-  await put();
-  const afterCommit = appliesMs.filter((ms) => commitsMs.has(ms)).length;
-  t.ok(afterCommit >= 80, `${afterCommit} of ${appliesMs.length}; ticks apply the others`);
+  await put(FULL_LOAD.slots + 100);
+  const afterCommit = appliesMs.slice(-100).filter((ms) => commitsMs.has(ms)).length;
+  t.ok(afterCommit >= 80, `${afterCommit} of the last 100; ticks apply the others`);
 });
 
 t.test("a follower goes on applying while its disk hangs", async (t) => {

@@ -80,9 +80,10 @@ export class Election {
     return this._detector.trusts(leader, nowMs) ? leader : NOBODY;
   }
 
-  /** When the leader's next heartbeat is overdue. Every time-out of an election ends later. */
-  get overdueMs(): number {
-    return this._detector.overdueMs(nodeOf(this._leaderBallot));
+  /** When the leader is to be probed, or this node is to stand. Without a leader, it keeps the pace of heartbeats. */
+  dueMs(mayStand: boolean, nowMs: number): number {
+    const beatMs = this._detector.overdueMs(this.leader(nowMs)) ?? nowMs + HEARTBEAT_MS;
+    return mayStand && !this.isGivingWay(nowMs) ? Math.min(beatMs, this._deadlineMs) : beatMs;
   }
 
   /** Whether the leader is to be probed now. */

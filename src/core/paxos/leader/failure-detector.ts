@@ -78,16 +78,16 @@ export class FailureDetector {
     return nowMs - (this._contacts.get(member)?.heardMs ?? Number.NEGATIVE_INFINITY) < RESPONSIVE_MS;
   }
 
-  /** When the member's next heartbeat is overdue; long ago if it is probed, refused or unknown. */
-  overdueMs(member: NodeId): number {
+  /** When the member's next heartbeat is overdue; undefined if it is probed, refused or unknown. */
+  overdueMs(member: NodeId): number | undefined {
     const contact = this._contacts.get(member);
-    return contact?.state === "heard" ? contact.heardMs + OVERDUE_MS : Number.NEGATIVE_INFINITY;
+    return contact?.state === "heard" ? contact.heardMs + OVERDUE_MS : undefined;
   }
 
   /** True once in each silence, when it is time to probe the member. The transport repeats a probe that is lost. */
   takeProbe(member: NodeId, nowMs: number): boolean {
     const contact = this._contacts.get(member);
-    if (contact?.state !== "heard" || nowMs < this.overdueMs(member)) return false;
+    if (contact?.state !== "heard" || nowMs < contact.heardMs + OVERDUE_MS) return false;
     contact.state = "probed";
     return true;
   }

@@ -66,7 +66,7 @@ export class HandOver {
 }
 
 /** A request to stand for election. An operator's has BALLOT_ZERO, and is valid under any leader and promise. */
-interface Call {
+interface RequestToStand {
   readonly ballot: Ballot;
   readonly chosen: Slot;
   readonly untilMs: number;
@@ -77,7 +77,7 @@ interface Call {
  * its predecessor had chosen.
  */
 export class TakeOver {
-  private _call: Call | undefined;
+  private _call: RequestToStand | undefined;
 
   onHandOver(ballot: Ballot, chosen: Slot, nowMs: number): void {
     if (this._call?.ballot === ballot) return;

@@ -22,6 +22,11 @@ import type { WriteAge } from "./write-age.ts";
 const ROUND_EARLY_MS = 2 * TICK_MS;
 /** Announcements and the answers to Accepts show who is alive. Rounds may then be this far apart, unless they renew a lease. */
 const ROUND_MS_MAX = 3 * HEARTBEAT_MS;
+/**
+ * After this many slots without such a gap, a leader is under full load. Its next Accept then tells what is chosen, and
+ * an announcement waits for a gap. That saves a third of the datagrams when a client sends one write after the other.
+ */
+export const FULL_LOAD = { slots: 64, gapMs: 5 };
 
 export interface LeadershipDeps extends PhaseTwoDeps {
   readonly truncation: Truncation;
@@ -63,8 +68,9 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   /** When the last heartbeat of each kind left. */
   private _announcementMs = Number.NEGATIVE_INFINITY;
   private _roundMs = Number.NEGATIVE_INFINITY;
-  /** When a heartbeat or an Accept last told the others of newly chosen slots. */
-  private _toldMs = Number.NEGATIVE_INFINITY;
+  /** When the last slot was proposed, and how many have followed each other without a gap. */
+  private _proposedMs = Number.NEGATIVE_INFINITY;
+  private _slotsInRow = 0;
   private _isServingNoticed = false;
 
   constructor(ballot: Ballot, deps: LeadershipDeps, start: LeadershipStart) {
@@ -164,7 +170,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   propose(value: Value): Slot {
-    if (this._phaseTwo.isUnannounced) this._toldMs = this._nowMs;
+    this._slotsInRow = this._nowMs - this._proposedMs < FULL_LOAD.gapMs ? this._slotsInRow + 1 : 1;
+    this._proposedMs = this._nowMs;
     return this._phaseTwo.propose(value, this._nowMs);
   }
 
@@ -260,7 +267,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     if (this._settleHandOver() === "prepare-again") return "prepare-again";
     this._reads.settle(this);
     this._change.settle(this, this._nowMs);
-    if (this._nowMs >= this._announcementDueMs()) this._announce();
+    if (this._nowMs >= this._announcementDueMs()) this.announce();
     return "continue";
   }
 
@@ -275,6 +282,16 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._roundMs = this._nowMs;
     this._sendHeartbeat(round, leaseMs);
     return round;
+  }
+
+  /** Tells the members what is chosen, unless they know. */
+  announce(): void {
+    if (!this._phaseTwo.isUnannounced) return;
+    this._announcementMs = this._nowMs;
+    // A hand-over waits for the target's answer that it has learned everything.
+    const wantsAnswers = this.isHandingOver || this._nowMs >= this._roundDueMs() - ROUND_EARLY_MS;
+    if (wantsAnswers) this.startRound();
+    else this._sendHeartbeat(NO_ROUND, 0);
   }
 
   isConfirmed(round: number): boolean {
@@ -298,23 +315,14 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return Math.min(Math.max(this._roundMs, this._announcementMs) + HEARTBEAT_MS, this._roundMs + periodMs);
   }
 
-  /** A busy leader says with its next Accept what is chosen. Any other announces it at once. */
+  /** While slots are in flight, the news goes with the next Accept, or with the news of the last of them. */
   private _announcementDueMs(): number {
-    const hasNews = this._phaseTwo.inFlight === 0 && this._phaseTwo.isUnannounced;
-    return hasNews ? this._toldMs + TICK_MS : Number.POSITIVE_INFINITY;
-  }
-
-  private _announce(): void {
-    this._announcementMs = this._nowMs;
-    // A hand-over waits for the target's answer that it has learned everything.
-    const wantsAnswers = this.isHandingOver || this._nowMs >= this._roundDueMs() - ROUND_EARLY_MS;
-    if (wantsAnswers) this.startRound();
-    else this._sendHeartbeat(NO_ROUND, 0);
+    if (this._phaseTwo.inFlight > 0 || !this._phaseTwo.isUnannounced) return Number.POSITIVE_INFINITY;
+    return this._slotsInRow < FULL_LOAD.slots ? this._nowMs : this._proposedMs + FULL_LOAD.gapMs;
   }
 
   private _sendHeartbeat(round: number, leaseMs: number): void {
     const { truncation, log, learner, others, outbox, configuration } = this._deps;
-    if (this._phaseTwo.isUnannounced) this._toldMs = this._nowMs;
     this._phaseTwo.onAnnounced();
     outbox.broadcast(others, {
       kind: "heartbeat",

@@ -56,6 +56,11 @@ export class Proposer {
     return this._state.kind === "leading" ? this._state.leadership : undefined;
   }
 
+  /** When a Prepare is to be sent again. */
+  get resendMs(): number {
+    return this._state.kind === "preparing" ? this._state.resendMs : Number.POSITIVE_INFINITY;
+  }
+
   /** The ballot it prepares or leads with; BALLOT_ZERO when idle. */
   get ballot(): Ballot {
     switch (this._state.kind) {

@@ -38,6 +38,7 @@ export interface LeaderPosition {
   readonly isLeased: boolean;
   /** Sends a heartbeat round to all and returns its number. */
   readonly startRound: () => number;
+  readonly announce: () => void;
   readonly isConfirmed: (round: number) => boolean;
 }
 
@@ -72,6 +73,8 @@ export class ReadIndex {
       const readers = this._waiting;
       this._waiting = [];
       if (position.isLeased) {
+        // A follower can answer only once it knows that the slots below the index are chosen.
+        if (readers.some(({ from }) => from !== this._self)) position.announce();
         for (const reader of readers) this._answer(reader, position.chosen);
         return;
       }

@@ -47,10 +47,16 @@ export class RemoteRead {
     this._sendNext(from, nowMs);
   }
 
+  /** When the open question is to be given up: after its time-out, or at once if it went to another leader. */
+  dueMs(leader: NodeId): number {
+    const question = this._question;
+    if (question === undefined) return Number.POSITIVE_INFINITY;
+    return question.sentMs + (question.leader === leader ? this._attemptMs : 0);
+  }
+
   onTick(leader: NodeId, nowMs: number): void {
     const question = this._question;
-    if (question === undefined) return;
-    if (question.leader === leader && nowMs - question.sentMs < this._attemptMs) return;
+    if (question === undefined || nowMs < this.dueMs(leader)) return;
     this._question = undefined;
     if (question.attempt >= ATTEMPTS_MAX || leader === NOBODY) {
       for (const id of question.readers) this._outbox.answerRead({ id, index: undefined });

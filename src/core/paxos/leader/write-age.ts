@@ -1,3 +1,5 @@
+import { TICK_MS } from "../../base/limits.ts";
+
 interface Outstanding {
   readonly sequence: number;
   startedMs: number;
@@ -5,6 +7,8 @@ interface Outstanding {
 
 /** A slow write is remembered for this long, because a slow disk is slow between two writes as well. */
 const REMEMBERED_MS = 2000;
+/** While a write is outstanding, the replica asks for a step this often. */
+const WATCH_MS = 2 * TICK_MS;
 
 /**
  * How long urgent writes take on their way to the disk. An outstanding write counts by its age, so that a
@@ -26,12 +30,14 @@ export class WriteAge {
       this._outstanding.shift();
   }
 
-  /**
-   * Call when this process did nothing for `stalledMs`. The stall is not the disk's fault, so it does not
-   * count.
-   */
-  onStall(stalledMs: number): void {
-    for (const write of this._outstanding) write.startedMs += stalledMs;
+  /** The time until the next step is due. Only steps during a write tell a slow disk from a busy process. */
+  get dueInMs(): number {
+    return this._outstanding.length > 0 ? WATCH_MS : Number.POSITIVE_INFINITY;
+  }
+
+  /** Call with the time since the last step. If the step is late, that time is not the disk's fault, and does not count. */
+  onStep(sinceMs: number): void {
+    if (sinceMs > WATCH_MS + TICK_MS) for (const write of this._outstanding) write.startedMs += sinceMs;
   }
 
   /** Age of the oldest write that is not on disk yet; 0 without one. */

@@ -81,9 +81,16 @@ export class CatchUp {
     return this._unavailable.includes(slot);
   }
 
+  /** When the next tick has work. Catch-up goes on with each one, unless it waits for a single page or for a snapshot. */
+  dueMs(nowMs: number): number {
+    const state = this._state;
+    if (!this._lacksSlots() || this.needsSnapshotFor(this._deps.log.learned)) return Number.POSITIVE_INFINITY;
+    return state.kind === "asking" && this._isMissing(state.wanted) ? state.sentMs + ANSWER_MS : nowMs;
+  }
+
   onTick(leader: NodeId, nowMs: number): void {
-    const { log, peers } = this._deps;
-    if (log.damagedCount === 0 && !peers.isAnyAbove(log.learned)) {
+    const { log } = this._deps;
+    if (!this._lacksSlots()) {
       this._state = IDLE;
       this._stalledAt = undefined;
       return;
@@ -205,6 +212,11 @@ export class CatchUp {
     if (!this._deps.peers.isAnyTruncatedAbove(wanted)) return;
     const others = this._unavailable.filter((slot) => slot !== wanted && this._isMissing(slot));
     this._unavailable = [...others, wanted];
+  }
+
+  private _lacksSlots(): boolean {
+    const { log, peers } = this._deps;
+    return log.damagedCount > 0 || peers.isAnyAbove(log.learned);
   }
 
   private _isMissing(slot: Slot): boolean {

@@ -14,7 +14,7 @@ const UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024;
 /** Memory that an entry takes besides its bytes, for the objects around them. */
 const ENTRY_OVERHEAD_BYTES = 128;
 
-interface Held {
+interface EntryInMemory {
   readonly entry: LogEntry;
   /** The batch of writes that brings it to disk; 0 for what was read from there. */
   readonly sequence: number;
@@ -31,7 +31,7 @@ interface Held {
 export class Log {
   readonly windowSlots: number;
   private readonly _reader: LogReader;
-  private readonly _held = new Map<Slot, Held>();
+  private readonly _held = new Map<Slot, EntryInMemory>();
   private readonly _damaged: SlotSet;
   /** Repaired slots below the learned watermark. Memory holds them until they are on disk. */
   private _healing: Slot[] = [];

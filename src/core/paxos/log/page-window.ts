@@ -10,7 +10,7 @@ const PAGE_PART = 7 / 8;
 
 type Range = NonNullable<FetchMessage["range"]>;
 
-interface Asked extends Range {
+interface PageRequest extends Range {
   readonly sentMs: number;
   /** Waits here until the slots before it are learned. */
   page: ChosenMessage | undefined;
@@ -23,7 +23,7 @@ interface Asked extends Range {
  */
 export class PageWindow {
   /** Consecutive. */
-  private _asked: Asked[] = [];
+  private _asked: PageRequest[] = [];
   private _pages = PAGES_MIN;
   private _rangeSlots = 1;
   private readonly _timeoutMs: number;
@@ -61,7 +61,7 @@ export class PageWindow {
   /** The ranges to ask for now. Call when `next` has no page. The source has the slots below `available`. */
   fill(learned: Slot, available: number, nowMs: number): readonly Range[] {
     const [first] = this._asked;
-    const added: Asked[] = [];
+    const added: PageRequest[] = [];
     // Its page has ended early.
     if (first?.page !== undefined) {
       this._asked[0] = { start: learned, end: first.end, sentMs: nowMs, page: undefined };

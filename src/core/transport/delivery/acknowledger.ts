@@ -28,9 +28,9 @@ export class Acknowledger {
     this.#longestBytes = datagramBytes;
   }
 
-  /** Whether a packet waits for its acknowledgement. */
-  get isPending(): boolean {
-    return this.#packets > 0;
+  /** When a packet will have waited long enough for its acknowledgement. */
+  get dueMs(): number {
+    return this.#packets > 0 ? this.#sinceMs + ACK_DELAY_MS : Number.POSITIVE_INFINITY;
   }
 
   /**

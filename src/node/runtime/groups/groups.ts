@@ -107,12 +107,10 @@ export class Groups {
     return this.#awake.size > 0;
   }
 
-  /** When the groups need a tick. While one waits for something, that is `nowMs`. */
+  /** When the groups need a tick. Regrouping and shrinking take one step with each. */
   dueMs(nowMs: number): number {
-    const { home } = this;
-    const isWaiting = !home.isIdle || home.peerSender.spare.isHolding || this.map.groups !== this.#followed;
-    if (isWaiting || this.shrinker.isBusy) return nowMs;
-    const homeMs = nowMs + home.consensus.dueInMs;
+    if (this.map.groups !== this.#followed || this.shrinker.isBusy) return nowMs;
+    const homeMs = nowMs + this.home.dueInMs;
     return this.isAwake ? Math.min(homeMs, this.#tickedMs + GROUP_TICK_MS) : homeMs;
   }
 

@@ -92,9 +92,9 @@ export class HostedGroup {
   tick(nowMs: number): void {
     const { group } = this;
     const { view } = group.consensus;
-    group.peerSender.withdraw(view);
     // No heartbeat follows the rest message, or it would wake the others again.
     if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
+      group.peerSender.withdraw(view);
       group.peerSender.sendQuiescence(view.ballot, view.chosen);
       return this.group.consensus.clock.pause();
     }

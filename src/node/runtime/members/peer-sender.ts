@@ -16,8 +16,6 @@ import { encodeSnapshotMessage, type SnapshotMessage } from "../../../core/wire/
 import type { GroupContext } from "../group-context.ts";
 import type { Agreement } from "./agreement.ts";
 import { LateAccepts } from "./late-accepts.ts";
-import type { EncodedMessage } from "./spare-followers.ts";
-import { SpareFollowers } from "./spare-followers.ts";
 
 /** The messages that depend on no promise of their sender. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
@@ -26,7 +24,6 @@ const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read
 export class PeerSender {
   readonly #context: GroupContext;
   readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
-  readonly spare: SpareFollowers;
   /** Only home has them, because the links have no memory to spare for each of many groups. */
   readonly #late: LateAccepts | undefined;
   /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
@@ -36,7 +33,6 @@ export class PeerSender {
     this.#context = context;
     this.#agreement = agreement;
     this.#late = context.group === HOME_GROUP ? new LateAccepts() : undefined;
-    this.spare = new SpareFollowers(context.groupRoster, (to, encoded) => this.#post(to, encoded));
   }
 
   /** The members that have a link to this node. The leader counts even if this node has not learned that it has joined. */
@@ -56,15 +52,14 @@ export class PeerSender {
       rests: group === HOME_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
     });
-    const nowMs = clock.nowMs();
-    if (message.kind === "accept") this.#late?.onAccept(message, nowMs);
-    this.spare.send(to, { message, payload }, nowMs);
+    if (message.kind === "accept") this.#late?.onAccept(message, clock.nowMs());
+    for (const member of to) this.#post(member, message, payload);
   }
 
   /** Sends messages whose writes are on disk. */
   send(envelopes: readonly Envelope[]): void {
     for (const { to, message } of envelopes)
-      this.#post(to, { message, payload: encodePeer(this.#context.group, message) });
+      this.#post(to, message, encodePeer(this.#context.group, message));
   }
 
   sendSnapshot(to: NodeId, message: SnapshotMessage): void {
@@ -120,7 +115,7 @@ export class PeerSender {
     }
   }
 
-  #post(to: NodeId, { message, payload }: EncodedMessage): void {
+  #post(to: NodeId, message: Message, payload: Uint8Array): void {
     const { transport, vouching } = this.#context;
     if (this.#agreement.isSetAside || (!vouching.mayVote && !LEARNING.has(message.kind))) return;
     const link = this.#countedLink(to, payload);

@@ -1,5 +1,6 @@
 import { wasServed } from "../../../core/admission/cost.ts";
 import { FairQueue, type Job, type Ticket } from "../../../core/admission/fair-queue.ts";
+import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
@@ -27,8 +28,8 @@ const DROPPED = failure(
   "the first attempt of this request was given up; try again",
 );
 
-/** A request for data. */
-export interface Entrant extends Job {
+/** A request for data, as a job of the fair queue. */
+export interface RequestJob extends Job {
   readonly origin: Origin;
   readonly request: Request;
   /** The decoded command of a write. */
@@ -37,8 +38,9 @@ export interface Entrant extends Job {
   readonly author: string | undefined;
 }
 
-interface Held {
-  readonly ticket: Ticket<Entrant>;
+/** A request from its arrival until its answer. */
+interface OpenRequest {
+  readonly ticket: Ticket<RequestJob>;
   /** Where the answer goes besides. */
   repeats: readonly Origin[];
 }
@@ -47,7 +49,7 @@ export interface AdmissionHandler {
   /** A request has arrived over this link, and will wait for about this long. */
   onWait(link: LinkId, waitMs: number): void;
   /** Gets each request that had to wait, when it may begin. */
-  start(entrant: Entrant): void;
+  start(job: RequestJob): void;
 }
 
 const NO_REPEATS: readonly Origin[] = [];
@@ -58,12 +60,12 @@ export class AdmissionControl {
   readonly #context: NodeContext;
   readonly #relay: Pick<Relay, "refuse" | "replies">;
   readonly #handler: AdmissionHandler;
-  readonly #queue: FairQueue<Entrant>;
-  readonly #byLink = new Map<LinkId, Map<number, Held>>();
+  readonly #queue: FairQueue<RequestJob>;
+  readonly #byLink = new Map<LinkId, Map<number, OpenRequest>>();
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
-  readonly #writes = new Map<number, Held>();
+  readonly #writes = new Map<number, OpenRequest>();
   /** Answered calls that the front may not have read yet, with the sizes of their answers. */
-  readonly #unread: (readonly [Ticket<Entrant>, number])[] = [];
+  readonly #unread: (readonly [Ticket<RequestJob>, number])[] = [];
 
   constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: AdmissionHandler) {
     this.#context = context;
@@ -71,8 +73,8 @@ export class AdmissionControl {
     this.#handler = handler;
     this.overload = new Overload(context);
     this.#queue = new FairQueue(context.clock, {
-      start: (entrant) => handler.start(entrant),
-      refuse: (entrant, reason) => this.#refuse(entrant, reason),
+      start: (job) => handler.start(job),
+      refuse: (job, reason) => this.#refuse(job, reason),
     });
   }
 
@@ -81,39 +83,39 @@ export class AdmissionControl {
     return this.#queue.isReady;
   }
 
-  /** Whether `run` has to be called again, even if nothing arrives. */
+  /** Whether `run` has work once the front has read its answers. */
   get awaitsFront(): boolean {
     return this.#unread.length > 0;
   }
 
   /** True if the request may begin now. Otherwise it waits, or was refused. */
-  enter(entrant: Entrant, nowMs: number): boolean {
-    if (this.joinFirstAttempt(entrant)) return false;
-    const ticket = this.#queue.add(entrant, nowMs, entrant.origin.call && FRONT_CALLS_MAX);
+  enter(job: RequestJob, nowMs: number): boolean {
+    if (this.joinFirstAttempt(job)) return false;
+    const ticket = this.#queue.add(job, nowMs, job.origin.call && FRONT_CALLS_MAX);
     if ("code" in ticket) {
-      this.#refuse(entrant, ticket);
+      this.#refuse(job, ticket);
       return false;
     }
-    const { origin, command } = entrant;
-    const held: Held = { ticket, repeats: NO_REPEATS };
+    const { origin, command } = job;
+    const open: OpenRequest = { ticket, repeats: NO_REPEATS };
     const ofLink = this.#byLink.get(origin.link);
-    if (ofLink === undefined) this.#byLink.set(origin.link, new Map([[origin.id, held]]));
-    else ofLink.set(origin.id, held);
-    if (command !== undefined) this.#writes.set(hashOf(command), held);
-    origin.onReplied = (reply, bytes) => this.#onReplied(held, reply, bytes);
+    if (ofLink === undefined) this.#byLink.set(origin.link, new Map([[origin.id, open]]));
+    else ofLink.set(origin.id, open);
+    if (command !== undefined) this.#writes.set(hashOf(command), open);
+    origin.onReplied = (reply, bytes) => this.#onReplied(open, reply, bytes);
     if (ticket.state === "waiting" && origin.call === undefined)
       this.#handler.onWait(origin.link, this.#queue.waitOf(ticket));
     return ticket.state === "started";
   }
 
   /** True if this repeats a write that is held. It then gets that write's answer, and is not proposed again. */
-  joinFirstAttempt({ origin, request, command, author }: Entrant): boolean {
-    const held = command && this.#writes.get(hashOf(command));
-    if (held === undefined || !isInGoodHands(held) || held.repeats.length >= REPEATS_MAX) return false;
-    const first = held.ticket.job.request;
+  joinFirstAttempt({ origin, request, command, author }: RequestJob): boolean {
+    const open = command && this.#writes.get(hashOf(command));
+    if (open === undefined || !isInGoodHands(open) || open.repeats.length >= REPEATS_MAX) return false;
+    const first = open.ticket.job.request;
     if (first.kind !== "mutate" || request.kind !== "mutate" || first.group !== request.group) return false;
-    if (held.ticket.job.author !== author || !equalBytes(first.command, request.command)) return false;
-    held.repeats = [...held.repeats, origin];
+    if (open.ticket.job.author !== author || !equalBytes(first.command, request.command)) return false;
+    open.repeats = [...open.repeats, origin];
     this.#context.counters.add("request_repeat_joined");
     return true;
   }
@@ -121,19 +123,19 @@ export class AdmissionControl {
   /** The lowest id of this link whose request must not be sent again; undefined if there is none. */
   heldFrom(link: LinkId): number | undefined {
     let lowest: number | undefined;
-    for (const [id, held] of this.#byLink.get(link) ?? [])
-      if (isInGoodHands(held)) lowest = Math.min(id, lowest ?? id);
+    for (const [id, open] of this.#byLink.get(link) ?? [])
+      if (isInGoodHands(open)) lowest = Math.min(id, lowest ?? id);
     return lowest;
   }
 
   /** Drops the request if it still waits, because its caller has gone. */
   cancel({ link, id }: Origin): void {
-    const held = this.#byLink.get(link)?.get(id);
-    if (held === undefined) return;
-    const { state, job } = held.ticket;
+    const open = this.#byLink.get(link)?.get(id);
+    if (open === undefined) return;
+    const { state, job } = open.ticket;
     const { call } = job.origin;
     // A cancelled watch gets no answer.
-    if (state === "waiting" || job.request.kind === "watch") this.#drop(held);
+    if (state === "waiting" || job.request.kind === "watch") this.#drop(open);
     if (call === undefined) return;
     call.isFinal = true;
     if (state === "waiting") this.#refuse(job, CALLER_GONE);
@@ -141,8 +143,8 @@ export class AdmissionControl {
 
   /** Drops the link's requests. A write that has begun goes on, and its client may ask for it over a new link. */
   onLinkDown(link: LinkId): void {
-    for (const held of this.#byLink.get(link)?.values() ?? [])
-      if (held.ticket.state === "waiting" || held.ticket.job.command === undefined) this.#drop(held);
+    for (const open of this.#byLink.get(link)?.values() ?? [])
+      if (open.ticket.state === "waiting" || open.ticket.job.command === undefined) this.#drop(open);
     this.#byLink.delete(link);
   }
 
@@ -169,32 +171,33 @@ export class AdmissionControl {
   }
 
   /** A repeat would only wait here again, so the front passes this refusal on. */
-  #refuse({ origin, request }: Entrant, reason: Failure): void {
+  #refuse({ origin, request }: RequestJob, reason: Failure): void {
     if (origin.call !== undefined) origin.call.isFinal = true;
     this.#relay.refuse(origin, request, reason);
   }
 
-  #drop(held: Held): void {
-    this.#forget(held, undefined);
-    for (const origin of held.repeats) this.#relay.refuse(origin, held.ticket.job.request, DROPPED);
+  #drop(open: OpenRequest): void {
+    this.#forget(open, undefined);
+    for (const origin of open.repeats) this.#relay.refuse(origin, open.ticket.job.request, DROPPED);
   }
 
-  #onReplied(held: Held, reply: Reply, bytes: number): void {
+  #onReplied(open: OpenRequest, reply: Reply, bytes: number): void {
     const { body } = reply;
-    this.#forget(held, wasServed(reply) ? bytes : undefined);
-    for (const origin of held.repeats)
+    assert(open.ticket.state !== "waiting", "a request has left the queue before it is answered");
+    this.#forget(open, wasServed(reply) ? bytes : undefined);
+    for (const origin of open.repeats)
       this.#relay.replies.passOn(
         origin,
         body.kind === "result" ? { ...reply, body: { ...body, repeated: true } } : reply,
       );
   }
 
-  #forget(held: Held, answerBytes: number | undefined): void {
-    const { origin, command } = held.ticket.job;
+  #forget(open: OpenRequest, answerBytes: number | undefined): void {
+    const { origin, command } = open.ticket.job;
     origin.onReplied = undefined;
     if (origin.call !== undefined && answerBytes !== undefined && this.#isFrontBehind())
-      this.#unread.push([held.ticket, answerBytes]);
-    else this.#queue.end(held.ticket, answerBytes);
+      this.#unread.push([open.ticket, answerBytes]);
+    else this.#queue.end(open.ticket, answerBytes);
     this.#byLink.get(origin.link)?.delete(origin.id);
     if (command !== undefined) this.#writes.delete(hashOf(command));
   }
@@ -204,7 +207,7 @@ export class AdmissionControl {
  * Whether a second attempt could not do better. It could for a read that waits for a quorum or for this replica to catch
  * up, and for a write of another group, because the relay learns late that such a group has a new leader.
  */
-function isInGoodHands({ ticket: { state, job } }: Held): boolean {
+function isInGoodHands({ ticket: { state, job } }: OpenRequest): boolean {
   if (state === "waiting" || job.origin.isAnswerable) return true;
   return job.command !== undefined && (job.request.group ?? HOME_GROUP) === HOME_GROUP;
 }

@@ -20,7 +20,7 @@ const NOTES_PER_COMMAND_MAX = 100;
 /** An operator's notes have twice the capacity, so that a flood of range deletes cannot keep them out. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
-interface Waiting {
+interface WaitingNote {
   readonly command: Uint8Array;
   readonly deadlineMs: number;
   /** Monotonic. */
@@ -36,7 +36,7 @@ interface Home {
 export class AuditNotes {
   readonly #services: { readonly clock: Clock; readonly random: Random; readonly counters: Counters };
   readonly #home: Home;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<WaitingNote>();
   #waitingBytes = 0;
 
   constructor(services: { clock: Clock; random: Random; counters: Counters }, home: Home) {
@@ -111,7 +111,7 @@ export class AuditNotes {
     this.#waiting.add({ command, deadlineMs, nextAttemptMs: Number.NEGATIVE_INFINITY });
   }
 
-  #forget(waiting: Waiting): void {
+  #forget(waiting: WaitingNote): void {
     if (this.#waiting.delete(waiting)) this.#waitingBytes -= waiting.command.length;
   }
 }

@@ -45,16 +45,14 @@ export class FrontPort {
   readonly home: Home;
   /** Each front process gets a new one, so it never sees an answer for the one before. */
   link = (OWN_LINK - 1) as LinkId;
+  /** No held call is due before this. */
+  dueMs = Number.POSITIVE_INFINITY;
   readonly #held = new Map<number, { readonly call: FrontCall; readonly untilMs: number }>();
   #leader: NodeId = NOBODY;
 
   constructor(context: FrontPort["context"], home: Home) {
     this.context = context;
     this.home = home;
-  }
-
-  get isWaiting(): boolean {
-    return this.#held.size > 0;
   }
 
   get unreadBytes(): number {
@@ -80,6 +78,7 @@ export class FrontPort {
       "a held call gets another attempt before its deadline",
     );
     if (call.link === this.link) this.#held.set(call.request.id, { call, untilMs });
+    this.dueMs = Math.min(this.dueMs, untilMs);
   }
 
   /** Removes the call with this id, if it is held. */
@@ -93,9 +92,13 @@ export class FrontPort {
   takeDue(nowMs: number, leader: NodeId): readonly FrontCall[] {
     const isNew = leader !== this.#leader && leader !== NOBODY;
     this.#leader = leader;
-    const due = [...this.#held.values()].filter(({ untilMs }) => isNew || untilMs <= nowMs);
-    for (const { call } of due) this.take(call.request.id);
-    return due.map(({ call }) => call);
+    const due: FrontCall[] = [];
+    this.dueMs = Number.POSITIVE_INFINITY;
+    for (const { call, untilMs } of this.#held.values())
+      if (isNew || untilMs <= nowMs) due.push(call);
+      else this.dueMs = Math.min(this.dueMs, untilMs);
+    for (const { request } of due) this.take(request.id);
+    return due;
   }
 }
 

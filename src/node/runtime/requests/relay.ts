@@ -58,11 +58,6 @@ export class Relay {
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
   }
 
-  /** Whether an answer is due. That of a watch may take long. */
-  get isWaiting(): boolean {
-    return this.#byId.size > this.#watches.size;
-  }
-
   /** `leader` is given by a member of the group, which knows it. */
   send(origin: Origin, request: Request, leader?: NodeId): void {
     const { clock, peers, transport } = this.#context;

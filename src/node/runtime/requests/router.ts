@@ -1,7 +1,7 @@
 import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, NOBODY } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { idOfSender, narrowed, type Rights } from "../../../core/kv/access/rights.ts";
 import type { Command } from "../../../core/kv/command.ts";
@@ -25,7 +25,7 @@ import type { Status } from "../health/status.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
-import { AdmissionControl, type Entrant } from "./admission-control.ts";
+import { AdmissionControl, type RequestJob } from "./admission-control.ts";
 import { CALLER_GONE, FrontCall, FrontPort } from "./front-port.ts";
 import { OperatorRequests, type ShrinkRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
@@ -69,6 +69,8 @@ export class Router {
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
+  /** Home's leader in the last iteration. */
+  #leader: NodeId = NOBODY;
 
   constructor(
     context: NodeContext,
@@ -82,17 +84,11 @@ export class Router {
     this.#status = status;
     this.waitNotices = new WaitNotices(context, groups.home);
     this.admission = new AdmissionControl(context, relay, {
-      start: (entrant) => this.#resume(entrant),
+      start: (job) => this.#resume(job),
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
     this.front = new FrontPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
-  }
-
-  /** Whether requests wait for a tick. */
-  get isWaiting(): boolean {
-    for (const operator of this.#operators.values()) if (operator.isWaiting) return true;
-    return this.front.isWaiting || this.admission.awaitsFront || this.#relay.isWaiting;
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -131,7 +127,7 @@ export class Router {
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
       return this.#route(origin, request, rights, command);
     const write = request.kind === "mutate" ? request : undefined;
-    const entrant = {
+    const job = {
       origin,
       request,
       command,
@@ -144,7 +140,7 @@ export class Router {
       bytes,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
-    if (this.admission.enter(entrant, arrival.nowMs)) this.#route(origin, request, rights, command);
+    if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
   /** Makes a request of this node itself, which has all rights. */
@@ -159,19 +155,23 @@ export class Router {
     this.#relay.onReply(link, reply);
   }
 
-  /** Settles the requests that wait for other nodes, and refuses those whose time is up. */
-  tick(): void {
-    const { clock } = this.#context;
-    this.#relay.tick(clock.nowMs());
-    this.admission.tick(clock.nowMs());
-    if (this.front.isWaiting) this.#repeatCalls(clock.nowMs());
+  /** Call in each iteration. Goes on with the requests that have waited for a leader, for a change, or in the queue. */
+  run(): void {
+    const { leader } = this.#groups.home.consensus.view;
+    if (leader !== this.#leader) this.tick();
+    this.#leader = leader;
     for (const [id, operator] of this.#operators) {
-      operator.tick();
+      operator.settle();
       if (id !== HOME_GROUP && !operator.isWaiting) this.#operators.delete(id);
     }
+    this.admission.run();
   }
 
-  #repeatCalls(nowMs: number): void {
+  /** Refuses the requests that wait in vain, and repeats the front's calls that are due. */
+  tick(): void {
+    const nowMs = this.#context.clock.nowMs();
+    this.#relay.tick(nowMs);
+    this.admission.tick(nowMs);
     for (const call of this.front.takeDue(nowMs, this.#groups.home.consensus.view.leader))
       this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
   }
@@ -193,7 +193,7 @@ export class Router {
   }
 
   /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
-  #resume({ origin, request, command, deadlineMs }: Entrant): void {
+  #resume({ origin, request, command, deadlineMs }: RequestJob): void {
     const rights =
       this.#context.rights.of(origin.link) ?? this.#context.rights.ofCaller(origin.link, request);
     const forbidden = rights && forbiddenRequest(rights, request);

@@ -2,6 +2,7 @@ import t from "tap";
 import type { Ballot } from "../../../../src/core/base/ids.ts";
 import { IN_FLIGHT_BYTES_MAX, IN_FLIGHT_SLOTS_MAX } from "../../../../src/core/base/limits.ts";
 import type { Effects } from "../../../../src/core/paxos/effects.ts";
+import { FULL_LOAD } from "../../../../src/core/paxos/leader/leadership.ts";
 import { Bench, batch, messagesOf, s } from "../fixtures.ts";
 
 const PROGRESS = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
@@ -144,6 +145,23 @@ t.test("an idle leader announces chosen slots at once, a busy one with the next 
   t.equal(messagesOf(idle, "heartbeat")[0]?.chosen, s(3));
   const next = bench.step({ kind: "propose", bytes: batch("y").bytes });
   t.equal(messagesOf(next, "accept")[0]?.chosen, s(3));
+});
+
+t.test("only under full load does an announcement wait, and only for a gap", async (t) => {
+  const { bench, ballot } = serving();
+  bench.run(20);
+  const announces = (): boolean => {
+    bench.nowMs += 1;
+    const { writeSequence, proposed } = bench.step({ kind: "propose", bytes: batch("x").bytes });
+    bench.durable(writeSequence);
+    return messagesOf(accepted(bench, ballot, [proposed ?? 0]), "heartbeat").length > 0;
+  };
+  const announced = Array.from({ length: FULL_LOAD.slots + 1 }, announces);
+  t.same(announced, [...Array(FULL_LOAD.slots - 1).fill(true), false, false]);
+  t.equal(bench.replica.dueMs, bench.nowMs + FULL_LOAD.gapMs);
+  bench.nowMs += FULL_LOAD.gapMs;
+  t.equal(messagesOf(bench.step({ kind: "tick" }), "heartbeat")[0]?.chosen, FULL_LOAD.slots + 3);
+  t.ok(announces(), "the gap has ended the full load");
 });
 
 t.test(

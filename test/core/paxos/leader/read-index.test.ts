@@ -9,6 +9,11 @@ class Position implements LeaderPosition {
   chosen = s(5);
   round = 0;
   confirmed = 0;
+  announcements = 0;
+
+  announce(): void {
+    this.announcements++;
+  }
 
   startRound(): number {
     this.round++;
@@ -99,4 +104,8 @@ t.test("under a lease a read needs no round, and without service no lease helps"
   t.same(answers, [{ id: 11, index: s(5) }]);
   t.same(messages, [{ to: [n(2)], message: { kind: "read-index-reply", id: 12, index: s(5) } }]);
   t.equal(position.round, 0);
+  t.equal(position.announcements, 1, "the follower learns at once that its index is chosen");
+  reads.ask(n(1), 13, 0);
+  reads.settle(position);
+  t.equal(position.announcements, 1, "the leader's own read needs no message");
 });

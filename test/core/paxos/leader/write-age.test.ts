@@ -31,6 +31,6 @@ t.test("a slow write is reported for two seconds, unless a slower one is outstan
 t.test("time in which the process did nothing is not the disk's", async (t) => {
   const age = new WriteAge();
   age.onWrites(1, 100);
-  age.onStall(400);
+  age.onStep(400);
   t.equal(age.ageMs(510), 10);
 });

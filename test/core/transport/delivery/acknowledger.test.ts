@@ -6,11 +6,11 @@ const SMALL = { bytes: 100, isEliciting: true };
 t.test("an acknowledgement waits 5 ms for company", async (t) => {
   const acknowledger = new Acknowledger(1200);
   acknowledger.onReceived(0, SMALL, 100);
-  t.ok(acknowledger.isPending);
+  t.equal(acknowledger.dueMs, 105);
   t.notOk(acknowledger.isDue(104));
   t.ok(acknowledger.isDue(105));
   acknowledger.write(new Uint8Array(100), 0, 105);
-  t.notOk(acknowledger.isPending);
+  t.equal(acknowledger.dueMs, Number.POSITIVE_INFINITY);
   t.notOk(acknowledger.isDue(1000));
 });
 
@@ -50,7 +50,7 @@ t.test(
 t.test("packets that ask for nothing get no packet of their own", async (t) => {
   const acknowledger = new Acknowledger(1200);
   acknowledger.onReceived(0, { bytes: 100, isEliciting: false }, 0);
-  t.notOk(acknowledger.isPending);
+  t.equal(acknowledger.dueMs, Number.POSITIVE_INFINITY);
   t.notOk(acknowledger.isDue(1000));
   t.equal(acknowledger.largest, 0);
 });

@@ -9,6 +9,8 @@ t.test("clients of another cluster at the same addresses get foreign_cluster", a
   await cluster.ended(web.put("a", "1"));
   const admin = newToken("admin");
   cluster.found(admin);
+  // The nodes' wall clocks differ, so a deadline is valid only once the cluster has a time.
+  await cluster.runFor(1_000);
   const made = { role: "read-write", verifier: verifierOf(token) } as const;
   await cluster.ended(cluster.client({ credentials: credentialsOf(admin) }).createPrincipal("web", made));
   t.equal(await cluster.codeOf(web.get("a")), "foreign_cluster", "its key is valid there");

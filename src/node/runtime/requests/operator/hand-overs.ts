@@ -6,7 +6,7 @@ import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 
 /** An operator that waits for another leader. */
-interface Waiting {
+interface WaitingOperator {
   readonly origin: Origin;
   readonly deadlineMs: number;
   /** The ballot of the leader that is to go. */
@@ -19,7 +19,7 @@ interface Waiting {
 export class HandOvers {
   readonly #context: GroupContext;
   readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">;
-  #waiting: Waiting[] = [];
+  #waiting: WaitingOperator[] = [];
 
   constructor(
     context: GroupContext,
@@ -63,7 +63,7 @@ export class HandOvers {
   }
 
   /** Answers the requests that have their leader, or whose time is up. */
-  tick(): void {
+  settle(): void {
     if (this.#waiting.length === 0) return;
     const { clock, roster, replies } = this.#context;
     const nowMs = clock.nowMs();

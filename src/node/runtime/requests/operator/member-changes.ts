@@ -18,7 +18,7 @@ const WAITING_MAX = 64;
 /** How long a change waits for a temporary obstacle, such as another change or a stalled voter. */
 const OBSTACLE_MS_MAX = 2_000;
 
-interface Waiting {
+interface WaitingChange {
   readonly origin: Origin;
   readonly request: ChangeMembersRequest;
   /** For the audit trail. The link may be gone when the change begins. */
@@ -39,7 +39,7 @@ export class MemberChanges {
   readonly #context: GroupContext;
   readonly #group: Pick<Group, "step" | "handOver">;
   readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
-  #waiting: Waiting[] = [];
+  #waiting: WaitingChange[] = [];
 
   constructor(
     context: GroupContext,
@@ -67,18 +67,18 @@ export class MemberChanges {
     const deadlineMs = nowMs + request.timeoutMs;
     const obstaclesUntilMs = nowMs + Math.min(OBSTACLE_MS_MAX, request.timeoutMs / 2);
     const sender = this.#context.sources.senderAt(origin.link);
-    const waiting: Waiting = { origin, request, sender, deadlineMs, obstaclesUntilMs, isBegun: false };
+    const waiting: WaitingChange = { origin, request, sender, deadlineMs, obstaclesUntilMs, isBegun: false };
     if (!this.#settle(waiting, nowMs)) this.#waiting.push(waiting);
   }
 
-  tick(): void {
+  settle(): void {
     if (this.#waiting.length === 0) return;
     const nowMs = this.#context.clock.nowMs();
     this.#waiting = this.#waiting.filter((waiting) => !this.#settle(waiting, nowMs));
   }
 
   /** True when it is answered. */
-  #settle(waiting: Waiting, nowMs: number): boolean {
+  #settle(waiting: WaitingChange, nowMs: number): boolean {
     const body = this.#progress(waiting, nowMs) ?? this.#late(waiting, nowMs);
     if (body === undefined) return false;
     this.#context.replies.answer(waiting.origin, body);
@@ -86,7 +86,7 @@ export class MemberChanges {
   }
 
   /** Undefined: it has to wait. */
-  #progress(waiting: Waiting, nowMs: number): ReplyBody | undefined {
+  #progress(waiting: WaitingChange, nowMs: number): ReplyBody | undefined {
     const { origin, request, isBegun } = waiting;
     const { roster, rights } = this.#context;
     const refused = isBegun ? undefined : rights.refusal(origin.link, request);
@@ -132,7 +132,7 @@ export class MemberChanges {
     return step.kind !== "remove" || (epoch !== 0 && current.epoch !== epoch);
   }
 
-  #begin(waiting: Waiting, next: Membership, nowMs: number): ReplyBody | undefined {
+  #begin(waiting: WaitingChange, next: Membership, nowMs: number): ReplyBody | undefined {
     const { request, isBegun, obstaclesUntilMs } = waiting;
     const { consensus } = this.#context;
     const refusal = consensus.changeRefusal(next);
@@ -159,7 +159,7 @@ export class MemberChanges {
     return asBody(failure("not_leader", "not_applied", message), false);
   }
 
-  #late({ request, deadlineMs, isBegun }: Waiting, nowMs: number): ReplyBody | undefined {
+  #late({ request, deadlineMs, isBegun }: WaitingChange, nowMs: number): ReplyBody | undefined {
     if (nowMs < deadlineMs) return undefined;
     const message = isBegun
       ? `the change of ${request.step.name} is not settled yet: kvadm member ls shows its progress`

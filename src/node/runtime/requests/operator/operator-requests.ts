@@ -123,9 +123,9 @@ export class OperatorRequests {
   }
 
   /** Answers the requests whose change is made, or whose time is up. */
-  tick(): void {
-    this.#handOvers.tick();
-    this.#memberChanges.tick();
+  settle(): void {
+    this.#handOvers.settle();
+    this.#memberChanges.settle();
   }
 
   #measurePaths(origin: Origin): void {

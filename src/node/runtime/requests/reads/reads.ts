@@ -1,3 +1,4 @@
+import { assert } from "../../../../core/base/assert.ts";
 import { type Failure, failure, STILL_DELETING } from "../../../../core/base/errors.ts";
 import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
@@ -187,6 +188,7 @@ export class Reads {
   /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */
   #answer(read: WaitingRead, isConfirmed: boolean): void {
     const { consistency } = read.request;
+    assert(isConfirmed || consistency.level !== "linearizable", "I21: a linearizable read has had its index");
     if (consistency.level === "linearizable") return this.#tell(read, LINEARIZABLE);
     const ageMs = this.#staleness.ageMs(this.#ageClock.nowMs());
     if (consistency.level === "stale" && !isConfirmed && consistency.maxStalenessMs !== undefined) {

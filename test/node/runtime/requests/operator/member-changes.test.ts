@@ -53,7 +53,7 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
     });
   const tick = (ms = 10): void => {
     leader.nowMs += ms;
-    changes.tick();
+    changes.settle();
   };
   return { leader, answers, changes, ask, tick, world };
 }
