@@ -2,6 +2,7 @@ import t from "tap";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { RowOperation } from "../../../src/node/storage/format/record.ts";
 import { undoKey } from "../../../src/node/storage/format/schema.ts";
+import { withTrees } from "../../../src/node/storage/lmdb/lmdb-check.ts";
 import { createEnvironment, LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { pageCensus } from "./page-census.ts";
 import { scratch } from "./scratch.ts";
@@ -50,3 +51,20 @@ for (const seed of SEEDS)
       }
     },
   );
+
+for (const method of ["commit", "commitNow"] as const)
+  t.test(`the tree of free pages stays small while each ${method} frees pages`, async (t) => {
+    const [path, commits, rows] = [scratch(t), 100, 150];
+    await (await createEnvironment(path, ["keys"])).close();
+    const environment = new LmdbEnvironment({ path, tables: ["keys"], mode: "write", unsafeNoSync: true });
+    const rowsOf = (commit: number) =>
+      Array.from({ length: rows }, (_, at) => rowOf(at + commit * rows, 4000));
+    for (let commit = 0; commit < commits; commit++) environment.commitNow(rowsOf(commit));
+    for (let commit = 0; commit < commits; commit++)
+      await environment[method](rowsOf(commit).map((row) => ({ ...row, value: undefined })));
+    t.equal(environment.rows("keys"), 0);
+    await environment.close();
+    const leaves = withTrees(path, (_, [free]) => free.leaves);
+    t.ok(leaves <= 12, `${leaves} leaves`);
+    t.same(pageCensus(path), { claimedTwice: 0, lost: 0 });
+  });

@@ -32,6 +32,8 @@ import { CUT_TABLE, headBytes, joinTail, mayHaveTail } from "./row-tails.ts";
  * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
  * - lmdb keeps its list of free pages in memory, and a later commit saves only the parts that have changed. When no newer
  *   pages became free meanwhile, as under a pinned reader, it can save them in the wrong place. So it must keep nothing.
+ * - A commit that frees more pages than it takes leaves a record in the tree of free pages. When that tree gains or loses
+ *   its third level, lmdb can damage it, and later overwrites pages that are in use. So the tree must stay small.
  * - A failed commit may leave the environment unusable, so nothing is ever tried again.
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
@@ -45,6 +47,13 @@ const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
 const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
 const RELOAD_FREE_PAGES = { maxFreeSpaceToRetain: 0 };
+
+/** The tree of free pages has a third level from about 220 leaves on. */
+const FREE_LEAVES_GROWTH_MAX = 8;
+/** Few runs of free pages have just this length. */
+const ODD_ROW_BYTES = 250.5 * PAGE_BYTES;
+/** Shorter than the key of any row. */
+const ODD_ROW_KEY = new Uint8Array(1);
 
 /** Of the four threads in Node's pool, a prefetch leaves one to the log. */
 const PREFETCH_THREADS = 3;
@@ -100,6 +109,8 @@ export class LmdbEnvironment implements Environment {
   readonly #tables = new Map<string, Table>();
   /** lmdb may return the same transaction for several pins. */
   readonly #pinned: ReadTransaction[] = [];
+  /** The fewest leaves that the tree of free pages has had since its records were last merged. */
+  #freeLeavesMin = Number.POSITIVE_INFINITY;
 
   /** Throws when the environment or a table cannot be opened. */
   constructor(options: EnvironmentOptions) {
@@ -286,6 +297,7 @@ export class LmdbEnvironment implements Environment {
     operations: Iterable<RowOperation>,
     append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
   ): void {
+    this.#mergeFreeRecords();
     for (const operation of operations) {
       const { table, key, isLast } = operation;
       const value = this.#hasTails(table) ? this.#writeTail(operation) : operation.value;
@@ -293,6 +305,20 @@ export class LmdbEnvironment implements Environment {
       else if (isLast === true) append(this.#table(table), key, value);
       else this.#table(table).put(key, value);
     }
+  }
+
+  /**
+   * In search of room for an odd row, lmdb reads the newest records of free pages, and the commit saves them as a few long
+   * ones. The row itself never reaches the disk.
+   */
+  #mergeFreeRecords(): void {
+    const leaves = (this.#root.getStats() as { readonly free: Statistics }).free.treeLeafPageCount;
+    this.#freeLeavesMin = Math.min(this.#freeLeavesMin, leaves);
+    if (leaves < this.#freeLeavesMin + FREE_LEAVES_GROWTH_MAX) return;
+    this.#freeLeavesMin = Number.POSITIVE_INFINITY;
+    const table = present(this.#tables.values().next().value, "an environment has a table");
+    table.put(ODD_ROW_KEY, new Uint8Array(ODD_ROW_BYTES));
+    table.remove(ODD_ROW_KEY);
   }
 
   /** Writes or removes the row's tail, and returns its head. */
