@@ -187,7 +187,12 @@ export const SCENARIOS: readonly Scenario[] = [
     proposals: [1],
     reads: [0, 1],
     ...WITH_HEARTBEAT_ACKS,
-    prelude: [...n1Leads(1, 2, 3), { kind: "propose", member: 1 }, { kind: "settle", members: [1, 3] }],
+    prelude: [
+      ...n1Leads(1, 2, 3),
+      { kind: "propose", member: 1 },
+      // Only n1 learns that the slot is chosen, because its announcement stays on the way.
+      { kind: "settle", members: [1, 3], only: ["accept", "accepted"] },
+    ],
   },
   {
     name: "slow-reads",
