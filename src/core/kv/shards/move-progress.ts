@@ -107,8 +107,8 @@ export class MoveProgress {
     return !isAwaited && !this.#isReleaseRefused;
   }
 
-  /** A late page is probably in the target group's log. So it is sent again only after that group has told its part. */
-  onTimeout(errand: Errand): void {
+  /** A page that failed or timed out may be in the target group's log. So it is sent again only after that group has told its part. */
+  onFailure(errand: Errand): void {
     if (errand.kind === "step" && errand.step.kind === "copy") this.#target = undefined;
   }
 

@@ -73,7 +73,7 @@ export class Mover {
     const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
     if (nowMs < this.#nextMs && !isOutdated) return false;
     this.#epoch = map.epoch;
-    if (this.#awaited !== undefined) this.#progress?.onTimeout(this.#awaited);
+    if (this.#awaited !== undefined) this.#progress?.onFailure(this.#awaited);
     const errand = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
     if (errand === undefined || this.#isIdle) this.#noteAnswer(nowMs);
     this.#isIdle = errand === undefined;
@@ -155,6 +155,7 @@ export class Mover {
 
   /** False when the answer takes the move no further. */
   #learn(errand: Errand, body: ReplyBody): boolean {
+    if (body.kind === "failure") this.#progress?.onFailure(errand);
     if (body.kind === "shards") {
       const page = decodeShape(COPY_PAGE, body.content);
       if (typeof page !== "string") this.#progress?.onPage(page);
