@@ -67,7 +67,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["move:adopted", "fault:absence"],
   },
   {
-    seed: 22,
+    seed: 23,
     run: "shard-swarm",
     about: "shards move and a state is damaged",
     reaches: ["move:adopted", "fault:damage-state"],
