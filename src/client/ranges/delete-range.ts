@@ -1,5 +1,6 @@
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../core/base/limits.ts";
+import { clearOperation, clearOrStep } from "../../core/calls/clear.ts";
 import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { Extent } from "../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
@@ -10,7 +11,6 @@ import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
 import type { DeleteRangeReply } from "../replies.ts";
-import { clearOperation, clearOrStep } from "./clear.ts";
 import { revisionBefore, type SpreadDelete } from "./spread-delete.ts";
 
 /** The wait for the last keys takes at most this part of the time that is left, so that the answer still comes in time. */

@@ -2,6 +2,7 @@ import { hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { encodeShape } from "../../core/base/shape.ts";
+import { clearOperation, clearOrStep } from "../../core/calls/clear.ts";
 import { pause } from "../../core/calls/pause.ts";
 import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { OperationOf } from "../../core/kv/command.ts";
@@ -15,7 +16,6 @@ import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RequestOptions } from "../options.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
-import { clearOperation, clearOrStep } from "./clear.ts";
 import { rangePages } from "./ranges.ts";
 
 export interface SpreadExtent {

@@ -6,6 +6,7 @@ import { failure, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { type RequestOptions, SHARDED } from "../../core/calls/call.ts";
 import { type AnswerTo, type Question, type QuestionKind, requestOf } from "../../core/calls/question.ts";
+import type { IdOptions } from "../../core/calls/request-id.ts";
 import { repeatableMsOf, senderOf } from "../../core/calls/writer.ts";
 import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
 import type { Operation, Result } from "../../core/kv/command.ts";
@@ -81,6 +82,7 @@ export class NodePort {
   async execute<Wanted extends Operation>(
     wanted: Wanted,
     pages = NO_PAGES,
+    named: IdOptions = {},
   ): Promise<Answered<Extract<Result, { kind: Wanted["kind"] }>>> {
     const { rights, source, timeoutMs } = this.#options;
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
@@ -88,7 +90,7 @@ export class NodePort {
     const forbidden = rights && forbiddenChange(rights, operation);
     if (forbidden !== undefined) throw new KvdError(forbidden);
     const { writer } = this.#stream;
-    const mutation = writer.begin(operation, repeatableMsOf(timeoutMs), {});
+    const mutation = writer.begin(operation, repeatableMsOf(timeoutMs), named);
     try {
       const reply = await this.#call(pages, {
         request: (id, leftMs) =>
@@ -104,8 +106,9 @@ export class NodePort {
       );
       return Object.assign(reply.result as Extract<Result, { kind: Wanted["kind"] }>, { pages: reply.pages });
     } catch (error) {
-      if (error instanceof KvdError) writer.finish(mutation, error.failure.outcome);
-      throw error;
+      if (!(error instanceof KvdError)) throw error;
+      writer.finish(mutation, error.failure.outcome);
+      throw Object.assign(error, { requestId: writer.requestIdText(mutation) });
     }
   }
 

@@ -15,8 +15,8 @@ import {
 } from "../../client/arguments/txn.ts";
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
-import { clearOperation } from "../../client/ranges/clear.ts";
 import { VERIFIER_BYTES } from "../../core/base/limits.ts";
+import { clearOperation } from "../../core/calls/clear.ts";
 import type { AccessChange } from "../../core/kv/access/access-change.ts";
 import { prefixGrant } from "../../core/kv/access/grants.ts";
 import { ACCESSES } from "../../core/kv/access/key-access.ts";

@@ -1,7 +1,9 @@
-import { hasCode } from "../../../core/base/errors.ts";
-import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../../core/base/limits.ts";
+import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
+import { clearOperation, clearOrStep } from "../../../core/calls/clear.ts";
+import type { IdOptions } from "../../../core/calls/request-id.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { NO_PAGES } from "../../../core/wire/port-codec.ts";
+import { etcdError, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
 import type {
   CompactionRequest,
@@ -80,20 +82,19 @@ async function deleteRange(
     });
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
-  const { revision, count } = await clear(interval, call).catch((error: unknown) => {
-    // A cluster refuses that operation until all of its members run 0.5.0.
-    if (!hasCode(error, "bad_request") || isEtcdError(toEtcdError(error), "timeout")) throw error;
-    return deleteInSteps(interval, call);
-  });
+  const { revision, count } = await clearOrStep(
+    {},
+    (id) => clear(interval, call, id),
+    (id) => deleteInSteps(interval, call, id),
+  );
   return { header: call.header(revision), deleted: count };
 }
 
 /** Waits until the last key is gone, which spares the caller's next read a long wait. */
-async function clear(interval: KeyInterval, call: DoorCall) {
-  const all = { limit: 0, stepKeys: TXN_KEYS_MAX, scope: undefined };
+async function clear(interval: KeyInterval, call: DoorCall, id: IdOptions) {
   const result = await call.port
     .with(call.rangeDeleteOptions)
-    .execute({ kind: "clear-range", ...interval, ...all });
+    .execute(clearOperation(interval, { limit: 0 }), NO_PAGES, id);
   // The delete has succeeded even if this read fails, so the answer must still come in time.
   const port = call.port.with({
     rights: undefined,
@@ -103,14 +104,17 @@ async function clear(interval: KeyInterval, call: DoorCall) {
   return result;
 }
 
-async function deleteInSteps(interval: KeyInterval, call: DoorCall) {
+/** `id` names the first step. */
+async function deleteInSteps(interval: KeyInterval, call: DoorCall, id: IdOptions) {
   const extent = { kind: "up-to", keys: SLOT_KEYS_MAX } as const;
   for (let count = 0; ; ) {
     // The node drops the requests of a caller that has gone, which would leave the range half deleted.
     const port = call.port.with({ ...call.rangeDeleteOptions, ...(count > 0 && { requester: undefined }) });
-    const step = await port.execute({ kind: "delete-range", ...interval, extent }).catch((error: unknown) => {
-      throw count > 0 ? etcdError("timeout") : error;
-    });
+    const step = await port
+      .execute({ kind: "delete-range", ...interval, extent }, NO_PAGES, count > 0 ? {} : id)
+      .catch((error: unknown) => {
+        throw count > 0 ? etcdError("timeout") : error;
+      });
     count += step.count;
     if (!step.more) return { revision: step.revision, count };
   }

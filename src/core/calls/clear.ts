@@ -1,9 +1,9 @@
-import { hasCode, KvdError } from "../../core/base/errors.ts";
-import { TXN_KEYS_MAX } from "../../core/base/limits.ts";
-import type { IdOptions } from "../../core/calls/request-id.ts";
-import { parseRequestId } from "../../core/calls/request-id.ts";
-import type { OperationOf } from "../../core/kv/command.ts";
-import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { hasCode, KvdError } from "../base/errors.ts";
+import { TXN_KEYS_MAX } from "../base/limits.ts";
+import type { OperationOf } from "../kv/command.ts";
+import type { KeyInterval } from "../kv/key-record.ts";
+import type { IdOptions } from "./request-id.ts";
+import { parseRequestId } from "./request-id.ts";
 
 /** The command that deletes a range of any size, or its first `limit` keys. */
 export function clearOperation(
