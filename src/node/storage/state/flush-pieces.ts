@@ -54,7 +54,8 @@ class TableRemainder {
     const shares = this.#shares();
     let [count, pages] = [0, 0];
     for (const operation of this.#operations) {
-      if (pages >= pagesMax) break;
+      // Three shares of a third may add up to slightly less than a page.
+      if (Math.fround(pages) >= Math.fround(pagesMax)) break;
       pages += pagesOf(operation, shares.next().value);
       this.pages -= pagesOf(operation, this.#share);
       count++;

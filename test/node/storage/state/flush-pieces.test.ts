@@ -72,6 +72,10 @@ t.test("the rows of one page count as that page, also in a large table", async (
   ]);
 });
 
+t.test("shares that add up to a piece end it, in spite of rounding", async (t) => {
+  t.same(keysOf(cut(rows("keys", [1, 1, 2, 2, 2, 3]), 2)), ["k1 k1 k2 k2 k2", "k3 m0"]);
+});
+
 t.test("rows cannot dirty more pages than their table has", async (t) => {
   t.same(keysOf(cut(rows("keys", [5, 1, 4, 2, 3], 9), 3, 2)), ["k5 k1 k4 k2 k3 m0"]);
 });
