@@ -111,7 +111,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "serves-before-own-entry",
     breaks: "a leader serves before an entry of its own ballot is chosen",
     invariants: [30],
-    detectors: [SWARM, explorer("reads")],
+    detectors: [SWARM, explorer("early-reads")],
     apply() {
       const isAsked = during(Leadership.prototype, "isServingAt");
       overrideGetter(PhaseTwo.prototype, "isSettled", (isSettled) => isSettled || isAsked());
