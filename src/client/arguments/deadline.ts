@@ -58,7 +58,7 @@ export class Deadline {
   }
 }
 
-/** The time-out and the signal alone, for each of several requests. */
+/** Picks the time-out and the signal from the options of a call, so that each of its requests can get them. */
 export function requestOptionsOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
   return { ...(timeoutMs !== undefined && { timeoutMs }), ...(signal && { signal }) };
 }
