@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
@@ -19,6 +20,7 @@ t.test(
         const where = ["-E", cluster.endpoints().join(",")];
         const secrets = join(dir, "secrets");
         t.match(await runProgram("kvadm", ["cluster", "secure", ...where, "--out", secrets]), { status: 0 });
+        t.notMatch(readFileSync(join(secrets, "n1.node"), "utf8"), /founder/, "only the log has the admin");
         const add = (id: string, to: string) =>
           runProgram("kvd", ["init", join(secrets, `${id}.node`), "--data-dir", join(dir, to), "--add-keys"]);
         t.match(await add("n1", "n1"), { status: 8 }, "not while it runs");

@@ -353,7 +353,7 @@ export class Links implements LinkHandler {
     if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
     if (reason === "hint") this.#noteRefusal(node, hintText(detail));
     if (isForeign) this.#noteRefusal(node, OTHER_CLUSTER);
-    // A node that has just joined refuses every client until it has learned the principals.
+    // A node that has just joined or started may not have learned this key yet.
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
     if (isRefusal) node.refusals++;
     if (isRefusal) this.refusalCode = isForeign ? "foreign_cluster" : "forbidden";

@@ -76,7 +76,7 @@ export class KvdNode {
     };
 
     const principalsCopy = new PrincipalsCopy(deps.principalsFile, clock, state);
-    const principals = new KnownPrincipals(keys?.founder, state, time, principalsCopy);
+    const principals = new KnownPrincipals(keys?.founder, home, principalsCopy);
     const keyring = keys && new NodeKeyring(keys, deps, roster, principals);
     const transport = this.#openTransport(deps, keyring, options.electionTimeoutMs);
     const base = {

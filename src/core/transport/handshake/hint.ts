@@ -54,7 +54,7 @@ export function hintText(detail: Uint8Array): string {
     case HINT.version:
       return "speaks another version of the protocol: upgrade the older side";
     case HINT.noPrincipalsYet:
-      return "has no state yet, and cannot check client keys until it has fetched one: try another node";
+      return "cannot check your key until it has caught up with the cluster: try another node";
     default:
       return `refuses this link for a reason that this version does not know (${detail[0]}): upgrade it`;
   }

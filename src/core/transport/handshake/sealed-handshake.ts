@@ -219,6 +219,7 @@ function pskOf(id: string, hello: Uint8Array, { crypto, keyring }: HandshakeCryp
   const psk = candidates.find((key) => isSameSecret(proofOf(hello, key, crypto), proof));
   if (psk !== undefined) return psk;
   if (isMember) return "wrong_cluster_key";
+  if (keyring?.isBehind) return "no_principals_yet";
   return candidates[0] === undefined ? "unknown_principal" : secretFault(candidates[0]);
 }
 

@@ -1,4 +1,5 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import type { Slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Principal } from "../../../core/kv/access/principal.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
@@ -12,6 +13,13 @@ type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
   readonly machine: Pick<State["machine"], "principals">;
 };
 
+/** The parts of the home group, as they are when the node starts. */
+interface Home {
+  readonly state: PrincipalsState & Pick<State, "applied">;
+  readonly time: Pick<ClusterClock, "timeMs">;
+  readonly consensus: { readonly view: { readonly end: Slot } };
+}
+
 /**
  * Who may use the cluster, as of the last slot that this node has applied. Until the log has begun the founder may,
  * too: the first command makes a principal of it, and from then on only the log counts, so that a revocation is final.
@@ -19,21 +27,24 @@ type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
  */
 export class KnownPrincipals {
   readonly #founder: NodeKeys["founder"];
-  readonly #state: PrincipalsState;
-  readonly #time: Pick<ClusterClock, "timeMs">;
+  readonly #state: Home["state"];
+  readonly #time: Home["time"];
+  /** The end of the log when the node started. */
+  readonly #startEnd: Slot;
   /** Used while there is no state. */
   readonly #copy: Pick<PrincipalsCopy, "get">;
 
-  constructor(
-    founder: NodeKeys["founder"],
-    state: PrincipalsState,
-    time: Pick<ClusterClock, "timeMs">,
-    copy: Pick<PrincipalsCopy, "get">,
-  ) {
+  constructor(founder: NodeKeys["founder"], home: Home, copy: Pick<PrincipalsCopy, "get">) {
     this.#founder = founder;
-    this.#state = state;
-    this.#time = time;
+    this.#state = home.state;
+    this.#time = home.time;
+    this.#startEnd = home.consensus.view.end;
     this.#copy = copy;
+  }
+
+  /** After all nodes have stopped, an acknowledged change of a key may be in every log and in no state. */
+  get isBehind(): boolean {
+    return !this.#state.isLost && this.#state.applied < this.#startEnd;
   }
 
   get(id: string): KnownPrincipal | undefined {

@@ -62,6 +62,10 @@ export class NodeKeyring implements Keyring {
     return this.#keys.memberKeys;
   }
 
+  get isBehind(): boolean {
+    return this.#principals.isBehind;
+  }
+
   principalKeys(id: string): readonly Uint8Array[] | undefined {
     const { localPrincipal } = this.#deps;
     return localPrincipal?.id === id ? [localPrincipal.verifier] : this.#principals.keysOf(id);

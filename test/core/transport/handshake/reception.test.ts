@@ -37,7 +37,7 @@ const REFUSED: readonly Refused[] = [
   { says: /does not know the id of your key/, credentials: { ...PRINCIPAL, id: "nobody" } },
   { says: /a different secret/, credentials: { ...PRINCIPAL, secret: new Uint8Array(32) } },
   {
-    says: /no state yet.*try another node/,
+    says: /until it has caught up.*try another node/,
     credentials: PRINCIPAL,
     responder: { principalKeys: () => undefined },
   },

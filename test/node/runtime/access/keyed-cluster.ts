@@ -16,6 +16,7 @@ import { Host } from "../../../../src/lab/world/host.ts";
 import { genesisOf } from "../../../../src/lab/world/member.ts";
 import { MemberDisk } from "../../../../src/lab/world/member-disk.ts";
 import { MemoryStream } from "../../../../src/lab/world/memory-stream.ts";
+import { observeStorage } from "../../../../src/lab/world/observed-storage.ts";
 import { Scheduler } from "../../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../../src/lab/world/simulated-network.ts";
@@ -51,6 +52,7 @@ export class KeyedCluster {
   readonly #options: Partial<NodeOptions>;
   readonly #isPlain: boolean;
   #hosts: Host[] = [];
+  readonly #starts: (() => void)[] = [];
   #sockets = 0;
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
   readonly clusterKey = this.#random.bytes(32);
@@ -111,6 +113,8 @@ export class KeyedCluster {
       const start = (): void =>
         host.start(() =>
           disk.open((storage) => {
+            const { record } = disk;
+            observeStorage(storage, { record, pass() {}, onLearned() {}, mayBeDamaged: () => false });
             this.nodes[index] = new KvdNode(options, {
               ...this.#seams(host, address),
               storage,
@@ -127,6 +131,7 @@ export class KeyedCluster {
             this.nodes[index].start();
           }, fail),
         );
+      this.#starts[index] = start;
       if (volumeOf === undefined) start();
       else
         void volumeOf(identity)
@@ -138,6 +143,11 @@ export class KeyedCluster {
 
   kill(index: number): void {
     present(this.#hosts[index], "the node exists").kill();
+  }
+
+  /** Starts a node that was killed. */
+  start(index: number): void {
+    present(this.#starts[index], "the node exists")();
   }
 
   /** A machine and a socket for a client. */

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { slot } from "../../../../src/core/base/ids.ts";
 import { Principals } from "../../../../src/core/kv/access/principals.ts";
 import { principalsFile } from "../../../../src/node/daemon/principals-file.ts";
 import { KnownPrincipals, PrincipalsCopy } from "../../../../src/node/runtime/access/known-principals.ts";
@@ -33,6 +34,7 @@ class Life {
       get hasBegun() {
         return life.hasBegun;
       },
+      applied: slot(1),
       machine: {
         get principals() {
           return life.table ?? new Principals([]);
@@ -41,7 +43,8 @@ class Life {
     };
     const file = principalsFile(directory, (_level, event) => void this.lines.push(event));
     this.copy = new PrincipalsCopy(file, { nowMs: () => this.nowMs }, state);
-    this.known = new KnownPrincipals(FOUNDER, state, { timeMs: 0 }, this.copy);
+    const home = { state, time: { timeMs: 0 }, consensus: { view: { end: slot(1) } } };
+    this.known = new KnownPrincipals(FOUNDER, home, this.copy);
   }
 
   /** A second later. */
