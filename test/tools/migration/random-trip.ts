@@ -79,8 +79,9 @@ async function accessOf(client: GrpcClient): Promise<object> {
   const access = new Map<string, unknown>();
   for (const name of (await client.call("Auth.UserList", {})).users)
     access.set(name, (await client.call("Auth.UserGet", { name })).roles);
+  // The versions of etcd differ in what they show for root, which may do everything in all of them.
   for (const role of (await client.call("Auth.RoleList", {})).roles)
-    access.set(role, (await client.call("Auth.RoleGet", { role })).perm);
+    access.set(role, role === "root" || (await client.call("Auth.RoleGet", { role })).perm);
   return access;
 }
 

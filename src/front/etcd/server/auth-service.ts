@@ -36,6 +36,9 @@ const OF_ROLE: Errors = {
   bad_value: "permissionNotGranted",
 };
 
+/** What etcd shows for the role root, whose own grants have no effect. */
+const ALL_KEYS = { access: "read-write", start: EMPTY_BYTES, end: undefined } as const;
+
 /** etcd's users are kvd's principals, and its role root is kvd's admin. */
 export function authService(node: LocalNode, callers: Callers): Service<"Auth"> {
   const store = new Store(node, callers);
@@ -138,7 +141,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
       // An encrypted cluster's first admin has the role root, even if no request has granted it.
       const grants = table.role(role) ?? (isEncrypted && role === ROOT ? [] : undefined);
       if (grants === undefined) throw etcdError("roleNotFound");
-      return { ...store.reply(call), perm: grants.map(permissionOf) };
+      return { ...store.reply(call), perm: (role === ROOT ? [ALL_KEYS] : grants).map(permissionOf) };
     },
     async RoleList(_, call) {
       const roles = (await store.readAsAdmin(call)).roleNames();

@@ -34,6 +34,8 @@ export class Comparison {
   readonly #random: SeededRandom;
   readonly #requests: Requests;
   #watches: WatchPair[] = [];
+  /** The real etcd's version is 3.MINOR. */
+  #minor = 0;
   /** How the next request travels. Watches always use gRPC. */
   #form: Form = "gRPC";
   /** Who sends the next request, once authentication is on. */
@@ -52,7 +54,8 @@ export class Comparison {
   /** Rejects with the first `Difference`. */
   async run(count: number): Promise<void> {
     const { version } = await this.#etcd.client.call("Maintenance.Status", {});
-    this.#requests.hidesLeases = !/^3\.[0-6]\./.test(version);
+    this.#minor = Number(version.split(".")[1]);
+    this.#requests.hidesLeases = this.#minor >= 7;
     try {
       // This also tells the revision.
       await this.#both("Lease.LeaseLeases", {});
@@ -86,6 +89,8 @@ export class Comparison {
       this.#user = random.isLucky(isManaging ? 0.85 : 0.1) ? root : random.pick(others);
       if (this.#user === root && random.isLucky(0.1)) await this.#both("Lease.LeaseGrant", requests.grant());
       const drawn = isManaging ? management(random) : use(random, requests);
+      // Older versions show the grants of the role root, although they have no effect.
+      if (drawn?.[0] === "Auth.RoleGet" && drawn[1].role === "root" && this.#minor < 7) continue;
       if (drawn?.[0] === "KV.Txn") await this.#txn(drawn[1]);
       else if (drawn !== undefined) await this.#both(drawn[0], drawn[1]);
     }
@@ -121,7 +126,10 @@ export class Comparison {
       return this.#count("left out: a put and a delete of one key that etcd may allow");
     const ofEtcd = await ask(this.#etcd, "KV.Txn", request, { token: this.#user?.etcd, form: this.#form });
     const hasBadPut = isEtcdError(ofEtcd, "leaseNotFound") || isEtcdError(ofEtcd, "keyNotFound");
-    if (hasBadPut && (isEtcdError(ofDoor, "compacted") || isEtcdError(ofDoor, "futureRevision")))
+    const hasBadRange = isEtcdError(ofDoor, "compacted") || isEtcdError(ofDoor, "futureRevision");
+    // The door looks for a put's key before its lease, as etcd did before 3.7.
+    const isLeaseFirst = this.#minor >= 7 && isEtcdError(ofEtcd, "leaseNotFound");
+    if ((hasBadPut && hasBadRange) || (isLeaseFirst && isEtcdError(ofDoor, "keyNotFound")))
       return this.#count("left out: which of two faults is named");
     return this.#settle("KV.Txn", request, ofEtcd, ofDoor);
   }

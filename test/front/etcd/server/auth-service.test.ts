@@ -10,6 +10,9 @@ t.test("the role root leaves its users when it is deleted, but not when the dele
   await t.rejects(etcd.call("Auth.RoleDelete", { role: "root" }), /role name not found/);
   t.strictSame(await roles(), ["root"]);
   await etcd.call("Auth.RoleAdd", { name: "root" });
+  const { perm } = await etcd.call("Auth.RoleGet", { role: "root" });
+  const shown = perm.map(({ permType, key, rangeEnd }) => [permType, [...key], [...rangeEnd]]);
+  t.strictSame(shown, [["READWRITE", [], [0]]], "it shows all keys, as in etcd 3.7");
   await etcd.call("Auth.RoleDelete", { role: "root" });
   t.strictSame(await roles(), []);
   await etcd.call("Auth.UserDelete", { name: "bob" });
