@@ -10,7 +10,7 @@ export class PlanError extends Error {
 /** A parser with the options that all benches have. It throws PlanErrors; `--help` ends the process. */
 export function commandLine(name: string, usage: string, argv: readonly string[] = process.argv.slice(2)) {
   return yargs([...argv])
-    .scriptName(`npm run bench -- ${name}`)
+    .scriptName(`npm run bench -- ${name}`.trimEnd())
     .usage(usage)
     .parserConfiguration({ "duplicate-arguments-array": false, "parse-positional-numbers": false })
     .option("json", { type: "boolean", default: false, describe: "print a JSON line for each row" })

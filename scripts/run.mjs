@@ -94,9 +94,10 @@ if (kind === "bench" && Object.hasOwn(REMOVED_BENCHES, name)) {
 if (!Object.hasOwn(PROGRAMS[kind], name)) {
   const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(15)}${job}`);
   const list = `npm run ${kind} -- NAME [flags]\n\n${lines.join("\n")}`;
-  if (isNamed) console.error(`No ${kind} is named "${name}".\n\n${list}`);
+  const isUnknown = isNamed && name !== "list";
+  if (isUnknown) console.error(`No ${kind} is named "${name}".\n\n${list}`);
   else console.log(list);
-  process.exit(isNamed || args.some((flag) => flag !== "--help") ? 2 : 0);
+  process.exit(isUnknown || args.some((flag) => flag !== "--help") ? 2 : 0);
 }
 
 const [program] = PROGRAMS[kind][name];

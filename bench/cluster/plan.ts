@@ -26,8 +26,9 @@ export interface AttachPlan {
 /** Parses the command line of `npm run bench`. Throws a PlanError. */
 export function parsePlan(argv: readonly string[]): ClusterPlan | AttachPlan {
   const options = commandLine(
-    "[cluster]",
-    "Throughput, latency and cost of kvd, for every combination of the listed values.",
+    "",
+    "Throughput, latency and cost of kvd, for every combination of the listed values.\n" +
+      "`npm run bench -- list` names the other benches, such as door, recovery and size.",
     argv,
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
@@ -46,7 +47,7 @@ export function parsePlan(argv: readonly string[]): ClusterPlan | AttachPlan {
     .example("$0 --ops put --rate 1000,10000", "an open loop")
     .example("$0 --ops mix --distribution zipf", "puts and gets of popular keys")
     .example("$0 --encryption --ops put", "the cost of encryption")
-    .example("$0 --attach 127.0.0.1:7400 --ops put --outstanding 64", "one window on a running cluster")
+    .example("$0 --attach 127.0.0.1:7400 --ops put", "one window on a running cluster")
     .parseSync();
   const [loads, schedule] = [loadsOf(options), scheduleOf(options)];
   if (options.attach === undefined) {

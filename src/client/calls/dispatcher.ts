@@ -8,7 +8,7 @@ import { Pauses, pauseMsOf } from "../../core/base/pauses.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
 import { TickTimer } from "../../core/base/tick-timer.ts";
-import { CLOSED, givenUp, SHARDED, timeUp, verdict } from "../../core/calls/call.ts";
+import { givenUp, SHARDED, timeUp, verdict } from "../../core/calls/call.ts";
 import { ClusterTime } from "../../core/calls/cluster-time.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { encodeRequest } from "../../core/wire/client-codec.ts";
@@ -28,6 +28,8 @@ import { MapFetcher } from "./map-fetcher.ts";
 import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
 import { groupOfTarget } from "./target.ts";
+
+const CLOSED = failure("unavailable", "not_applied", "the client is closed");
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
 export const OUTSTANDING_MAX = 65_536;

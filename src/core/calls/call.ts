@@ -5,7 +5,6 @@ import { afterDoubt, type ErrorCode, type Failure, failure } from "../base/error
 import { type GroupId, HOME_GROUP } from "../base/ids.ts";
 import type { Request } from "../wire/request-messages.ts";
 
-export const CLOSED = failure("unavailable", "not_applied", "the client is closed");
 export const SHARDED =
   "this request touches a sharded prefix, and only unsharded keys are served here; " +
   "narrow it, or use kvcli for those keys (kvadm shard ls lists the prefixes)";

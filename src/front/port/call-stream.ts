@@ -13,7 +13,6 @@ import { SerialMap } from "../../core/base/serial-map.ts";
 import {
   type CallRecord,
   type CallTerms,
-  CLOSED,
   givenUp,
   type Requester,
   timeUp,
@@ -44,6 +43,7 @@ const FIRST_MS = 5_000;
 /** The largest time-out that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
 const FULL = failure("overloaded", "not_applied", "the node does not keep up with reading; try again later");
+const NODE_ENDED = failure("unavailable", "not_applied", "this node has stopped; try another");
 /** Clocks drift, so an older sample of cluster time gives way to any new one. */
 const TIME_AGE_MS_MAX = 60_000;
 const OWN_HEAD = encodeCallHead({
@@ -121,7 +121,7 @@ export class CallStream {
       lastFailure: undefined,
     };
     this.#reopen(call);
-    if (this.#isClosed) this.#fail(call, CLOSED);
+    if (this.#isClosed) this.#fail(call, NODE_ENDED);
     // A write needs cluster time, which comes with the welcome.
     else if (this.time.isKnown) this.#send(call);
     this.#sweepBy(options.giveUpMs);
@@ -263,7 +263,7 @@ export class CallStream {
   close(): void {
     this.#isClosed = true;
     this.#sweeping?.timer.cancel();
-    for (const call of this.#open.values()) this.abandon(call, "the client was closed");
+    for (const call of this.#open.values()) this.abandon(call, NODE_ENDED.message);
   }
 
   #end(call: StreamCall): void {

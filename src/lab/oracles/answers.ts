@@ -17,7 +17,7 @@ import type {
 } from "../../core/wire/reply-messages.ts";
 import type { Consistency, ReadLevel, Request } from "../../core/wire/request-messages.ts";
 import { Changes } from "./changes.ts";
-import type { Asked, ClientListener } from "./client-tap.ts";
+import type { ClientListener, SentRequest } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
 import { checkDifferences, checkHistory, checkPastRefusal, revisionShownAt } from "./past-answers.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
@@ -78,7 +78,7 @@ export class Answers implements ClientListener {
     this.#changes.onCallFailed(id, principal, failure);
   }
 
-  onRequest(request: Request, principal = ""): Asked {
+  onRequest(request: Request, principal = ""): SentRequest {
     const command = commandOf(request);
     if (command !== undefined) this.#changes.onSent(command, principal);
     const { watermark } = this.#model;
@@ -86,7 +86,7 @@ export class Answers implements ClientListener {
     return { request, principal, watermark, ...(mayBeStale ? { clocks: this.#bounds.readings() } : {}) };
   }
 
-  onReply(asked: Asked, reply: Reply): void {
+  onReply(asked: SentRequest, reply: Reply): void {
     const { principal = "" } = asked;
     const request = this.#withRevision(asked.request, reply);
     const command = commandOf(request);
@@ -188,7 +188,7 @@ export class Answers implements ClientListener {
   }
 
   /** Checks that the read is fresh enough, and that the revision it names is the one at its watermark. */
-  #checkRead(asked: Asked, consistency: Consistency, reply: Reply): void {
+  #checkRead(asked: SentRequest, consistency: Consistency, reply: Reply): void {
     const floor = this.#floorOf(asked, consistency, reply);
     demand(
       reply.applied >= floor,
@@ -209,7 +209,11 @@ export class Answers implements ClientListener {
    * The lowest watermark that the answering node must have applied. It depends on the requested level, and on the
    * level that the answer claims.
    */
-  #floorOf({ watermark, clocks }: Asked, consistency: Consistency, { servedBy, freshness }: Reply): number {
+  #floorOf(
+    { watermark, clocks }: SentRequest,
+    consistency: Consistency,
+    { servedBy, freshness }: Reply,
+  ): number {
     if (consistency.level === "linearizable" || freshness?.level === "linearizable") return watermark;
     // A session that has seen nothing yet has a token below every watermark.
     const token = consistency.level === "sequential" ? Math.max(1, consistency.token) : 1;
@@ -344,7 +348,7 @@ export class Answers implements ClientListener {
 
   /** A count names its own revision, because the store may go on while it runs. */
   #checkCount(
-    asked: Asked,
+    asked: SentRequest,
     request: RangeRequest,
     reply: Reply,
     { counted, more }: Extract<ReplyBody, { kind: "range" }>,

@@ -8,12 +8,12 @@ import type { ClockReadings } from "./stale-bounds.ts";
 /** Observes the requests of one client, and the replies that it gets. */
 export interface ClientListener {
   /** Returns what `onReply` is to be given together with the reply. */
-  readonly onRequest: (request: Request, principal?: string) => Asked;
-  readonly onReply: (asked: Asked, reply: Reply) => void;
+  readonly onRequest: (request: Request, principal?: string) => SentRequest;
+  readonly onReply: (asked: SentRequest, reply: Reply) => void;
 }
 
 /** A request under way, and the cluster's watermark when it was sent. */
-export interface Asked {
+export interface SentRequest {
   readonly request: Request;
   /** Who has sent it; absent or empty on a plain link. */
   readonly principal?: string;
@@ -29,7 +29,7 @@ export function tapped(
   principal?: string,
 ): TransportFactory {
   return (options, deps) => {
-    const asked = new Map<number, Asked>();
+    const asked = new Map<number, SentRequest>();
     return watchedTransport(open, {
       onPayload: (payload, link) => {
         const reply = decodeReply(payload);

@@ -4,7 +4,7 @@ import type { Address } from "../../core/base/seams.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import { type NodeCall, NodeClient } from "../node-client.ts";
-import type { Asked, ClientListener } from "../oracles/client-tap.ts";
+import type { ClientListener, SentRequest } from "../oracles/client-tap.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 
 /** How many answered changes are remembered. New ones replace the oldest. */
@@ -30,11 +30,11 @@ export class RepeatedChanges implements ClientListener {
     return this.#answered[(this.#next - 1) % REMEMBERED_MAX];
   }
 
-  onRequest(request: Request, principal?: string): Asked {
+  onRequest(request: Request, principal?: string): SentRequest {
     return this.#listener.onRequest(request, principal);
   }
 
-  onReply(asked: Asked, reply: Reply): void {
+  onReply(asked: SentRequest, reply: Reply): void {
     this.#listener.onReply(asked, reply);
     const { request } = asked;
     const { body } = reply;

@@ -19,7 +19,7 @@ export interface RequestRecorderDeps {
   readonly hasPlainKeys: boolean;
 }
 
-interface Asked extends CommandFields {
+interface RequestFields extends CommandFields {
   readonly kind: string;
   /** The key whose current state the answer may reveal. */
   readonly key?: Uint8Array | undefined;
@@ -52,7 +52,7 @@ export class RequestRecorder {
     return this.#sample.takesBatch(batch) ? commandFields(commandsIn(batch) ?? [], this.#nameOf) : undefined;
   }
 
-  #record(group: GroupId, link: LinkId, { kind, key, keys, requests }: Asked): AnswerObserver {
+  #record(group: GroupId, link: LinkId, { kind, key, keys, requests }: RequestFields): AnswerObserver {
     const { clock, tape, hashOf, hasPlainKeys } = this.#deps;
     const call = ++this.#calls;
     const hash = key && (hasPlainKeys ? hashOf(key) : keys[0]);
@@ -82,7 +82,7 @@ export class RequestRecorder {
     };
   }
 
-  #askedIn(request: Request): Asked {
+  #askedIn(request: Request): RequestFields {
     const command = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     if (typeof command === "object") {
       const { operation } = command;

@@ -5,7 +5,7 @@ import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
 import type { Freshness, Reply, ReplyBody } from "../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 import { Answers } from "../../../src/lab/oracles/answers.ts";
-import type { Asked } from "../../../src/lab/oracles/client-tap.ts";
+import type { SentRequest } from "../../../src/lab/oracles/client-tap.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { StaleBounds } from "../../../src/lab/oracles/stale-bounds.ts";
 import { apply, command, commandBytes, type RequestShape } from "./commands.ts";
@@ -28,13 +28,13 @@ class World {
   readonly clocks = new Map([["n1", 1000]]);
   readonly bounds = new StaleBounds(() => new Map(this.clocks));
   readonly answers = new Answers(this.model, this.bounds);
-  readonly asked: Asked[] = [];
+  readonly asked: SentRequest[] = [];
 
   constructor() {
     for (const [index, value] of ["a", "b"].entries()) this.choose({ sequence: index + 1, value });
   }
 
-  ask(shape: RequestShape, principal = ""): Asked {
+  ask(shape: RequestShape, principal = ""): SentRequest {
     return this.answers.onRequest(
       {
         kind: "mutate",
@@ -54,7 +54,7 @@ class World {
     this.answers.onChosen(at, apply(this.model, 0, shape));
   }
 
-  get(level: "linearizable" | "sequential", token = 1): Asked {
+  get(level: "linearizable" | "sequential", token = 1): SentRequest {
     const consistency = level === "linearizable" ? { level } : { level, token: slot(token) };
     return this.answers.onRequest({
       kind: "get",
@@ -65,7 +65,7 @@ class World {
     });
   }
 
-  range(): Asked {
+  range(): SentRequest {
     const request: Request = {
       kind: "range",
       id: 1,
@@ -81,7 +81,7 @@ class World {
   }
 
   answer(
-    asked: Asked | undefined,
+    asked: SentRequest | undefined,
     body: ReplyBody,
     at = this.model.watermark,
     freshness?: Freshness,
@@ -94,7 +94,7 @@ class World {
     };
   }
 
-  fail(asked: Asked, code: ErrorCode, outcome: Outcome): () => void {
+  fail(asked: SentRequest, code: ErrorCode, outcome: Outcome): () => void {
     return this.answer(asked, { kind: "failure", failure: failure(code, outcome, "") });
   }
 }
@@ -124,10 +124,13 @@ t.test("a command that no client sent in that form is never chosen", async (t) =
 
 t.test("expired is never executed, before or after", async (t) => {
   let world = new World();
-  t.throws(world.fail(world.asked[0] as Asked, "expired", "not_applied"), /^I20 an expired/);
+  t.throws(world.fail(world.asked[0] as SentRequest, "expired", "not_applied"), /^I20 an expired/);
   world = new World();
-  t.doesNotThrow(world.fail(world.asked[0] as Asked, "expired", "unknown"));
-  t.doesNotThrow(world.fail(world.asked[0] as Asked, "not_leader", "not_applied"), "of this attempt alone");
+  t.doesNotThrow(world.fail(world.asked[0] as SentRequest, "expired", "unknown"));
+  t.doesNotThrow(
+    world.fail(world.asked[0] as SentRequest, "not_leader", "not_applied"),
+    "of this attempt alone",
+  );
   const late = world.ask({ sequence: 9, value: "z" });
   t.doesNotThrow(world.fail(late, "expired", "not_applied"));
   t.doesNotThrow(() => world.answers.finish());
@@ -196,7 +199,7 @@ t.test("a range shows all keys of its revision and no other", async (t) => {
 
 t.test("a stale read is within the bound that it was asked for with, and as old as it says", async (t) => {
   const world = new World();
-  const stale = (maxStalenessMs?: number): Asked => {
+  const stale = (maxStalenessMs?: number): SentRequest => {
     const bound = maxStalenessMs === undefined ? {} : { maxStalenessMs };
     const consistency = { level: "stale", ...bound } as const;
     return world.answers.onRequest({
@@ -220,12 +223,12 @@ t.test("a stale read is within the bound that it was asked for with, and as old 
 
 t.test("a read of the past shows the revision that it was asked for", async (t) => {
   const world = new World();
-  const get = (revision: number): Asked => {
+  const get = (revision: number): SentRequest => {
     const consistency = { level: "linearizable" } as const;
     const key = encoder.encode("k");
     return world.answers.onRequest({ kind: "get", id: 1, timeoutMs: 1, key, revision, consistency });
   };
-  const range = (): Asked => ({
+  const range = (): SentRequest => ({
     ...world.range(),
     request: { ...world.range().request, revision: 1 } as Request,
   });

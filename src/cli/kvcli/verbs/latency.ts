@@ -45,6 +45,9 @@ async function latency(run: Run): Promise<Result | ExitCode> {
   const typed = run.args.optionalText("prefix");
   const signals = run.args.flag("writes") ? new EndSignals() : undefined;
   let written: Uint8Array | undefined;
+  signals?.signal.addEventListener("abort", () =>
+    run.terminal.err("kvcli: deleting the test key; press Ctrl-C again to let it expire instead\n"),
+  );
   try {
     const rows = await withClient(run, async (client) => {
       const prefix = typed === undefined ? await ownPrefix(run, client) : keyBoundOf(run.args, typed);

@@ -72,14 +72,14 @@ export const clearRange = operation({
   },
 });
 
-interface Asked extends KeyInterval {
+interface CountedRange extends KeyInterval {
   readonly limit: number;
   readonly stepKeys: number;
   readonly scope: Scope | undefined;
 }
 
 /** Counts the keys to delete, and keeps as many of the first ones as one revision may take. */
-function* countKeys(asked: Asked, draft: Draft) {
+function* countKeys(asked: CountedRange, draft: Draft) {
   const { limit, stepKeys } = asked;
   const { keys, start } = yield* passOver(asked, draft);
   if (keys <= stepKeys) return yield* walkKeys(asked, draft);
@@ -92,7 +92,7 @@ function* countKeys(asked: Asked, draft: Draft) {
  * Every other request waits for the count, and a walk over millions of keys takes many seconds. So the disk counts the range
  * in stretches, up to the last one that has a key to delete. Returns where that stretch starts, and the keys before it.
  */
-function* passOver({ start, end, limit, stepKeys, scope }: Asked, draft: Draft) {
+function* passOver({ start, end, limit, stepKeys, scope }: CountedRange, draft: Draft) {
   let passed = { keys: 0, start };
   for (let next = passed; scope === undefined && (limit === 0 || next.keys < limit); ) {
     const rowsMax = Math.min(Math.max(stepKeys, next.keys), SLOT_KEYS_MAX);
@@ -106,7 +106,7 @@ function* passOver({ start, end, limit, stepKeys, scope }: Asked, draft: Draft) 
 }
 
 /** Like `countKeys`, with a look at each key. */
-function* walkKeys({ limit, stepKeys, scope, ...interval }: Asked, draft: Draft) {
+function* walkKeys({ limit, stepKeys, scope, ...interval }: CountedRange, draft: Draft) {
   const found = { first: [] as FoundKey[], count: 0, last: undefined as Uint8Array | undefined, more: false };
   let keyBytes = 0;
   for (const item of draft.scanHeads(interval)) {

@@ -66,7 +66,7 @@ const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   versionNeeded: () => CLUSTER_0_2,
 };
 
-type Asked<Kind, Required extends Fields, Optional extends Fields> = {
+type OperationWith<Kind, Required extends Fields, Optional extends Fields> = {
   readonly kind: Kind;
 } & ValuesOf<Required> &
   Partial<ValuesOf<Optional>>;
@@ -78,9 +78,9 @@ type Answer<Kind, Result extends StoredFields> = {
 
 /** An operation as its file declares it: its types follow from its fields. */
 interface Declared<Kind, Required extends Fields, Optional extends Fields, Result extends StoredFields>
-  extends Partial<Traits<Asked<Kind, Required, Optional>>>,
+  extends Partial<Traits<OperationWith<Kind, Required, Optional>>>,
     Pick<
-      Declaration<Asked<Kind, Required, Optional>, Answer<Kind, Result>>,
+      Declaration<OperationWith<Kind, Required, Optional>, Answer<Kind, Result>>,
       "type" | "access" | "apply" | "acts"
     > {
   readonly kind: Kind;
@@ -100,7 +100,7 @@ export function operation<
   Optional extends Fields = Record<never, never>,
 >(
   declared: Declared<Kind, Required, Optional, Result>,
-): Declaration<Asked<Kind, Required, Optional>, Answer<Kind, Result>> {
+): Declaration<OperationWith<Kind, Required, Optional>, Answer<Kind, Result>> {
   const { fields, options = {}, type, resultType = type } = declared;
   const checks = Object.entries({ ...fields, ...options }).flatMap(([name, { invalidReason }]) =>
     invalidReason === undefined ? [] : [{ name, invalidReason: invalidReason as Check }],

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
@@ -48,6 +49,7 @@ t.test("latency removes its key after Ctrl-C", async (t) => {
   const ended = once(child, "exit");
   while (child.exitCode === null && (await keysUnder("stopped/")).length === 0) await sleep(5);
   child.kill("SIGINT");
+  t.match(await text(child.stderr), /^kvcli: deleting the test key; /);
   t.strictSame(await ended, [130, null]);
   t.strictSame(await keysUnder("stopped/"), []);
 });
