@@ -4,6 +4,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { pollMembers } from "../../src/tools/monitor/poll.ts";
 import { runAt } from "../cli/run-at.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { until } from "../until.ts";
@@ -45,6 +46,12 @@ t.test(
         await grow(cluster, client, "n2");
         await grow(cluster, client, "n3");
         t.same(await voters(client), ["n1", "n2", "n3"]);
+        const polled = await pollMembers(client, LONG_TIMEOUT.timeoutMs);
+        t.strictSame(
+          polled.map(({ name }) => name),
+          ["n1", "n2", "n3"],
+          "a poll has the members that came after its client",
+        );
 
         // The leader dies while n4 is becoming a voter, and n5 joins meanwhile.
         await cluster.join("n4");

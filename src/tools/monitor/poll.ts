@@ -47,7 +47,8 @@ const CLOCK_STEP_MS = 1;
 /** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
 export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
-  const members = await askMembers(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
+  const nodeTimeoutMs = Math.min(timeoutMs, NODE_TIMEOUT_MS);
+  const members = await withNewMembers(client, await askMembers(client, nodeTimeoutMs), nodeTimeoutMs);
   const isSettling =
     leaderOf(members) === undefined && members.some(({ status }) => status?.role === "leader");
   if (!isSettling) return askWitnesses(client, members);
@@ -59,8 +60,12 @@ export async function pollMembers(client: Client, timeoutMs: number): Promise<re
  * Like `pollMembers`, for a client that already knows the members. Never rejects. A member that is silent at its own
  * address may answer at one of the client's endpoints, such as a published port.
  */
-export async function askMembers(client: Client, nodeTimeoutMs: number): Promise<readonly PolledMember[]> {
-  const { members, contacts } = client;
+export async function askMembers(
+  client: Client,
+  nodeTimeoutMs: number,
+  members = client.members,
+): Promise<readonly PolledMember[]> {
+  const { contacts } = client;
   const own = members.map(formatEndpoint);
   const elsewhere = contacts
     .filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint))
@@ -81,6 +86,21 @@ export async function askMembers(client: Client, nodeTimeoutMs: number): Promise
   return withCopies(currentMembers(all, others)).toSorted((left, right) =>
     compareNames(left.name, right.name),
   );
+}
+
+/** A client learns the members when it connects. If one has been added since, this asks for the present list and polls again. */
+async function withNewMembers(
+  client: Client,
+  polled: readonly PolledMember[],
+  timeoutMs: number,
+): Promise<readonly PolledMember[]> {
+  const peers = bestInformed(polled)?.peers ?? [];
+  if (peers.every((peer) => polled.some(({ name }) => name === peer.name))) return polled;
+  const view = await client.operator.members({ timeoutMs }).catch(() => undefined);
+  const members = view?.membership.members.map(
+    ({ name, address }) => client.members.find((known) => known.name === name) ?? { name, ...address },
+  );
+  return members === undefined ? polled : askMembers(client, timeoutMs, members);
 }
 
 function withCopies(members: readonly PolledMember[]): readonly PolledMember[] {

@@ -250,6 +250,7 @@ async function awaitVote(run: Run, client: Client, name: string): Promise<void> 
   } finally {
     progress.clear();
   }
+  print(run, { note: `kvadm: ${name} has the data, and votes\n` });
 }
 
 /** Adds a member, unless it already exists without a vote, and writes its node file. */
