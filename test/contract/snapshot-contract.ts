@@ -74,10 +74,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const changes = new Changes(storage.state(HOME_GROUP), 2);
     for (let count = 0; count < 40; count++) await changes.flushOne();
     const target = await make(t);
-    const copy = await target.open();
     const snapshots = storage.snapshots(HOME_GROUP);
-    const receiver = copy.snapshots(HOME_GROUP).receive(undefined);
-    const building = new Promise<BuiltState>((resolve) => receiver.build(resolve));
+    const outline = {
+      name: new Uint8Array(32).fill(7),
+      watermarkMin: slot(changes.watermark),
+      clusterVersion: 0,
+    } as const;
+    let copy = await target.open();
+    let receiver = copy.snapshots(HOME_GROUP).receive(outline);
     const contents = new Map([[changes.watermark, contentOf(storage.state(HOME_GROUP))]]);
     const writing = snapshotOf(storage);
     let promised = 0;
@@ -91,6 +95,11 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.ok(receiver.nextMissing(0) > 0, "chunks came before the manifest");
     const manifest = await writing;
     t.ok(manifest.watermark >= promised);
+    await copy.close();
+    copy = await target.open();
+    receiver = copy.snapshots(HOME_GROUP).receive(outline);
+    t.ok(receiver.nextMissing(0) > 0, "what was built survives a restart");
+    const building = new Promise<BuiltState>((resolve) => receiver.build(resolve));
     receiver.describe(manifest);
     await addAll(storage, receiver);
     await install(copy, manifest, await building);

@@ -180,6 +180,7 @@ export class Group {
     this.#keepLog(nowMs);
     this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
+    this.state.keepFree(this.context.space.untouchedBytes);
     const rank = flushRank(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     if (this.context.storage.raiseFormat(this.state.machine))
       this.state.flush(nowMs, this.#onFlushed, rank, this.context.measures.stateCommits);

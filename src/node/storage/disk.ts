@@ -121,6 +121,8 @@ export interface Environment {
    */
   pin(table: string, key: Uint8Array): ReadTransaction;
   unpin(transaction: ReadTransaction): void;
+  /** Lets the following commits use this format, where it saves space. By default they use the oldest that is written. */
+  useFormat?(format: number): void;
   /** Starts one atomic commit. Resolves when it is durable. After a rejection the environment must not be used. */
   commit(operations: Iterable<RowOperation>): Promise<unknown>;
   /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */

@@ -1,5 +1,6 @@
 import { assert, present } from "../../core/base/assert.ts";
 import { equalBytes } from "../../core/base/bytes.ts";
+import { CLUSTER_0_2 } from "../../core/base/cluster-version.ts";
 import { detached, type GroupDeps } from "./deps.ts";
 import { STREAM_START } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
@@ -7,6 +8,7 @@ import { failStop } from "./lmdb/failed-commits.ts";
 import type {
   SnapshotDraft,
   SnapshotManifest,
+  SnapshotOutline,
   SnapshotReceiver,
   SnapshotSpace,
   SnapshotStorage,
@@ -63,7 +65,9 @@ export class LmdbSnapshots implements SnapshotStorage {
     const manifest = latest?.manifest();
     if (latest !== undefined && manifest !== undefined) this.#whole = { directory: latest, manifest };
     if (latest !== undefined) this.#directories.add(latest);
-    this.#received = receiving && this.#receiver(receiving.manifest, receiving.state, receiving.progress);
+    this.#received =
+      receiving &&
+      this.#receiver(receiving.manifest ?? receiving.outline, receiving.state, receiving.progress);
   }
 
   get latest(): SnapshotManifest | undefined {
@@ -77,8 +81,9 @@ export class LmdbSnapshots implements SnapshotStorage {
   get draft(): SnapshotDraft | undefined {
     if (this.#writing === undefined) return undefined;
     const { writer, directory } = this.#writing;
-    const { writtenChunks: chunks, watermarkMin } = writer;
-    return { chunks, watermarkMin, readChunk: (index) => directory.chunk(index) };
+    const [chunks, watermarkMin] = [writer.writtenChunks, writer.mark.watermark];
+    const { clusterVersion = CLUSTER_0_2 } = writer.mark.machine;
+    return { chunks, watermarkMin, clusterVersion, readChunk: (index) => directory.chunk(index) };
   }
 
   write(done: (manifest: SnapshotManifest) => void, space?: SnapshotSpace): void {
@@ -142,14 +147,14 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#received?.isOver === false ? this.#received : undefined;
   }
 
-  receive(manifest: SnapshotManifest | undefined, space?: SnapshotSpace): SnapshotReceiver {
+  receive(snapshot: SnapshotManifest | SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver {
     this.#givenSpace = space;
     const known = this.#received;
     if (known !== undefined && !known.isOver) {
-      if (known.manifest && manifest && equalBytes(known.manifest.hash, manifest.hash)) return known;
+      if (equalBytes(known.outline.name, "hash" in snapshot ? snapshot.hash : snapshot.name)) return known;
       known.abandon();
     }
-    this.#received = this.#receiver(manifest, this.newState());
+    this.#received = this.#receiver(snapshot, this.newState());
     return this.#received;
   }
 
@@ -218,9 +223,9 @@ export class LmdbSnapshots implements SnapshotStorage {
     void detached(this.#deps, removal);
   }
 
-  #receiver(manifest: SnapshotManifest | undefined, state: NewStateDirectory, progress = STREAM_START) {
+  #receiver(snapshot: SnapshotManifest | SnapshotOutline, state: NewStateDirectory, progress = STREAM_START) {
     state.files.space = this.#receivedSpace;
-    return new ReceivedSnapshot(manifest, {
+    return new ReceivedSnapshot(snapshot, {
       ...this.#deps,
       state,
       progress,

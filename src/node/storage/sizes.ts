@@ -1,6 +1,5 @@
-import { CHUNK_BYTES } from "./format/snapshot-chunks.ts";
 import { RING_SECTORS } from "./log/journal-layout.ts";
-import { BUILD_CHUNKS } from "./snapshot.ts";
+import { BUILD_CHUNKS, CHUNK_BYTES } from "./snapshot.ts";
 
 /** The sizes that decide which path the storage takes. The lab scales them down, so that a short run takes every path. */
 export const SIZES = {

@@ -1,7 +1,13 @@
+import { CLUSTER_0_2, type ClusterVersion } from "../../core/base/cluster-version.ts";
 import type { Slot } from "../../core/base/ids.ts";
 import type { MachineMeta } from "../../core/kv/state.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 
+/**
+ * A snapshot is one stream of rows, cut into chunks of this many bytes; the last one may be shorter. A row
+ * may continue in the next chunk, so that a chunk always fits a message, however large a row is.
+ */
+export const CHUNK_BYTES = 256 * 1024;
 /** A large state is built in commits of this many chunks. Each commit also rewrites about ten pages, which adds 1 %. */
 export const BUILD_CHUNKS = 16;
 
@@ -52,12 +58,23 @@ export interface SnapshotSpace {
   onDropped(limit?: string): void;
 }
 
+/** What a receiver knows of a snapshot before it has the manifest. */
+export interface SnapshotOutline {
+  /** The id of the draft, or else the hash of the manifest. */
+  readonly name: Uint8Array;
+  /** The snapshot will reach at least this far, and have at least this version. */
+  readonly watermarkMin: Slot;
+  readonly clusterVersion: ClusterVersion;
+}
+
+export function outlineOf({ hash, watermark, machine }: SnapshotManifest): SnapshotOutline {
+  return { name: hash, watermarkMin: watermark, clusterVersion: machine.clusterVersion ?? CLUSTER_0_2 };
+}
+
 /** A snapshot that is being written. Its first chunks are final, so they can be sent before it has a manifest. */
-export interface SnapshotDraft {
+export interface SnapshotDraft extends Omit<SnapshotOutline, "name"> {
   /** The chunks that are on disk. */
   readonly chunks: number;
-  /** The snapshot will reach at least this far. */
-  readonly watermarkMin: Slot;
   /** As it is to be sent. Undefined when it is damaged. */
   readChunk(index: number): Uint8Array | undefined;
 }
@@ -89,17 +106,16 @@ export interface SnapshotStorage {
   /** The snapshot that is being received, or that was when the previous process ended. */
   readonly receiving: SnapshotReceiver | undefined;
   /**
-   * Begins to receive a snapshot, or continues when it is the one being received. Drops any other. A draft has no manifest
-   * yet, and is always a new one.
+   * Begins to receive a snapshot, or continues when it is the one being received. Drops any other. A draft has only
+   * an outline.
    */
-  receive(manifest: SnapshotManifest | undefined, space?: SnapshotSpace): SnapshotReceiver;
+  receive(snapshot: SnapshotManifest | SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver;
 }
 
-/**
- * Builds a state from the chunks of a peer's snapshot as they arrive. Once the manifest is known, the part that is built
- * survives a restart.
- */
+/** Builds a state from the chunks of a peer's snapshot as they arrive. The part that is built survives a restart. */
 export interface SnapshotReceiver {
+  /** That of the manifest, once there is one. */
+  readonly outline: SnapshotOutline;
   /** Undefined while the peer is still writing the snapshot. */
   readonly manifest: SnapshotManifest | undefined;
   /** Call once, when the peer has finished its draft. */

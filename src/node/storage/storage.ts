@@ -94,6 +94,8 @@ export interface StateSpace {
   readonly spareBytes: number;
   /** The old pages that one flush may replace. Deletes need that much space too. */
   readonly rewrittenBytes: number;
+  /** Whether compacted changes stay, because the disk has no space for the values that keys still have in them. */
+  readonly isTrimWaiting?: boolean;
 }
 
 /** Measures each commit of a state. A large flush takes several, with pauses between them. */
@@ -123,9 +125,11 @@ export interface StateStorage extends AppliedState {
   flush(batch: MarkedBatch, done: () => void, isBehind?: () => boolean, timer?: CommitTimer): void;
   /**
    * A flush removes only some of the compacted changes. This removes more of them, and counts as a flush until `done`.
-   * False, and `done` never runs, when none are left.
+   * False, and `done` never runs, when none are left, or while the disk has no space for that.
    */
   trim?(done: () => void): boolean;
+  /** Trims and the copies of replaced records must leave so much of the disk to the log and to the flushes' own rows. */
+  keepFree?(bytes: number): void;
   /** How much of the present flush is on disk, from 0 to 1, if the storage can tell. */
   readonly flushedPart?: number;
   /**

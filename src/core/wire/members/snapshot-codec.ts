@@ -1,3 +1,4 @@
+import { type ClusterVersion, sharedVersion } from "../../base/cluster-version.ts";
 import type { GroupId, Slot } from "../../base/ids.ts";
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../../base/limits.ts";
 import { converted, sized, slot, unchecked } from "../declared-message.ts";
@@ -13,6 +14,8 @@ export interface OfferedDraft {
   readonly chunks: number;
   /** An estimate of its final size. */
   readonly bytesMax: number;
+  /** The snapshot will have at least this version. Releases before 0.6.0 tell the lowest. */
+  readonly clusterVersion: ClusterVersion;
 }
 
 /**
@@ -102,8 +105,8 @@ function offerBody(offer: Offer): kvd.SnapshotOffer.$Properties {
   if (offer.answer === "offered")
     return { manifest: offer.manifest, draft: offer.draftId ?? null, bytesMax: offer.stateBytes ?? null };
   if (offer.answer === "none" || offer.draft === undefined) return {};
-  const { id, chunks, bytesMax } = offer.draft;
-  return { draft: id, chunks, bytesMax };
+  const { id, ...draft } = offer.draft;
+  return { draft: id, ...draft };
 }
 
 function offerField(body: kvd.SnapshotOffer): Offer {
@@ -112,8 +115,13 @@ function offerField(body: kvd.SnapshotOffer): Offer {
   const { manifest, chunks } = body;
   const id = hashIfAny(body.draft);
   if (answer === "none") return { kind, answer };
-  if (answer === "making")
-    return { kind, answer, draft: id && { id, chunks, bytesMax: amountField(body.bytesMax, "size") } };
+  if (answer === "making") {
+    const [bytesMax, clusterVersion] = [
+      amountField(body.bytesMax, "size"),
+      sharedVersion(body.clusterVersion),
+    ];
+    return { kind, answer, draft: id && { id, chunks, bytesMax, clusterVersion } };
+  }
   if (manifest.length === 0) malformed("an offer without a manifest");
   return { kind, answer, manifest, draftId: id, stateBytes: amountField(body.bytesMax, "size") || undefined };
 }

@@ -18,6 +18,9 @@ const TRUNCATION_MS = 150;
 /** On request a file is copied if that returns this part of its rows, and of the least waste. */
 const REQUESTED_PART = 1 / 16;
 
+/** The log, states and snapshots. */
+const KINDS_OF_FILES = 3;
+
 /** Work that continues at the next tick. */
 type Steps<Result = void> = Generator<undefined, Result>;
 
@@ -135,9 +138,12 @@ export class Shrinker {
     yield* this.#sleep(CATCH_UP_MS);
     for (const group of this.#groups.all) yield* this.#trim(group);
     const unusedBytes = this.unusedBytes;
-    yield* this.#shrinkAll(round);
     // The space that one file has returned may be enough for the copy of another.
-    if (this.#trouble.neededBytes > 0 && round.shrunk > 0) yield* this.#shrinkAll(round);
+    for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
+      const { shrunk } = round;
+      yield* this.#shrinkAll(round);
+      if (this.#trouble.neededBytes === 0 || round.shrunk === shrunk) break;
+    }
     this.turns.release();
     const tookMs = clock.nowMs() - startMs;
     const { neededBytes, isDamaged } = this.#trouble;
@@ -156,7 +162,8 @@ export class Shrinker {
     const [applied, { compacted }] = [state.applied, state.machine];
     yield* this.#while(group, () => {
       state.hurryTo(applied);
-      return !state.isLost && (state.durable < applied || !reclaimer.isTrimmedTo(compacted));
+      const isTrimming = !reclaimer.isTrimmedTo(compacted) && !state.space.isTrimWaiting;
+      return !state.isLost && (state.durable < applied || isTrimming);
     });
   }
 
@@ -213,6 +220,7 @@ export class Shrinker {
 
   *#shrinkState(round: Round, group: Group): Steps {
     const { snapshots, state } = group;
+    if (state.space.isTrimWaiting) this.#note(round, "no-space", state.bytes);
     if (!this.#isWorthCopying(round, stateUsage(group))) return;
     yield* this.#takeTurn();
     yield* this.#while(group, () => snapshots.isWriting);

@@ -154,6 +154,11 @@ export class Space {
     return Math.max(0, this.#unusedBytes);
   }
 
+  /** The part of the reserve that only deletes, and the node's own entries, may use. */
+  get untouchedBytes(): number {
+    return this.#reserveBytes() / 2;
+  }
+
   /** The free space at this age, or at the greatest age that is remembered. */
   freeBefore(ageMs: number): PastSpace | undefined {
     return this.#trail.within(ageMs, this.#clock.nowMs());
@@ -258,7 +263,7 @@ export class Space {
 
   /** The free pages of another group may be all the space there is. This group may then use half of the reserve. */
   #lacksSpace(group: GroupId, admittedBytes = 0): boolean {
-    return this.#seen !== undefined && this.#spaceOf(group) - admittedBytes < this.#reserveBytes() / 2;
+    return this.#seen !== undefined && this.#spaceOf(group) - admittedBytes < this.untouchedBytes;
   }
 
   #canFreeHistory(): boolean {

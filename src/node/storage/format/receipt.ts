@@ -1,6 +1,8 @@
+import { sharedVersion } from "../../../core/base/cluster-version.ts";
+import type { Slot } from "../../../core/base/ids.ts";
 import { FieldReader, FieldWriter } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
+import type { SnapshotManifest, SnapshotOutline } from "../snapshot.ts";
 import { makeRecord, openRecord, RECORD_TYPE, type RowOperation } from "./record.ts";
 import { RECEIPT_KEY } from "./schema.ts";
 import type { StreamProgress } from "./snapshot-chunks.ts";
@@ -11,25 +13,27 @@ import { decodeManifest } from "./snapshot-manifest.ts";
  * finishes the state removes it. Releases before 0.6.0 never see it, because they delete such a state unread.
  */
 export interface Receipt {
-  readonly manifest: SnapshotManifest;
+  readonly outline: SnapshotOutline;
+  /** Undefined for a draft. */
+  readonly manifest: SnapshotManifest | undefined;
   readonly progress: StreamProgress;
+}
+
+/** The snapshot that a receipt names. Its manifest is in encoded form, and empty for a draft. */
+export interface ReceiptSubject extends SnapshotOutline {
+  readonly manifest: Uint8Array;
 }
 
 export const RECEIPT_REMOVAL: RowOperation = { table: "meta", key: RECEIPT_KEY, value: undefined };
 
-/** `manifest` is in encoded form. */
 export function receiptOperation(
   crypto: Crypto,
-  manifest: Uint8Array,
-  progress: StreamProgress,
+  subject: ReceiptSubject,
+  { chunks, bytes, chain, rest }: StreamProgress,
 ): RowOperation {
-  const { chunks, bytes, chain, rest } = progress;
-  const body = new FieldWriter()
-    .bytes(manifest)
-    .safeInteger(chunks)
-    .safeInteger(bytes)
-    .bytes(chain)
-    .bytes(rest);
+  const body = new FieldWriter().bytes(subject.name).safeInteger(subject.watermarkMin);
+  body.u8(subject.clusterVersion).bytes(subject.manifest);
+  body.safeInteger(chunks).safeInteger(bytes).bytes(chain).bytes(rest);
   return {
     ...RECEIPT_REMOVAL,
     value: makeRecord(crypto, RECORD_TYPE.snapshotManifest, RECEIPT_KEY, body.finish()),
@@ -41,9 +45,12 @@ export function decodeReceipt(crypto: Crypto, record: Uint8Array | undefined): R
   const body = openRecord(crypto, RECORD_TYPE.snapshotManifest, RECEIPT_KEY, record);
   if (body === undefined) return undefined;
   const reader = new FieldReader(body);
-  const manifest = decodeManifest(crypto, reader.bytes());
+  const [name, watermarkMin] = [reader.bytes().slice(), reader.safeInteger() as Slot];
+  const outline = { name, watermarkMin, clusterVersion: sharedVersion(reader.u8()) };
+  const encoded = reader.bytes();
+  const manifest = encoded.length === 0 ? undefined : decodeManifest(crypto, encoded);
   const [chunks, bytes] = [reader.safeInteger(), reader.safeInteger()];
   const progress = { chunks, bytes, chain: reader.bytes().slice(), rest: reader.bytes().slice() };
   reader.finish();
-  return { manifest, progress };
+  return { outline, manifest, progress };
 }

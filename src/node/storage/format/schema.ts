@@ -23,13 +23,15 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
  * and the row `#revision` among the principals, with a flag for it in the mark.
  * It also has long rows in the log, and snapshots whose changes hold their keys.
- * Version 22 has the rows of 21. It keeps 0.5.0 away from a state that follows later rules.
+ * Version 22 added tails for large rows of `keys` and `replaced`. It also keeps 0.5.0 away from a state with later rules.
  * Older records are read as they are.
  */
 const FORMATS = [18, 19, 20, 21, 22] as const;
 export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];
 /** The oldest format that a running node can keep. A start raises an older directory to it. */
 export const FORMAT_VERSION_WRITTEN_MIN = 21;
+/** From this version on large rows of keys are cut, as those of changes are. */
+export const FORMAT_VERSION_CUT_KEYS = 22;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
 /** The oldest version that this kvd opens. */
@@ -85,7 +87,7 @@ export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
  */
 export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit", "side"]);
 /**
- * Holds the ends of large rows of `events`, under the same keys (`lmdb/row-tails.ts`). Format 19 added it in the same way.
+ * Holds the ends of large rows of other tables (`lmdb/row-tails.ts`). Format 19 added it in the same way.
  * Readers of an environment see only whole rows, so no snapshot has this table.
  */
 export const TAILS_TABLE = "tails";

@@ -3,15 +3,10 @@ import { concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { HOME_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { getU32, LayoutError, putU32 } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { CHUNK_BYTES } from "../snapshot.ts";
 import type { RowOperation } from "./record.ts";
 import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE, sealRecord } from "./record.ts";
 import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";
-
-/**
- * A snapshot is one stream of rows, cut into chunks of this many bytes; the last one may be shorter. A row
- * may continue in the next chunk, so that a chunk always fits a message, however large a row is.
- */
-export const CHUNK_BYTES = 256 * 1024;
 
 /**
  * A row in the stream:

@@ -13,11 +13,11 @@ import {
   type TableBytes,
 } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
-import { ADDED_TABLES, GROUPS_DIRECTORY, TAILS_TABLE } from "../format/schema.ts";
+import { ADDED_TABLES, FORMAT_VERSION_CUT_KEYS, GROUPS_DIRECTORY, TAILS_TABLE } from "../format/schema.ts";
 import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 import { demandRoomToOpen } from "./room-to-open.ts";
-import { CUT_TABLE, headBytes, joinTail, mayHaveTail } from "./row-tails.ts";
+import { HISTORY_TABLE, headBytes, joinTail, mayHaveTail, tailKey } from "./row-tails.ts";
 
 /*
  * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
@@ -111,6 +111,7 @@ export class LmdbEnvironment implements Environment {
   readonly #pinned: ReadTransaction[] = [];
   /** The fewest leaves that the tree of free pages has had since its records were last merged. */
   #freeLeavesMin = Number.POSITIVE_INFINITY;
+  #cutsKeys = false;
 
   /** Throws when the environment or a table cannot be opened. */
   constructor(options: EnvironmentOptions) {
@@ -135,7 +136,7 @@ export class LmdbEnvironment implements Environment {
       readOnly: options.mode === "read",
       ...(options.unsafeNoSync === true && { noSync: true }),
     });
-    const names = options.tables.concat(options.tables.includes(CUT_TABLE) ? TAILS_TABLE : []);
+    const names = options.tables.concat(options.tables.includes(HISTORY_TABLE) ? TAILS_TABLE : []);
     const missing = names.filter((name) => !this.#openTable(name, options.mode === "create"));
     // A table whose name is damaged must not pass for one that an older format lacks.
     const hasUnknown = missing.length > 0 && this.#root.getKeysCount() > this.#tables.size;
@@ -165,7 +166,7 @@ export class LmdbEnvironment implements Environment {
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
     const value = shared && exactView(shared);
-    return value && this.#isHead(table, value) ? this.#joined(key, value, transaction) : value;
+    return value && (this.#joined(table, { key, value }, transaction) ?? value);
   }
 
   /**
@@ -234,6 +235,10 @@ export class LmdbEnvironment implements Environment {
     this.#root.resetReadTxn();
   }
 
+  useFormat(format: number): void {
+    this.#cutsKeys = format >= FORMAT_VERSION_CUT_KEYS;
+  }
+
   commit(operations: Iterable<RowOperation>): Promise<unknown> {
     const appends: Promise<boolean>[] = [];
     // Waits for the batch's promise, because those of its puts resolve before the commit.
@@ -260,7 +265,7 @@ export class LmdbEnvironment implements Environment {
 
   tableBytes(table: string): TableBytes {
     const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
-    const tailBytes = this.#hasTails(table) ? this.#bytesOf(TAILS_TABLE) : 0;
+    const tailBytes = table === HISTORY_TABLE && this.#hasTails() ? this.#bytesOf(TAILS_TABLE) : 0;
     return {
       branches: treeBranchPageCount * PAGE_BYTES,
       leaves: treeLeafPageCount * PAGE_BYTES,
@@ -300,7 +305,7 @@ export class LmdbEnvironment implements Environment {
     this.#mergeFreeRecords();
     for (const operation of operations) {
       const { table, key, isLast } = operation;
-      const value = this.#hasTails(table) ? this.#writeTail(operation) : operation.value;
+      const value = this.#hasTails() ? this.#writeTail(operation) : operation.value;
       if (value === undefined) this.#table(table).remove(key);
       else if (isLast === true) append(this.#table(table), key, value);
       else this.#table(table).put(key, value);
@@ -322,30 +327,33 @@ export class LmdbEnvironment implements Environment {
   }
 
   /** Writes or removes the row's tail, and returns its head. */
-  #writeTail({ key, value, isLast }: RowOperation): Uint8Array | undefined {
-    const head = value?.subarray(0, headBytes(value.length));
-    const tail = value?.subarray(head?.length);
+  #writeTail({ table, key: rowKey, value, isLast }: RowOperation): Uint8Array | undefined {
+    const key = tailKey(table, rowKey);
+    if (key === undefined) return value;
+    const mayCut = value !== undefined && (this.#cutsKeys || table === HISTORY_TABLE);
+    const bytes = mayCut ? headBytes(value.length) : undefined;
+    if (value === undefined || bytes === undefined || bytes === value.length) {
+      if (isLast !== true) this.#table(TAILS_TABLE).remove(key);
+      return value;
+    }
     // Not appended: a start does not verify the keys of tails, and a damaged one must not fail every later commit.
-    if (tail !== undefined && tail.length > 0) this.#table(TAILS_TABLE).put(key, tail);
-    else if (isLast !== true) this.#table(TAILS_TABLE).remove(key);
-    return head;
+    this.#table(TAILS_TABLE).put(key, value.subarray(bytes));
+    return value.subarray(0, bytes);
   }
 
   #whole(table: string, row: Row, transaction: ReadTransaction | undefined): Row {
-    const { key, value } = row;
-    return this.#isHead(table, value) ? { key, value: newCopy(this.#joined(key, value, transaction)) } : row;
+    const joined = this.#joined(table, row, transaction);
+    return joined === undefined ? row : { key: row.key, value: newCopy(joined) };
   }
 
-  #joined(key: Uint8Array, head: Uint8Array, transaction: ReadTransaction | undefined): Uint8Array {
-    return joinTail(head, () => this.peek(TAILS_TABLE, key, transaction));
+  /** Undefined if the stored value cannot be a head. */
+  #joined(table: string, row: Row, transaction: ReadTransaction | undefined): Uint8Array | undefined {
+    const key = mayHaveTail(row.value) && this.#hasTails() ? tailKey(table, row.key) : undefined;
+    return key && joinTail(row.value, () => this.peek(TAILS_TABLE, key, transaction));
   }
 
-  #isHead(table: string, value: Uint8Array): boolean {
-    return mayHaveTail(value) && this.#hasTails(table);
-  }
-
-  #hasTails(table: string): boolean {
-    return table === CUT_TABLE && this.#tables.has(TAILS_TABLE);
+  #hasTails(): boolean {
+    return this.#tables.has(TAILS_TABLE);
   }
 
   #bytesOf(table: string): number {

@@ -1,12 +1,20 @@
+import { concatBytes } from "../../../core/base/bytes.ts";
 import { PAGE_BYTES, PAGE_HEADER_BYTES } from "../disk.ts";
 
 /*
- * LMDB gives a large row whole pages, so a change of a 4 KiB value would take 8 KiB. Such a row is stored in two parts
- * under the same key: a head that fills its pages exactly, and a short tail that shares a leaf with other tails.
+ * LMDB gives a large row whole pages, so a value of 4 KiB would take 8 KiB. Such a row is stored in two parts:
+ * a head that fills its pages exactly, and a short tail that shares a leaf with other tails.
  */
 
-/** The only table whose rows are cut. Nearly all values lie there, and its keys are short. */
-export const CUT_TABLE = "events";
+/** A value lies in this table while its change is in the history. The tails of its rows have the same keys. */
+export const HISTORY_TABLE = "events";
+/** Later it moves to one of these. The key of such a tail begins with this byte, which sorts it behind those of changes. */
+const TAIL_PREFIXES: ReadonlyMap<string, Uint8Array> = new Map([
+  ["keys", Uint8Array.of(0xfe)],
+  ["replaced", Uint8Array.of(0xff)],
+]);
+/** A tail repeats its key, so it saves little for a longer one. */
+const KEY_BYTES_MAX = 512;
 
 /** A page that is split keeps only two tails of this size. */
 const TAIL_BYTES_MAX = 1300;
@@ -14,6 +22,13 @@ const TAIL_BYTES_MAX = 1300;
 const HEAD_PAGES_MAX = 4;
 
 const joined = new Uint8Array(HEAD_PAGES_MAX * PAGE_BYTES + TAIL_BYTES_MAX);
+
+/** The key of a row's tail. Undefined if such a row is never cut. */
+export function tailKey(table: string, key: Uint8Array): Uint8Array | undefined {
+  if (table === HISTORY_TABLE) return key;
+  const prefix = TAIL_PREFIXES.get(table);
+  return prefix && key.length <= KEY_BYTES_MAX ? concatBytes([prefix, key]) : undefined;
+}
 
 /** The length of a row's head. It is the row's own length when there is no tail. */
 export function headBytes(rowBytes: number): number {

@@ -4,9 +4,10 @@ import type { Crypto } from "../../../core/base/seams.ts";
 import { SYSTEM_FILES } from "../directory/files.ts";
 import { lengthOf, RECORD_HEADER_BYTES } from "../format/record.ts";
 import { SNAPSHOT_DIRECTORY_PATTERN } from "../format/schema.ts";
-import { CHUNK_BYTES, openChunk } from "../format/snapshot-chunks.ts";
+import { openChunk } from "../format/snapshot-chunks.ts";
 import { ValueFile } from "../lmdb/value-file.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
+import { CHUNK_BYTES } from "../snapshot.ts";
 import { damaged } from "../snapshots/snapshot-file.ts";
 
 /** The contents of a snapshot's chunks, one after the other. */

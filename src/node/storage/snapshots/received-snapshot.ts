@@ -1,7 +1,13 @@
 import { assert } from "../../../core/base/assert.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
 import { openChunk, type StreamProgress } from "../format/snapshot-chunks.ts";
-import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../snapshot.ts";
+import {
+  type BuiltState,
+  outlineOf,
+  type SnapshotManifest,
+  type SnapshotOutline,
+  type SnapshotReceiver,
+} from "../snapshot.ts";
 import { type ChunkSource, type NewState, StateBuild } from "./state-build.ts";
 
 export interface ReceivedSnapshotParts<State extends NewState> {
@@ -20,6 +26,7 @@ export interface ReceivedSnapshotParts<State extends NewState> {
  * memory, and the caller's window bounds how many do.
  */
 export class ReceivedSnapshot<State extends NewState = NewState> implements SnapshotReceiver, ChunkSource {
+  outline: SnapshotOutline;
   manifest: SnapshotManifest | undefined;
   readonly state: State;
   readonly #parts: ReceivedSnapshotParts<State>;
@@ -32,8 +39,9 @@ export class ReceivedSnapshot<State extends NewState = NewState> implements Snap
   /** Whether the snapshot was installed or given up. */
   isOver = false;
 
-  constructor(manifest: SnapshotManifest | undefined, parts: ReceivedSnapshotParts<State>) {
-    this.manifest = manifest;
+  constructor(snapshot: SnapshotManifest | SnapshotOutline, parts: ReceivedSnapshotParts<State>) {
+    this.manifest = "hash" in snapshot ? snapshot : undefined;
+    this.outline = "hash" in snapshot ? outlineOf(snapshot) : snapshot;
     this.state = parts.state;
     this.#parts = parts;
     this.#builtChunks = parts.progress.chunks;
@@ -51,6 +59,7 @@ export class ReceivedSnapshot<State extends NewState = NewState> implements Snap
   describe(manifest: SnapshotManifest): void {
     assert(this.manifest === undefined, "a snapshot has one manifest");
     this.manifest = manifest;
+    this.outline = outlineOf(manifest);
     this.#wake();
   }
 

@@ -2,9 +2,10 @@ import { concatBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { FORMAT_VERSION, FORMAT_VERSION_OLDEST, formatOf, isKnownFormat } from "../format/schema.ts";
-import { CHUNK_BYTES, ChunkChain, openChunk } from "../format/snapshot-chunks.ts";
+import { ChunkChain, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
+import { CHUNK_BYTES } from "../snapshot.ts";
 
 /**
  * A snapshot in a file, to be read from its beginning to its end; numbers big-endian:

@@ -1,6 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
 import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
-import type { Slot } from "../../../core/base/ids.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
 import { ADDED_TABLES, ROW_TABLES, type RowTable } from "../format/schema.ts";
@@ -150,9 +149,9 @@ export class SnapshotWriter {
     this.#continue();
   }
 
-  /** The manifest will have at least this watermark. */
-  get watermarkMin(): Slot {
-    return (this.#position.kind === "ended" ? this.#position : this.#parts.state).mark.watermark;
+  /** The manifest will have this mark, or a later one. */
+  get mark(): StateMark {
+    return (this.#position.kind === "ended" ? this.#position : this.#parts.state).mark;
   }
 
   /** How far the walk has come; undefined once it needs no more rows. */

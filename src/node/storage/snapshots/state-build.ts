@@ -1,6 +1,8 @@
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
+import type { ReceiptSubject } from "../format/receipt.ts";
+import { formatOf } from "../format/schema.ts";
 import { verifyRows } from "../format/shared-values.ts";
 import {
   ChunkChain,
@@ -9,7 +11,7 @@ import {
   type StreamProgress,
   splitRows,
 } from "../format/snapshot-chunks.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
+import type { SnapshotManifest, SnapshotOutline } from "../snapshot.ts";
 
 /** A step waits for its chunks in memory, where a restart loses them. So it is at most this part of what is built. */
 const STEP_PART_MAX = 1 / 4;
@@ -19,8 +21,10 @@ export interface BuildStep {
   readonly progress: StreamProgress;
   /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
   readonly chunks: readonly Uint8Array[];
-  /** In encoded form. With it, the step also stores a receipt. */
-  readonly manifest?: Uint8Array | undefined;
+  /** The format that the rows may use. */
+  readonly format?: number;
+  /** With it, the step also stores a receipt. */
+  readonly subject?: ReceiptSubject;
 }
 
 /** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
@@ -61,6 +65,7 @@ export interface NewState {
 
 /** A snapshot on this node's disk, or one that is arriving. */
 export interface ChunkSource {
+  readonly outline: SnapshotOutline;
   /** Undefined until it is known. */
   readonly manifest: SnapshotManifest | undefined;
   /** The build can go up to this index. */
@@ -112,7 +117,7 @@ export class StateBuild {
     if (this.#isDropped) return;
     const { snapshot, state, onEnd } = this.#parts;
     if (progress === undefined) return onEnd(false);
-    const { manifest, readyChunks } = snapshot;
+    const { outline, manifest, readyChunks } = snapshot;
     if (manifest !== undefined && progress.chunks >= manifest.chunks) return this.#end(progress, manifest);
     const left = (manifest?.chunks ?? Number.POSITIVE_INFINITY) - progress.chunks;
     const length = Math.min(state.stepChunks(), 1 + Math.floor(STEP_PART_MAX * progress.chunks), left);
@@ -121,7 +126,8 @@ export class StateBuild {
       return;
     }
     const chunks = Array.from({ length }, (_, at) => snapshot.readChunk(progress.chunks + at) ?? EMPTY_BYTES);
-    state.write({ progress, chunks, manifest: manifest?.encoded }, (next) => {
+    const subject = { ...outline, manifest: manifest?.encoded ?? EMPTY_BYTES };
+    state.write({ progress, chunks, format: formatOf(outline), subject }, (next) => {
       if (next !== undefined && !this.#isDropped) this.#parts.onStep?.(next.chunks);
       this.#step(next);
     });

@@ -34,7 +34,8 @@ export function* buildCommits(files: StateFiles, step: BuildStep): BuildCommits 
   const isEnd = step.chunks.length === 0;
   const joined = joinChunks(files.crypto, step);
   if (joined === undefined) return undefined;
-  const receipt = step.manifest ? [receiptOperation(files.crypto, step.manifest, joined.progress)] : [];
+  const receipt = step.subject ? [receiptOperation(files.crypto, step.subject, joined.progress)] : [];
+  if (step.format !== undefined) files.environment.useFormat?.(step.format);
   try {
     const keys = keysOf(files, joined.rows);
     const others = joined.rows.filter(({ table }) => table !== "keys");

@@ -67,9 +67,14 @@ export class FlushCommit {
     return this.#trim.wanted;
   }
 
+  /** See `HistoryTrim.neededBytes`. */
+  get neededBytes(): number {
+    return this.#trim.neededBytes;
+  }
+
   /** Looks for compacted changes to remove, for one step. Call until it returns false, and before `operations`. */
-  trim(): boolean {
-    return this.#trim.step();
+  trim(spaceBytes = Number.POSITIVE_INFINITY): boolean {
+    return this.#trim.step(spaceBytes);
   }
 
   /**
@@ -155,6 +160,8 @@ export class FlushCommit {
     let leftBytes = spaceBytes;
     for (const { key, record } of this.#replaced.writes()) {
       if (record !== "stored") {
+        if ((record?.value.length ?? 0) > leftBytes) continue;
+        leftBytes -= record?.value.length ?? 0;
         yield stateOperation(this.#crypto, HOME_GROUP, { table: "replaced", key, record });
         continue;
       }

@@ -5,7 +5,7 @@ import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
 import { detached, type GroupDeps } from "../deps.ts";
 import { type Environment, PAGE_BYTES } from "../disk.ts";
-import { ROW_TABLES, userKey } from "../format/schema.ts";
+import { formatOf, ROW_TABLES, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
 import { failStop } from "../lmdb/failed-commits.ts";
 import type { HangGuard } from "../lmdb/hang-guard.ts";
@@ -40,7 +40,7 @@ export interface GroupStateParts
   readonly damaged: OnDamage;
 }
 
-/** The part of the free space that the replaced records of one flush may take. */
+/** The part of the free space that one flush may take for replaced records, and the same for values that its trim moves. */
 const COPIED_PART_MAX = 1 / 4;
 
 /**
@@ -64,6 +64,9 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #timer: CommitTimer | undefined;
   /** No compacted change was found since the last commit. */
   #isTrimmed = false;
+  /** What the last trim lacked; see `HistoryTrim.neededBytes`. */
+  #neededBytes = 0;
+  #keptFreeBytes = 0;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
   /** Set while no flush may begin. `waiting` begins the one that was asked for since. */
@@ -105,7 +108,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   get space(): StateSpace {
     const { bytes, rewrittenBytes } = this.#size;
-    return { spareBytes: this.#parts.environment.fileBytes() - bytes, rewrittenBytes };
+    const spareBytes = this.#parts.environment.fileBytes() - bytes;
+    return { spareBytes, rewrittenBytes, isTrimWaiting: this.#neededBytes > 0 };
+  }
+
+  keepFree(bytes: number): void {
+    this.#keptFreeBytes = bytes;
   }
 
   prefetch(keys: () => readonly Uint8Array[]): void {
@@ -130,7 +138,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   trim(done: () => void): boolean {
     const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
     this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
-    if (this.#isTrimmed) return false;
+    if (this.#isTrimmed || (this.#neededBytes > 0 && this.#spaceForCopies() < this.#neededBytes))
+      return false;
     this.#parts.onPath?.("trim-between-slices");
     const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
     this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
@@ -214,11 +223,10 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { environment, crypto, disk, onPath } = this.#parts;
     onPath?.("small-slice");
     const commit = new FlushCommit(this, yield* packBatch(batch), crypto, disk.sizes);
-    while (commit.trim()) yield;
-    const operations = (yield* mapIncrementally(
-      commit.operations(this.#spaceForCopies()),
-      (taken) => taken,
-    )).flat();
+    const spaceBytes = this.#spaceForCopies();
+    while (commit.trim(spaceBytes)) yield;
+    environment.useFormat?.(formatOf(batch.meta));
+    const operations = (yield* mapIncrementally(commit.operations(spaceBytes), (taken) => taken)).flat();
     this.#whenRedone(() => {
       const startMs = this.#timer?.nowMs() ?? 0;
       return this.#guarded(environment.commit(operations)).then(() => {
@@ -271,7 +279,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     }
   }
 
-  #onCommitted({ mark, paths }: Pick<FlushCommit, "mark" | "paths">, done: () => void): void {
+  #onCommitted({ mark, paths, neededBytes }: Omit<FlushEnd, "redo" | "blocks">, done: () => void): void {
+    this.#neededBytes = neededBytes;
     for (const path of paths) this.#parts.onPath?.(path);
     if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
     this.advance(mark);
@@ -286,7 +295,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** A replaced record is on the disk twice until its flush ends. The flush's own rows and the log need space too. */
   #spaceForCopies(): number {
     const { disk, environment } = this.#parts;
-    return (disk.freeBytes(environment.options.path) + this.space.spareBytes) * COPIED_PART_MAX;
+    const freeBytes = disk.freeBytes(environment.options.path);
+    const allBytes = freeBytes + this.space.spareBytes - this.#keptFreeBytes;
+    // A large value needs adjacent pages, so the file may grow although it has many free ones.
+    const sureBytes = freeBytes - this.#keptFreeBytes / 2;
+    return Math.max(0, Math.min(allBytes, sureBytes) * COPIED_PART_MAX);
   }
 
   #measure() {

@@ -27,12 +27,15 @@ export interface TrimmingFlush {
   /** The length of each row of changes that the flush adds. */
   readonly changeBytes: readonly number[];
   /** Learns of each change that is removed. */
-  readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written">;
+  readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written" | "isRetained">;
 }
 
 /**
  * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a flush. Moves each
  * value that a key still refers to into that key's row, and counts the rows that are there afterwards.
+ *
+ * A moved value needs new pages before its old ones are free, and may need more of them. So the trim ends early when the
+ * disk is short, and waits while even its first row does not fit.
  */
 export class HistoryTrim {
   readonly #stored: PinnedState;
@@ -44,6 +47,10 @@ export class HistoryTrim {
   /** Keys of the removed tombstones, as text. */
   readonly #removed = new Set<string>();
   #last: Uint8Array | undefined;
+  /** The most that the values of the removed rows can take in other tables. */
+  #movedBytes = 0;
+  /** If the trim could remove nothing for lack of space: the `spaceBytes` that it needs. Otherwise 0. */
+  neededBytes = 0;
   /** With `#part`, the position of the last row of changes. */
   #revision: number;
   #part = Number.POSITIVE_INFINITY;
@@ -74,8 +81,8 @@ export class HistoryTrim {
     return { table: "events", ...bounds, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
-  /** Removes a bounded number of rows. True when there may be more to remove. */
-  step(): boolean {
+  /** Removes a bounded number of rows. True when there may be more. All steps together move at most `spaceBytes`. */
+  step(spaceBytes: number): boolean {
     const { compacted } = this.#batch;
     if (this.#eventRows === 0 || compacted === 0) return false;
     let rows = 0;
@@ -83,6 +90,8 @@ export class HistoryTrim {
     for (const { key, body } of this.#stored.bodies("events", forgottenRows(this.#last, compacted))) {
       if (this.#allowance.rows <= 0 || this.#allowance.bytes <= 0) return false;
       if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
+      this.#movedBytes += storedBytesMax(body.length);
+      if (this.#movedBytes > spaceBytes && !this.#fits(key, body, spaceBytes)) return false;
       this.#take(key, body);
       rows++;
       bytes += body.length;
@@ -111,6 +120,21 @@ export class HistoryTrim {
     this.#eventRows++;
   }
 
+  /** A full disk needs its trims most. So beyond the estimate, this looks for the values that really move. */
+  #fits(key: Uint8Array, body: Uint8Array, spaceBytes: number): boolean {
+    const [revision, part] = [readRevision(key), readChunk(key)];
+    const events = placedEvents(body).filter(([, { record }]) => isReferred(record));
+    const moving = events.filter(([offset, event]) => this.#mustMove(event, { revision, part, offset }));
+    if (this.#last !== undefined)
+      return moving.length === 0 && !events.some(([, event]) => this.#batch.replaced.isRetained(event.key));
+    // The first row does not wait for its replaced records, because those can be dropped.
+    const bytes = storedBytesMax(
+      moving.reduce((sum, [, { record }]) => sum + (record?.value.length ?? 0), 0),
+    );
+    if (bytes > spaceBytes) this.neededBytes = bytes;
+    return bytes <= spaceBytes;
+  }
+
   #take(key: Uint8Array, body: Uint8Array): void {
     this.#last = key;
     this.#allowance.rows--;
@@ -123,15 +147,17 @@ export class HistoryTrim {
       const text = keyText(event.key);
       replaced.onTrimmed(event, text);
       if (event.record === undefined) this.#removeTombstone(event);
-      // If the same commit overwrote the rescued value, LMDB would keep its pages.
-      else if (isReferred(event.record) && !replaced.written.has(text))
-        this.#rescue(event, { revision, part, offset });
+      else if (this.#mustMove(event, { revision, part, offset }, text))
+        this.operations.push(
+          unsealedOperation(HOME_GROUP, { table: "keys", key: event.key, record: event.record }),
+        );
     }
   }
 
-  #rescue({ key, record }: ChangeRecord, place: ChangeLocation): void {
-    if (this.#stored.references.refers(userKey(HOME_GROUP, key), place))
-      this.operations.push(unsealedOperation(HOME_GROUP, { table: "keys", key, record }));
+  #mustMove({ key, record }: ChangeRecord, place: ChangeLocation, text = keyText(key)): boolean {
+    // If the same commit overwrote the moved value, LMDB would keep its pages.
+    if (!isReferred(record) || this.#batch.replaced.written.has(text)) return false;
+    return this.#stored.references.refers(userKey(HOME_GROUP, key), place);
   }
 
   #removeTombstone({ key, revision }: ChangeRecord): void {
@@ -151,6 +177,11 @@ export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax
     if (changes > changesMax) return true;
   }
   return false;
+}
+
+/** Small rows leave their pages half empty, and a large one may waste most of its last page. */
+function storedBytesMax(bytes: number): number {
+  return bytes + Math.min(bytes, PAGE_BYTES);
 }
 
 function forgottenRows(after: Uint8Array | undefined, compacted: number): RangeBounds {

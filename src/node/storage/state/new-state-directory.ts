@@ -116,8 +116,9 @@ export async function openUnfinishedState(
   for (const number of numbers.sort((left, right) => right - left)) {
     const found = await openWithReceipt(number, deps);
     if (found === undefined) continue;
-    const { clusterId, watermark } = found.manifest;
-    if (equalBytes(clusterId, use.clusterId) && watermark > use.learned) return found;
+    // A draft names no cluster, but only the member that drew its id offers it again.
+    const { clusterId } = found.manifest ?? use;
+    if (equalBytes(clusterId, use.clusterId) && found.outline.watermarkMin > use.learned) return found;
     await found.state.close();
   }
   return undefined;

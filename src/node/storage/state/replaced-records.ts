@@ -54,16 +54,19 @@ export class ReplacedRecords {
     this.#leaving.set(text, change);
   }
 
+  /** Whether the history still has a change of this key after the flush. */
+  isRetained(key: Uint8Array, text = keyText(key)): boolean {
+    const newest = this.written.get(text)?.revision ?? this.#newestStored(key);
+    return newest > this.#meta.compacted;
+  }
+
   /** Call once, after the trim. The records are views of the changes. */
   writes(): ReplacedWrite[] {
     const replacing = this.#readBatch();
     if (replacing.length === 0 && this.#leaving.size === 0) return [];
     const writes = new Map<string, ReplacedWrite>();
     for (const [text, change] of this.#leaving) {
-      const write = this.#afterLeaving(
-        change,
-        this.written.get(text)?.revision ?? this.#newestStored(change.key),
-      );
+      const write = this.#afterLeaving(change, this.isRetained(change.key, text));
       if (write !== undefined) writes.set(text, write);
     }
     const arrived = changesAt(this.#changes, this.#changes.arrived);
@@ -100,10 +103,11 @@ export class ReplacedRecords {
     return replacing;
   }
 
-  /** `newest` is the revision of the key's last change, as of the end of the flush. */
-  #afterLeaving({ key, revision, record }: ChangeRecord, newest: number): ReplacedWrite | undefined {
+  #afterLeaving(
+    { key, revision, record }: ChangeRecord,
+    hasRetainedChange: boolean,
+  ): ReplacedWrite | undefined {
     const [kept] = this.#stored.replaced(key);
-    const hasRetainedChange = newest > this.#meta.compacted;
     // The trim may lag behind the flushes, which have then kept a later record already.
     if (hasRetainedChange && kept !== undefined && kept.modRevision >= revision) return undefined;
     if (hasRetainedChange && record !== undefined) return { key, record };

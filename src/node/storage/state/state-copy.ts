@@ -1,6 +1,6 @@
 import { assert, present } from "../../../core/base/assert.ts";
 import { detached, type GroupDeps } from "../deps.ts";
-import { ROW_TABLES } from "../format/schema.ts";
+import { formatOf, ROW_TABLES } from "../format/schema.ts";
 import { type SealedChunk, STREAM_START } from "../format/snapshot-chunks.ts";
 import { failStop } from "../lmdb/failed-commits.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
@@ -64,8 +64,9 @@ export class StateCopy {
   }
 
   #write(sealed: readonly SealedChunk[], done: () => void): void {
-    const { to, shrink } = this.#parts;
-    to.write({ progress: this.#progress, chunks: sealed.map(({ chunk }) => chunk) }, (progress) => {
+    const { from, to, shrink } = this.#parts;
+    const [chunks, format] = [sealed.map(({ chunk }) => chunk), formatOf(from.state.mark.machine)];
+    to.write({ progress: this.#progress, chunks, format }, (progress) => {
       if (progress === undefined) return this.#drop("damaged");
       shrink.onCopied(progress.bytes - this.#progress.bytes);
       this.#progress = progress;

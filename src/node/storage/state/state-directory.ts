@@ -9,6 +9,7 @@ import type { Disk, Environment } from "../disk.ts";
 import { isIntact, openRecord, RECORD_TYPE, type RowOperation } from "../format/record.ts";
 import {
   DATA_FILE,
+  formatOf,
   IDENTITY_KEY,
   ROW_TABLES,
   STATE_DIRECTORY_PATTERN,
@@ -185,6 +186,7 @@ export async function createStateDirectory(
   disk.makeDirectory(path);
   const environment = await disk.createEnvironment(path, STATE_TABLES);
   try {
+    environment.useFormat?.(formatOf(founding.mark.machine));
     await writeRows(environment, path, founding);
     refuseMiscounted(environment, founding.mark);
     await commitNew(environment, path, markOperations({ crypto, identity }, founding.mark));

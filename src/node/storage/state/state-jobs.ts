@@ -2,6 +2,7 @@ import { present } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { PAGE_BYTES } from "../disk.ts";
+import { formatOf } from "../format/schema.ts";
 import {
   type CutChunks,
   cutChunks,
@@ -34,7 +35,7 @@ export class StateDamage extends Error {
 }
 
 /** The result of a flush's last piece. */
-export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths"> {
+export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths" | "neededBytes"> {
   /** The flush's rows that a snapshot's walk has passed. */
   readonly redo: Uint8Array;
   /** The flush's blocks, to be used again. */
@@ -113,7 +114,8 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     // While all pages are in the cache, reading ahead would only copy them.
     if (input.batch.mark.machine.compacted > 0 && files.hasReadDisk())
       files.environment.readAhead?.(commit.trimmed);
-    while (commit.trim());
+    while (commit.trim(input.spaceBytes));
+    files.environment.useFormat?.(formatOf(input.batch.mark.machine));
     const writer = new PieceWriter(files, files.clock, commit.operations(input.spaceBytes));
     files.flushing = { ...input, state, commit, writer };
     return { output: undefined, moved: [] };
@@ -131,8 +133,9 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     state.release();
     if (writer.hasDeferred) commit.paths.add("large-row-deferred");
     const { blocks } = batch.changes;
+    const { mark, paths, neededBytes } = commit;
     return {
-      output: { ...piece, end: { mark: commit.mark, paths: commit.paths, redo, blocks } },
+      output: { ...piece, end: { mark, paths, neededBytes, redo, blocks } },
       moved: [redo, ...blocks],
       spent: batch.rows,
     };

@@ -6,6 +6,7 @@ import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError, RESTORE_ADVICE, throwIfRefused } from "../directory/data-directory-error.ts";
 import { STREAM_START } from "../format/snapshot-chunks.ts";
+import { outlineOf } from "../snapshot.ts";
 import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
 import { StateBuild } from "../snapshots/state-build.ts";
 import { emptyState, isAlone } from "./founding-state.ts";
@@ -81,6 +82,7 @@ async function makeState(
   deps.onPath?.("state-from-snapshot");
   const state = new NewStateDirectory(number, deps);
   const snapshot = {
+    outline: outlineOf(manifest),
     manifest,
     readyChunks: manifest.chunks,
     readChunk: (index: number) => latest.chunk(index),

@@ -18,8 +18,9 @@ import {
   type StateRow,
 } from "../../../core/kv/state.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
-import { CHUNK_BYTES, type StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
+import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../node/storage/format/state-operation.ts";
+import { CHUNK_BYTES } from "../../../node/storage/snapshot.ts";
 import type { FoundingState } from "../../../node/storage/state/founding-state.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { sizeProblem } from "../census.ts";

@@ -1,6 +1,7 @@
 import type { Job } from "../../../core/base/job.ts";
-import { CHUNK_BYTES, type StoredRow, splitRows } from "../../../node/storage/format/snapshot-chunks.ts";
+import { type StoredRow, splitRows } from "../../../node/storage/format/snapshot-chunks.ts";
 import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
+import { CHUNK_BYTES } from "../../../node/storage/snapshot.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { type SnapshotStream, verifiedContents } from "../../backup/snapshot/snapshot-job.ts";
 import type { ScratchFile } from "./scratch-file.ts";

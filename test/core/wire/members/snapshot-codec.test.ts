@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { CLUSTER_VERSIONS } from "../../../../src/core/base/cluster-version.ts";
 import type { GroupId, Slot } from "../../../../src/core/base/ids.ts";
 import {
   decodeSnapshotMessage,
@@ -31,7 +32,15 @@ const message: fc.Arbitrary<SnapshotMessage> = fc.oneof(
   fc.record({
     kind: fc.constant("snapshot-offer" as const),
     answer: fc.constant("making" as const),
-    draft: fc.option(fc.record({ id: hash, chunks: index, bytesMax: fc.maxSafeNat() }), { nil: undefined }),
+    draft: fc.option(
+      fc.record({
+        id: hash,
+        chunks: index,
+        bytesMax: fc.maxSafeNat(),
+        clusterVersion: fc.constantFrom(...CLUSTER_VERSIONS),
+      }),
+      { nil: undefined },
+    ),
   }),
   fc.record({ kind: fc.constant("snapshot-offer" as const), answer: fc.constant("none" as const) }),
   fc.record({ kind: fc.constant("chunk-ask" as const), hash, index }),

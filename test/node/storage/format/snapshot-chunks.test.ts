@@ -4,7 +4,6 @@ import { present } from "../../../../src/core/base/assert.ts";
 import { LayoutError } from "../../../../src/core/base/layout.ts";
 import { ROW_TABLES } from "../../../../src/node/storage/format/schema.ts";
 import {
-  CHUNK_BYTES,
   ChunkChain,
   cutChunks,
   openChunk,
@@ -14,6 +13,7 @@ import {
   sealChunk,
   streamOf,
 } from "../../../../src/node/storage/format/snapshot-chunks.ts";
+import { CHUNK_BYTES } from "../../../../src/node/storage/snapshot.ts";
 import { comparable, crypto, pattern } from "../../../contract/storage-fixture.ts";
 
 function cut(rows: readonly StoredRow[]) {

@@ -74,3 +74,37 @@ t.test("a row whose tail is lost or too long is read as its head, which fails th
     [4072, 4072],
   );
 });
+
+for (const table of ["keys", "replaced"])
+  t.test(
+    `rows of ${table} are cut only in a format that 0.5.0 refuses, and leave no tail behind`,
+    async (t) => {
+      const environment = await createEnvironment(scratch(t), ["events", table]);
+      t.teardown(() => environment.close());
+      const write = (format: number, lengths: readonly number[]): void => {
+        // These keys are also those of the changes, which must keep their own tails.
+        const rows = rowsOf(lengths, format).map((row) => ({ ...row, table }));
+        environment.useFormat(format);
+        environment.commitNow(rows);
+        deepStrictEqual(
+          Array.from(environment.range(table, {}), ({ value }) => hex(value)),
+          rows.map(({ value }) => hex(value)),
+        );
+      };
+      const changes = rowsOf([4200], 0);
+      environment.commitNow(changes);
+      write(21, LENGTHS);
+      t.equal(environment.rows(TAILS_TABLE), 1);
+      for (const shift of [0, 1, 2, 3]) write(22, [...LENGTHS.slice(shift), ...LENGTHS.slice(0, shift)]);
+      t.equal(environment.rows(TAILS_TABLE), 1 + 4 * 3, "three lengths for each of up to four pages");
+      write(21, LENGTHS);
+      t.equal(environment.rows(TAILS_TABLE), 1);
+      write(22, new Array(500).fill(4200));
+      t.ok(environment.bytes() < 500 * 4500, `${environment.bytes()} bytes`);
+      environment.commitNow(
+        [...environment.range(table, {})].map(({ key }) => ({ table, key, value: undefined })),
+      );
+      t.equal(environment.rows(TAILS_TABLE), 1);
+      t.equal(hex(environment.get("events", keyAt(0))), hex(changes[0]?.value));
+    },
+  );

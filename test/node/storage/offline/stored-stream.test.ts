@@ -4,8 +4,9 @@ import t, { type Test } from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
-import { CHUNK_BYTES, openChunk } from "../../../../src/node/storage/format/snapshot-chunks.ts";
+import { openChunk } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { NodeSnapshot } from "../../../../src/node/storage/offline/stored-stream.ts";
+import { CHUNK_BYTES } from "../../../../src/node/storage/snapshot.ts";
 import { snapshotOf } from "../../../contract/snapshot-contract.ts";
 import {
   bytesOf,

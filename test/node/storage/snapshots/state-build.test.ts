@@ -1,12 +1,13 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import { STREAM_START } from "../../../../src/node/storage/format/snapshot-chunks.ts";
+import { outlineOf } from "../../../../src/node/storage/snapshot.ts";
 import { StateBuild } from "../../../../src/node/storage/snapshots/state-build.ts";
 import { manifestAt } from "../../runtime/state/snapshots/fake-snapshots.ts";
 
 t.test("the steps of a build grow with it, even if its chunks arrive one by one", async (t) => {
   const manifest = manifestAt(5, 40);
-  const snapshot = { manifest, readyChunks: 0, readChunk: () => EMPTY_BYTES };
+  const snapshot = { outline: outlineOf(manifest), manifest, readyChunks: 0, readChunk: () => EMPTY_BYTES };
   const steps: number[] = [];
   const ends: boolean[] = [];
   const due: (() => void)[] = [];

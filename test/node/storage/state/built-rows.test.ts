@@ -19,6 +19,7 @@ import {
 import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { SYSTEM_DISK } from "../../../../src/node/storage/lmdb/system-disk.ts";
+import { outlineOf } from "../../../../src/node/storage/snapshot.ts";
 import { writeChunks } from "../../../../src/node/storage/state/built-rows.ts";
 import { COMMIT_KEYS_MAX } from "../../../../src/node/storage/state/staged-keys.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
@@ -145,13 +146,14 @@ t.test("a step that was cut short is written again, also in other portions", asy
   const chunks = cutChunks(crypto, parts).sealed.map(({ chunk }) => chunk);
   const disk = memoryDisk();
   const environment = await disk.createEnvironment("/state", STATE_TABLES);
-  const manifest = makeManifest(crypto, { ...manifestAt(1), membership: IDENTITY.genesis }).encoded;
+  const manifest = makeManifest(crypto, { ...manifestAt(1), membership: IDENTITY.genesis });
+  const subject = { ...outlineOf(manifest), manifest: manifest.encoded };
   const stored = () => decodeReceipt(crypto, environment.get("meta", RECEIPT_KEY))?.progress ?? STREAM_START;
   let lost = 0;
   for (let progress = stored(); progress.chunks < chunks.length; progress = stored()) {
     const step = {
       progress,
-      manifest,
+      subject,
       chunks: chunks.slice(progress.chunks, progress.chunks + random.between(1, 8)),
     };
     const isCut = random.isLucky(0.5);

@@ -63,6 +63,29 @@ t.test("a state that is built from a snapshot is no larger than its source", asy
   await Promise.all([storage.close(), other.close()]);
 });
 
+t.test(
+  "without free disk space, a trim removes dead values, and waits before one that it must move",
+  async (t) => {
+    const { storage, state, model, write } = await setUp(t);
+    const trimAll = async (): Promise<void> => {
+      while (await new Promise((end) => state.trim?.(() => end(true)) || end(false)));
+    };
+    await write(...Array.from({ length: 200 }, (_, key) => put(key, 4096)));
+    await write(...Array.from({ length: 50 }, (_, key) => del(`k${key}`)));
+    state.keepFree?.(Number.MAX_SAFE_INTEGER);
+    await write({ kind: "compact", revision: 250 });
+    await trimAll();
+    t.equal([...state.eventRows(0)][0]?.revision, 51);
+    t.equal(state.space?.isTrimWaiting, true);
+    state.keepFree?.(0);
+    await trimAll();
+    t.same([...state.eventRows(0)], []);
+    t.equal(state.space?.isTrimWaiting, false);
+    deepStrictEqual(contentOf(state), contentOf(model, 250));
+    await storage.close();
+  },
+);
+
 t.test("without a further flush, trims remove what a compaction has left", async (t) => {
   const { storage, state, model, write } = await setUp(t);
   await write(...Array.from({ length: 4000 }, (_, key) => put(key, 1000)));

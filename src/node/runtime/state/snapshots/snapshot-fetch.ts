@@ -1,11 +1,14 @@
 import { assert, present, unreachable } from "../../../../core/base/assert.ts";
-import { equalBytes } from "../../../../core/base/bytes.ts";
+import { copyBytes, equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId, Slot } from "../../../../core/base/ids.ts";
 import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
 import {
   BUILD_CHUNKS,
   type BuiltState,
+  CHUNK_BYTES,
+  outlineOf,
   type SnapshotManifest,
+  type SnapshotOutline,
   type SnapshotReceiver,
 } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -70,9 +73,7 @@ export interface ReadyState {
 type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
 
 /** What an offer says about a snapshot or its draft. */
-interface Offered {
-  /** The id of the draft, which also names the finished snapshot; else the manifest's hash. */
-  readonly name: Uint8Array;
+interface Offered extends SnapshotOutline {
   readonly manifest: SnapshotManifest | undefined;
   /** This many can be asked for. */
   readonly chunks: number;
@@ -91,7 +92,6 @@ interface Receiving {
   readonly asked: Map<number, number>;
   /** The number of chunks that have come, and are not on disk yet. */
   writing: number;
-  receivedBytes: number;
   window: number;
   next: number;
   /** When the source was last asked for the snapshot itself. */
@@ -112,7 +112,7 @@ const IDLE: State = { kind: "idle", untilMs: 0 };
 /**
  * Fetches the snapshot that this node needs from another member: asks for one, and pulls a window of its chunks while the
  * member still writes it and this node already builds a state from it. Chunks that the new state has are not asked for again as
- * long as a member has the same finished snapshot, also after a restart of either side.
+ * long as a member has the same snapshot. That holds after a restart of this node, and for a finished snapshot also after one of the sender.
  */
 export class SnapshotFetch {
   readonly #context: GroupContext;
@@ -127,8 +127,6 @@ export class SnapshotFetch {
   #reportedMs = Number.NEGATIVE_INFINITY;
   /** How many more members to ask for the same snapshot that is partly received. */
   #asksForSame: number | undefined;
-  /** The id of the draft that is partly received. */
-  #draftId: Uint8Array | undefined;
   #silenceMs = SILENCE_MS_MIN;
   /** When a member last made or gave a snapshot, or none was needed. */
   #hopeMs: number | undefined;
@@ -197,13 +195,12 @@ export class SnapshotFetch {
     const state = this.#state;
     if (this.#least === undefined && offer.answer === "none") this.#keepers.delete(from);
     if (!("source" in state) || state.source !== from || this.#least === undefined) return;
-    const offered = this.#read(offer);
+    const offered = this.#read(offer, this.#least);
     if (state.kind === "receiving") return this.#onNews(state, offer, offered, nowMs);
     // The size of a draft is only an upper bound, so the finished snapshot may still fit.
     if (offer.answer === "making" && (offered === undefined || !this.#fits(offered)))
       this.#state = { ...state, sentMs: nowMs, isMaking: true };
-    else if (offered === undefined || (offered.manifest?.watermark ?? this.#least) < this.#least)
-      this.#askNext(nowMs);
+    else if (offered === undefined || offered.watermarkMin < this.#least) this.#askNext(nowMs);
     else if (this.#fits(offered)) this.#begin(from, offered, nowMs);
     else {
       // The remains of another snapshot may be all that is in the way.
@@ -225,7 +222,6 @@ export class SnapshotFetch {
     if (state.receiver.add(index, content, () => this.#onDisk(state))) {
       state.asked.delete(index);
       state.writing++;
-      state.receivedBytes += content.length;
       const wanted = state.window + (nowMs - askedMs < CHUNK_MS_MAX ? 1 : -1);
       state.window = Math.min(WINDOW_CHUNKS_MAX, Math.max(WINDOW_CHUNKS_MIN, wanted));
       this.#askChunks(state, nowMs);
@@ -243,15 +239,16 @@ export class SnapshotFetch {
     this.#state = IDLE;
   }
 
-  /** Undefined when the offer has nothing to fetch. */
-  #read(offer: Offer): Offered | undefined {
+  /** Undefined when the offer has nothing to fetch. A member offers only a draft that will reach `least`. */
+  #read(offer: Offer, least: Slot): Offered | undefined {
     if (offer.answer === "none") return undefined;
     if (offer.answer === "making") {
       const { draft } = offer;
       if (draft === undefined) return undefined;
       // This estimate already counts whole pages.
-      const { id: name, chunks, bytesMax: bytes } = draft;
-      return { name, manifest: undefined, chunks, bytes, stateBytes: bytes };
+      const { id, chunks, bytesMax: bytes, clusterVersion } = draft;
+      const outline = { name: copyBytes(id), watermarkMin: least, clusterVersion };
+      return { ...outline, manifest: undefined, chunks, bytes, stateBytes: bytes };
     }
     const manifest = this.#context.snapshotStorage.manifestOf(offer.manifest);
     if (manifest === undefined) return undefined;
@@ -261,34 +258,33 @@ export class SnapshotFetch {
       SPACE_FACTOR * bytes,
       Math.max(bytes, offer.stateBytes ?? SPACE_FACTOR * bytes),
     );
-    return { name: offer.draftId ?? hash, manifest, chunks, bytes, stateBytes };
+    // The id of a draft also names the finished snapshot.
+    return { ...outlineOf(manifest), name: offer.draftId ?? hash, manifest, chunks, bytes, stateBytes };
+  }
+
+  /** The outline of what this node has received of the snapshot, if anything. */
+  #begun({ name, manifest }: Offered): SnapshotOutline | undefined {
+    const { outline } = this.#context.snapshotStorage.receiving ?? {};
+    return outline && [name, manifest?.hash ?? name].some((one) => equalBytes(one, outline.name))
+      ? outline
+      : undefined;
   }
 
   /** A snapshot that is received in part has got its space already. */
-  #fits({ name, manifest, stateBytes }: Offered): boolean {
-    const { space, snapshotStorage } = this.#context;
-    const { receiving } = snapshotStorage;
-    const isSame = (one?: Uint8Array, other?: Uint8Array) =>
-      one !== undefined && other !== undefined && equalBytes(one, other);
-    const isBegun =
-      receiving !== undefined &&
-      (isSame(this.#draftId, name) || isSame(receiving.manifest?.hash, manifest?.hash));
-    return isBegun || space.hasSpaceFor(stateBytes);
+  #fits(offered: Offered): boolean {
+    return this.#begun(offered) !== undefined || this.#context.space.hasSpaceFor(offered.stateBytes);
   }
 
   #begin(source: NodeId, offered: Offered, nowMs: number): void {
     const { snapshotStorage, space, clock } = this.#context;
+    const { manifest, name, watermarkMin, clusterVersion } = offered;
     this.lacksSpace = false;
     this.#asksForSame = undefined;
-    const { receiving } = snapshotStorage;
-    const isSameDraft =
-      receiving !== undefined && this.#draftId !== undefined && equalBytes(this.#draftId, offered.name);
-    const receiver = isSameDraft
-      ? receiving
-      : snapshotStorage.receive(offered.manifest, {
-          fits: (bytes) => space.canSpare(bytes),
-          onDropped: (limit) => this.#waitForSpace(clock.nowMs(), limit),
-        });
+    const snapshot = this.#begun(offered) ?? manifest ?? { name, watermarkMin, clusterVersion };
+    const receiver = snapshotStorage.receive(snapshot, {
+      fits: (bytes) => space.canSpare(bytes),
+      onDropped: (limit) => this.#waitForSpace(clock.nowMs(), limit),
+    });
     const state: Receiving = {
       kind: "receiving",
       source,
@@ -296,7 +292,6 @@ export class SnapshotFetch {
       offered,
       asked: new Map(),
       writing: 0,
-      receivedBytes: 0,
       window: WINDOW_CHUNKS_MIN,
       next: 0,
       remindedMs: nowMs,
@@ -322,7 +317,6 @@ export class SnapshotFetch {
     const { receiver } = state;
     if (receiver.manifest === undefined && offered.manifest !== undefined)
       receiver.describe(offered.manifest);
-    this.#draftId = receiver.manifest === undefined ? offered.name : undefined;
     state.offered = offered;
     this.#askChunks(state, nowMs);
   }
@@ -360,7 +354,7 @@ export class SnapshotFetch {
   /** The log has brought a restarted node as far as the transfer would, which it began before. */
   #dropOvertaken(): void {
     const { snapshotStorage, consensus } = this.#context;
-    const watermark = snapshotStorage.receiving?.manifest?.watermark;
+    const watermark = snapshotStorage.receiving?.outline.watermarkMin;
     if (watermark !== undefined && watermark <= consensus.view.chosen) this.#abandon();
   }
 
@@ -433,7 +427,7 @@ export class SnapshotFetch {
     const { receiving } = this.#context.snapshotStorage;
     const isForSame = receiving !== undefined && (this.#asksForSame ?? 0) > 0;
     if (isForSame) this.#asksForSame = (this.#asksForSame ?? 0) - 1;
-    this.#sendAsk(source, isForSame ? (receiving.manifest?.hash ?? this.#draftId) : undefined);
+    this.#sendAsk(source, isForSame ? receiving.outline.name : undefined);
   }
 
   #sendAsk(to: NodeId, hash: Uint8Array | undefined): void {
@@ -446,7 +440,8 @@ export class SnapshotFetch {
     const { name: hash, chunks, bytes, manifest } = offered;
     if (nowMs >= state.progressMs) {
       state.progressMs = nowMs + PROGRESS_MS;
-      const part = manifest === undefined ? state.receivedBytes / bytes : receiver.nextMissing(0) / chunks;
+      const had = receiver.nextMissing(0);
+      const part = manifest === undefined ? (had * CHUNK_BYTES) / bytes : had / chunks;
       const percent = Math.min(100, Math.floor(100 * part || 0));
       this.#notices.add({ kind: "snapshot-fetching", source, bytes, percent });
     }

@@ -13,7 +13,7 @@ type ChunkAsk = Extract<SnapshotMessage, { kind: "chunk-ask" }>;
 type Maker = Pick<SnapshotMaker, "want" | "begun" | "bytesMax">;
 
 /** A snapshot whose chunks can be sent: a finished one, or a draft. */
-interface Servable extends SnapshotDraft {
+interface Servable extends Omit<SnapshotDraft, "clusterVersion"> {
   /** Its hash, and the id of its draft, as far as it has them. */
   readonly names: readonly Uint8Array[];
   readonly offer: Offer;
@@ -122,7 +122,8 @@ export class SnapshotServer {
     const { draft, writtenBytes: bytes = 0 } = this.#context.snapshotStorage;
     const id = this.#maker.begun?.id;
     if (draft === undefined || id === undefined) return undefined;
-    const offered = { id, chunks: draft.chunks, bytesMax: this.#maker.bytesMax };
+    const { chunks, clusterVersion } = draft;
+    const offered = { id, chunks, bytesMax: this.#maker.bytesMax, clusterVersion };
     return {
       ...draft,
       bytes,

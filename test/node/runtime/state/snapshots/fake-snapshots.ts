@@ -5,10 +5,12 @@ import type {
   BuiltState,
   SnapshotDraft,
   SnapshotManifest,
+  SnapshotOutline,
   SnapshotReceiver,
   SnapshotSpace,
   SnapshotStorage,
 } from "../../../../../src/node/storage/snapshot.ts";
+import { outlineOf } from "../../../../../src/node/storage/snapshot.ts";
 
 /** A manifest identified by its watermark and `salt`. */
 export function manifestAt(watermark: number, chunks = 3, salt = 0): SnapshotManifest {
@@ -36,6 +38,7 @@ export function chunkOf(manifest: SnapshotManifest, index: number): Uint8Array {
 }
 
 class FakeReceiver implements SnapshotReceiver {
+  outline: SnapshotOutline;
   manifest: SnapshotManifest | undefined;
   #onBuilt: ((built: BuiltState) => void) | undefined;
   readonly #has = new Set<number>();
@@ -44,12 +47,14 @@ class FakeReceiver implements SnapshotReceiver {
   /** Operations that the test has to finish. */
   readonly pending: (() => void)[] = [];
 
-  constructor(manifest: SnapshotManifest | undefined) {
-    this.manifest = manifest;
+  constructor(snapshot: SnapshotManifest | SnapshotOutline) {
+    this.manifest = "hash" in snapshot ? snapshot : undefined;
+    this.outline = "hash" in snapshot ? outlineOf(snapshot) : snapshot;
   }
 
   describe(manifest: SnapshotManifest): void {
     this.manifest = manifest;
+    this.outline = outlineOf(manifest);
   }
 
   nextMissing(from: number): number {
@@ -127,16 +132,10 @@ export class FakeSnapshots implements SnapshotStorage {
     );
   }
 
-  receive(manifest: SnapshotManifest | undefined): SnapshotReceiver {
-    const known = this.receiver;
-    if (
-      known?.isAbandoned === false &&
-      known.manifest &&
-      manifest &&
-      equalBytes(known.manifest.hash, manifest.hash)
-    )
-      return known;
-    this.receiver = new FakeReceiver(manifest);
-    return this.receiver;
+  receive(snapshot: SnapshotManifest | SnapshotOutline): SnapshotReceiver {
+    const [known, fresh] = [this.receiver, new FakeReceiver(snapshot)];
+    if (known?.isAbandoned === false && equalBytes(known.outline.name, fresh.outline.name)) return known;
+    this.receiver = fresh;
+    return fresh;
   }
 }

@@ -60,7 +60,7 @@ class Bench {
   }
 
   offerDraft(from: NodeId, chunks: number): void {
-    const draft = { id: DRAFT, chunks, bytesMax: 9000 };
+    const draft = { id: DRAFT, chunks, bytesMax: 9000, clusterVersion: 0 } as const;
     this.fetch.onOffer(from, { kind: "snapshot-offer", answer: "making", draft }, this.nowMs);
   }
 

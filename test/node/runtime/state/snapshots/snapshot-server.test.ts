@@ -103,9 +103,18 @@ t.test("a draft is served as far as it is written, and keeps its name when it is
     return message?.kind === "chunk" ? message.content : undefined;
   };
   snapshots.latest = manifestAt(40);
-  snapshots.draft = { chunks: 2, watermarkMin: at(90), readChunk: (index) => chunkOf(manifest, index) };
+  snapshots.draft = {
+    chunks: 2,
+    watermarkMin: at(90),
+    clusterVersion: 4,
+    readChunk: (index) => chunkOf(manifest, index),
+  };
   maker.begun = { id };
-  t.match(ask(10), { answer: "making", draft: { id, chunks: 2, bytesMax: 5000 } }, "the older one will go");
+  t.match(
+    ask(10),
+    { answer: "making", draft: { id, chunks: 2, bytesMax: 5000, clusterVersion: 4 } },
+    "the older one will go",
+  );
   t.equal(pins.neededFrom(0), 90);
   t.same(ask(91), { kind: "snapshot-offer", answer: "making" }, "it may end too early");
   t.same([chunk(1), chunk(2)], [chunkOf(manifest, 1), undefined]);
