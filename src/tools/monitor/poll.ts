@@ -44,6 +44,9 @@ const SETTLING_MS = 500;
 /** Both clocks are read in whole milliseconds. */
 const CLOCK_STEP_MS = 1;
 
+/** For a client's list of members, the one that a poll has found since. */
+const LATER_LISTS = new WeakMap<Client["members"], Client["members"]>();
+
 /** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
 export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
@@ -60,11 +63,8 @@ export async function pollMembers(client: Client, timeoutMs: number): Promise<re
  * Like `pollMembers`, for a client that already knows the members. Never rejects. A member that is silent at its own
  * address may answer at one of the client's endpoints, such as a published port.
  */
-export async function askMembers(
-  client: Client,
-  nodeTimeoutMs: number,
-  members = client.members,
-): Promise<readonly PolledMember[]> {
+export async function askMembers(client: Client, nodeTimeoutMs: number): Promise<readonly PolledMember[]> {
+  const members = LATER_LISTS.get(client.members) ?? client.members;
   const { contacts } = client;
   const own = members.map(formatEndpoint);
   const elsewhere = contacts
@@ -100,7 +100,9 @@ async function withNewMembers(
   const members = view?.membership.members.map(
     ({ name, address }) => client.members.find((known) => known.name === name) ?? { name, ...address },
   );
-  return members === undefined ? polled : askMembers(client, timeoutMs, members);
+  if (members === undefined) return polled;
+  LATER_LISTS.set(client.members, members);
+  return askMembers(client, timeoutMs);
 }
 
 function withCopies(members: readonly PolledMember[]): readonly PolledMember[] {

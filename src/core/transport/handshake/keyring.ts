@@ -18,7 +18,7 @@ export interface Keyring {
    * leaves valid; empty when there is no such principal (any more). Undefined while the node does not know its principals.
    */
   principalKeys(id: string): readonly Uint8Array[] | undefined;
-  /** Whether `principalKeys` may still lack a valid key. A client with an unknown key is then told to try again. */
+  /** Whether `principalKeys` may still lack a valid key. A client with an unknown id or secret is then told to try again. */
   readonly isBehind?: boolean;
 }
 

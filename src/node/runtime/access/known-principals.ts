@@ -1,7 +1,8 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import type { Slot } from "../../../core/base/ids.ts";
+import { NOBODY, type Slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Principal } from "../../../core/kv/access/principal.ts";
+import type { ReplicaView } from "../../../core/paxos/effects.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { State } from "../state/state.ts";
 import type { NodeKeys } from "./node-keys.ts";
@@ -13,11 +14,11 @@ type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
   readonly machine: Pick<State["machine"], "principals">;
 };
 
-/** The parts of the home group, as they are when the node starts. */
+/** The parts of the home group. */
 interface Home {
   readonly state: PrincipalsState & Pick<State, "applied">;
   readonly time: Pick<ClusterClock, "timeMs">;
-  readonly consensus: { readonly view: { readonly end: Slot } };
+  readonly consensus: { readonly view: Pick<ReplicaView, "end" | "chosen" | "leader"> };
 }
 
 /**
@@ -29,6 +30,7 @@ export class KnownPrincipals {
   readonly #founder: NodeKeys["founder"];
   readonly #state: Home["state"];
   readonly #time: Home["time"];
+  readonly #consensus: Home["consensus"];
   /** The end of the log when the node started. */
   readonly #startEnd: Slot;
   /** Used while there is no state. */
@@ -38,13 +40,17 @@ export class KnownPrincipals {
     this.#founder = founder;
     this.#state = home.state;
     this.#time = home.time;
+    this.#consensus = home.consensus;
     this.#startEnd = home.consensus.view.end;
     this.#copy = copy;
   }
 
   /** After all nodes have stopped, an acknowledged change of a key may be in every log and in no state. */
   get isBehind(): boolean {
-    return !this.#state.isLost && this.#state.applied < this.#startEnd;
+    const { applied, isLost } = this.#state;
+    const { leader, chosen } = this.#consensus.view;
+    // The last slots of the log may never be chosen.
+    return !isLost && applied < this.#startEnd && (leader === NOBODY || applied < chosen);
   }
 
   get(id: string): KnownPrincipal | undefined {

@@ -39,7 +39,10 @@ export class Reclaimer {
 
   /** Hurries the next flush, since neither the history nor the log shrinks before it. */
   tick(): void {
-    const { space, state, clock } = this.#context;
+    const { space, state, clock, alarms } = this.#context;
+    if (space.isShort && state.space.isTrimWaiting)
+      alarms.raise("trim", "the disk has no room for discarding the compacted history: make room on it");
+    else alarms.clear("trim");
     if (!space.isShort) return;
     const isTrimming = !this.#isTrimmed();
     if (isTrimming && !space.isAtLimit) this.#busyMs = clock.nowMs();

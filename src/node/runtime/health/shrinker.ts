@@ -136,11 +136,12 @@ export class Shrinker {
     const before = this.#trouble;
     this.#phase = "preparing";
     yield* this.#sleep(CATCH_UP_MS);
-    for (const group of this.#groups.all) yield* this.#trim(group);
-    const unusedBytes = this.unusedBytes;
-    // The space that one file has returned may be enough for the copy of another.
+    let unusedBytes = 0;
+    // The space that one file has returned may be enough for a trim, or for the copy of another file.
     for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
       const { shrunk } = round;
+      for (const group of this.#groups.all) yield* this.#trim(group);
+      unusedBytes = Math.max(unusedBytes, this.unusedBytes);
       yield* this.#shrinkAll(round);
       if (this.#trouble.neededBytes === 0 || round.shrunk === shrunk) break;
     }
@@ -169,6 +170,8 @@ export class Shrinker {
 
   *#shrinkAll(round: Round): Steps {
     this.#trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
+    for (const { state } of this.#groups.all)
+      if (state.space.isTrimWaiting) this.#note(round, "no-space", state.bytes);
     for (const group of this.#groups.all) yield* this.#shrinkSnapshot(round, group, group.state.durable);
     yield* this.#shrinkLog(round);
     for (const group of this.#groups.all) yield* this.#shrinkState(round, group);
@@ -220,7 +223,6 @@ export class Shrinker {
 
   *#shrinkState(round: Round, group: Group): Steps {
     const { snapshots, state } = group;
-    if (state.space.isTrimWaiting) this.#note(round, "no-space", state.bytes);
     if (!this.#isWorthCopying(round, stateUsage(group))) return;
     yield* this.#takeTurn();
     yield* this.#while(group, () => snapshots.isWriting);

@@ -154,9 +154,9 @@ export class Space {
     return Math.max(0, this.#unusedBytes);
   }
 
-  /** The part of the reserve that only deletes, and the node's own entries, may use. */
+  /** The part of the reserve that trims leave alone. It is a little more than a node needs to accept deletes. */
   get untouchedBytes(): number {
-    return this.#reserveBytes() / 2;
+    return this.#reserveBytes() / 3;
   }
 
   /** The free space at this age, or at the greatest age that is remembered. */
@@ -263,7 +263,7 @@ export class Space {
 
   /** The free pages of another group may be all the space there is. This group may then use half of the reserve. */
   #lacksSpace(group: GroupId, admittedBytes = 0): boolean {
-    return this.#seen !== undefined && this.#spaceOf(group) - admittedBytes < this.untouchedBytes;
+    return this.#seen !== undefined && this.#spaceOf(group) - admittedBytes < this.#reserveBytes() / 2;
   }
 
   #canFreeHistory(): boolean {

@@ -57,7 +57,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #parts: GroupStateParts;
   readonly #pace: DiskPace;
   /** As of the last whole flush. */
-  #size: { readonly bytes: number; readonly rewrittenBytes: number };
+  #size: { readonly bytes: number; readonly fileBytes: number; readonly rewrittenBytes: number };
   #isFlushing = false;
   #flushedPart = 0;
   /** That of the last flush. It also measures the trims that follow. */
@@ -67,6 +67,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** What the last trim lacked; see `HistoryTrim.neededBytes`. */
   #neededBytes = 0;
   #keptFreeBytes = 0;
+  /** The free pages that the file had when it last grew. They may be of no use, since a large value needs adjacent ones. */
+  #uselessBytes = 0;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
   /** Set while no flush may begin. `waiting` begins the one that was asked for since. */
@@ -107,9 +109,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   get space(): StateSpace {
-    const { bytes, rewrittenBytes } = this.#size;
-    const spareBytes = this.#parts.environment.fileBytes() - bytes;
-    return { spareBytes, rewrittenBytes, isTrimWaiting: this.#neededBytes > 0 };
+    const { rewrittenBytes } = this.#size;
+    return { spareBytes: this.#spareBytes(), rewrittenBytes, isTrimWaiting: this.#isTrimWaiting() };
   }
 
   keepFree(bytes: number): void {
@@ -138,8 +139,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   trim(done: () => void): boolean {
     const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
     this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
-    if (this.#isTrimmed || (this.#neededBytes > 0 && this.#spaceForCopies() < this.#neededBytes))
-      return false;
+    if (this.#isTrimmed || this.#isTrimWaiting()) return false;
     this.#parts.onPath?.("trim-between-slices");
     const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
     this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
@@ -162,6 +162,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   moveTo(parts: GroupStateParts): void {
     assert(this.#hold !== undefined, "I19: nothing is flushed while a state changes its file");
     this.#parts = parts;
+    this.#uselessBytes = 0;
     this.advance(this.mark, parts.environment);
     this.#size = this.#measure();
   }
@@ -283,8 +284,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#neededBytes = neededBytes;
     for (const path of paths) this.#parts.onPath?.(path);
     if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
+    const before = this.#size;
     this.advance(mark);
     this.#size = this.#measure();
+    if (this.#size.fileBytes > before.fileBytes) this.#uselessBytes = this.#spareBytes();
+    else if (paths.has("value-rescued")) this.#uselessBytes = 0;
     this.#flushedPart = 0;
     this.#isTrimmed = false;
     this.#isFlushing = false;
@@ -295,11 +299,17 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** A replaced record is on the disk twice until its flush ends. The flush's own rows and the log need space too. */
   #spaceForCopies(): number {
     const { disk, environment } = this.#parts;
-    const freeBytes = disk.freeBytes(environment.options.path);
-    const allBytes = freeBytes + this.space.spareBytes - this.#keptFreeBytes;
-    // A large value needs adjacent pages, so the file may grow although it has many free ones.
-    const sureBytes = freeBytes - this.#keptFreeBytes / 2;
-    return Math.max(0, Math.min(allBytes, sureBytes) * COPIED_PART_MAX);
+    const spareBytes = Math.max(0, this.#spareBytes() - this.#uselessBytes);
+    const freeBytes = disk.freeBytes(environment.options.path) + spareBytes - this.#keptFreeBytes;
+    return Math.max(0, freeBytes) * COPIED_PART_MAX;
+  }
+
+  #spareBytes(): number {
+    return this.#parts.environment.fileBytes() - this.#size.bytes;
+  }
+
+  #isTrimWaiting(): boolean {
+    return this.#neededBytes > 0 && this.#neededBytes > this.#spaceForCopies();
   }
 
   #measure() {
@@ -308,6 +318,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
     return {
       bytes: super.bytes(),
+      fileBytes: environment.fileBytes(),
       rewrittenBytes: Math.min(leaves, FLUSH_ROWS_MAX * PAGE_BYTES),
     };
   }

@@ -81,7 +81,7 @@ export class HistoryTrim {
     return { table: "events", ...bounds, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
-  /** Removes a bounded number of rows. True when there may be more. All steps together move at most `spaceBytes`. */
+  /** Removes a bounded number of rows. True when there may be more. All steps together move at most `spaceBytes` to keys. */
   step(spaceBytes: number): boolean {
     const { compacted } = this.#batch;
     if (this.#eventRows === 0 || compacted === 0) return false;
@@ -125,9 +125,12 @@ export class HistoryTrim {
     const [revision, part] = [readRevision(key), readChunk(key)];
     const events = placedEvents(body).filter(([, { record }]) => isReferred(record));
     const moving = events.filter(([offset, event]) => this.#mustMove(event, { revision, part, offset }));
-    if (this.#last !== undefined)
-      return moving.length === 0 && !events.some(([, event]) => this.#batch.replaced.isRetained(event.key));
-    // The first row does not wait for its replaced records, because those can be dropped.
+    if (this.#last !== undefined) {
+      // A record that a later change has replaced is left to the next commit, unless that would drop it too.
+      const mayKeep = body.length <= spaceBytes;
+      const { replaced } = this.#batch;
+      return moving.length === 0 && !(mayKeep && events.some(([, event]) => replaced.isRetained(event.key)));
+    }
     const bytes = storedBytesMax(
       moving.reduce((sum, [, { record }]) => sum + (record?.value.length ?? 0), 0),
     );

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { slot } from "../../../../src/core/base/ids.ts";
+import { NOBODY, slot } from "../../../../src/core/base/ids.ts";
 import { Principals } from "../../../../src/core/kv/access/principals.ts";
 import { principalsFile } from "../../../../src/node/daemon/principals-file.ts";
 import { KnownPrincipals, PrincipalsCopy } from "../../../../src/node/runtime/access/known-principals.ts";
@@ -43,7 +43,11 @@ class Life {
     };
     const file = principalsFile(directory, (_level, event) => void this.lines.push(event));
     this.copy = new PrincipalsCopy(file, { nowMs: () => this.nowMs }, state);
-    const home = { state, time: { timeMs: 0 }, consensus: { view: { end: slot(1) } } };
+    const home = {
+      state,
+      time: { timeMs: 0 },
+      consensus: { view: { end: slot(1), chosen: slot(1), leader: NOBODY } },
+    };
     this.known = new KnownPrincipals(FOUNDER, home, this.copy);
   }
 
