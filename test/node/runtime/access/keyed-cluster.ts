@@ -113,8 +113,9 @@ export class KeyedCluster {
       const start = (): void =>
         host.start(() =>
           disk.open((storage) => {
-            const { record } = disk;
-            observeStorage(storage, { record, pass() {}, onLearned() {}, mayBeDamaged: () => false });
+            // A restart compares the disk with its record, which knows nothing of a filled disk.
+            const observer = { record: disk.record, pass() {}, onLearned() {}, mayBeDamaged: () => false };
+            if (volumeOf === undefined) observeStorage(storage, observer);
             this.nodes[index] = new KvdNode(options, {
               ...this.#seams(host, address),
               storage,
