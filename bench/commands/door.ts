@@ -119,7 +119,10 @@ await runCommand(async () => {
     if (load.calm === undefined) results.push(...(await measureCalm(all.filter(able), load, timing, rounds)));
     else
       for (const contender of contenders.filter(able))
-        bursts.push(await measureBurst(contender, load, timing, rounds));
+        await measureBurst(contender, load, timing, rounds).then(
+          (measured) => bursts.push(measured),
+          (error: Error) => noteFailure(`${load.name} at ${contender.cluster.system.name}`, error),
+        );
   }
   report.add(loadTable([...results, ...bursts.map((rounds) => middleOf(rounds))]));
   report.add(costTable(results));
@@ -127,6 +130,12 @@ await runCommand(async () => {
   const summary = summaryTable(results);
   if (summary.rows.length > 0) report.add(summary);
 });
+
+/** A system may not recover from a burst. The other rows are still worth their time. */
+function noteFailure(what: string, { message }: Error): void {
+  console.error(`bench: ${what} has no result: ${message}`);
+  process.exitCode = 1;
+}
 
 async function kvdContender(kvd: Kvd): Promise<Contender> {
   const cluster = await startDoor(kvd);
