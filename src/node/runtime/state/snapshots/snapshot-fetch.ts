@@ -112,7 +112,8 @@ const IDLE: State = { kind: "idle", untilMs: 0 };
 /**
  * Fetches the snapshot that this node needs from another member: asks for one, and pulls a window of its chunks while the
  * member still writes it and this node already builds a state from it. Chunks that the new state has are not asked for again as
- * long as a member has the same snapshot. That holds after a restart of this node, and for a finished snapshot also after one of the sender.
+ * long as a member has the same snapshot. This node may restart meanwhile. The sender may too, once this node has
+ * the manifest.
  */
 export class SnapshotFetch {
   readonly #context: GroupContext;
