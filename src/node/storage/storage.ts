@@ -128,7 +128,7 @@ export interface StateStorage extends AppliedState {
    * False, and `done` never runs, when none are left, or while the disk has no space for that.
    */
   trim?(done: () => void): boolean;
-  /** Trims and the copies of replaced records must leave so much of the disk to the log and to the flushes' own rows. */
+  /** Trims must leave so much of the disk to the log and to flushes. */
   keepFree?(bytes: number): void;
   /** How much of the present flush is on disk, from 0 to 1, if the storage can tell. */
   readonly flushedPart?: number;

@@ -160,8 +160,6 @@ export class FlushCommit {
     let leftBytes = spaceBytes;
     for (const { key, record } of this.#replaced.writes()) {
       if (record !== "stored") {
-        if ((record?.value.length ?? 0) > leftBytes) continue;
-        leftBytes -= record?.value.length ?? 0;
         yield stateOperation(this.#crypto, HOME_GROUP, { table: "replaced", key, record });
         continue;
       }

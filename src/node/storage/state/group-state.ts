@@ -224,10 +224,13 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { environment, crypto, disk, onPath } = this.#parts;
     onPath?.("small-slice");
     const commit = new FlushCommit(this, yield* packBatch(batch), crypto, disk.sizes);
-    const spaceBytes = this.#spaceForCopies();
-    while (commit.trim(spaceBytes)) yield;
+    const trimBytes = this.#spaceForTrims();
+    while (commit.trim(trimBytes)) yield;
     environment.useFormat?.(formatOf(batch.meta));
-    const operations = (yield* mapIncrementally(commit.operations(spaceBytes), (taken) => taken)).flat();
+    const operations = (yield* mapIncrementally(
+      commit.operations(this.#spaceForCopies()),
+      (taken) => taken,
+    )).flat();
     this.#whenRedone(() => {
       const startMs = this.#timer?.nowMs() ?? 0;
       return this.#guarded(environment.commit(operations)).then(() => {
@@ -251,7 +254,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       // Only the present snapshot writer needs the flush's rows. One that begins during the flush has not read any row
       // yet.
       const { writer, mark: before } = this;
-      const job = { before, batch: packed, passed: writer?.passed, spaceBytes: this.#spaceForCopies() };
+      const space = { spaceBytes: this.#spaceForCopies(), trimBytes: this.#spaceForTrims() };
+      const job = { before, batch: packed, passed: writer?.passed, ...space };
       const parts = [...packed.rows, ...packed.changes.blocks];
       const flushedBytes = bytesOf(parts);
       await this.#guarded(thread.run("flush", job, parts));
@@ -299,6 +303,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** A replaced record is on the disk twice until its flush ends. The flush's own rows and the log need space too. */
   #spaceForCopies(): number {
     const { disk, environment } = this.#parts;
+    return (disk.freeBytes(environment.options.path) + this.#spareBytes()) * COPIED_PART_MAX;
+  }
+
+  /** A trim can wait, so it takes only space that is surely there, and that nothing else needs. */
+  #spaceForTrims(): number {
+    const { disk, environment } = this.#parts;
     const spareBytes = Math.max(0, this.#spareBytes() - this.#uselessBytes);
     const freeBytes = disk.freeBytes(environment.options.path) + spareBytes - this.#keptFreeBytes;
     return Math.max(0, freeBytes) * COPIED_PART_MAX;
@@ -309,7 +319,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #isTrimWaiting(): boolean {
-    return this.#neededBytes > 0 && this.#neededBytes > this.#spaceForCopies();
+    return this.#neededBytes > 0 && this.#neededBytes > this.#spaceForTrims();
   }
 
   #measure() {

@@ -81,7 +81,7 @@ export class HistoryTrim {
     return { table: "events", ...bounds, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
-  /** Removes a bounded number of rows. True when there may be more. All steps together move at most `spaceBytes` to keys. */
+  /** Removes a bounded number of rows. True when there may be more. All steps together move at most `spaceBytes`. */
   step(spaceBytes: number): boolean {
     const { compacted } = this.#batch;
     if (this.#eventRows === 0 || compacted === 0) return false;
@@ -123,17 +123,13 @@ export class HistoryTrim {
   /** A full disk needs its trims most. So beyond the estimate, this looks for the values that really move. */
   #fits(key: Uint8Array, body: Uint8Array, spaceBytes: number): boolean {
     const [revision, part] = [readRevision(key), readChunk(key)];
-    const events = placedEvents(body).filter(([, { record }]) => isReferred(record));
-    const moving = events.filter(([offset, event]) => this.#mustMove(event, { revision, part, offset }));
-    if (this.#last !== undefined) {
-      // A record that a later change has replaced is left to the next commit, unless that would drop it too.
-      const mayKeep = body.length <= spaceBytes;
-      const { replaced } = this.#batch;
-      return moving.length === 0 && !(mayKeep && events.some(([, event]) => replaced.isRetained(event.key)));
+    let bytes = 0;
+    for (const [offset, event] of placedEvents(body)) {
+      const isKept = this.#batch.replaced.isRetained(event.key);
+      if (isKept || this.#mustMove(event, { revision, part, offset }))
+        bytes += storedBytesMax(event.record?.value.length ?? 0);
     }
-    const bytes = storedBytesMax(
-      moving.reduce((sum, [, { record }]) => sum + (record?.value.length ?? 0), 0),
-    );
+    if (this.#last !== undefined) return bytes === 0;
     if (bytes > spaceBytes) this.neededBytes = bytes;
     return bytes <= spaceBytes;
   }

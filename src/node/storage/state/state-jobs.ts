@@ -52,6 +52,8 @@ export interface StateJobs {
       readonly passed: Walking | undefined;
       /** See `FlushCommit.operations`. */
       readonly spaceBytes?: number;
+      /** See `HistoryTrim.step`. */
+      readonly trimBytes?: number;
     };
     readonly output: undefined;
   };
@@ -114,7 +116,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     // While all pages are in the cache, reading ahead would only copy them.
     if (input.batch.mark.machine.compacted > 0 && files.hasReadDisk())
       files.environment.readAhead?.(commit.trimmed);
-    while (commit.trim(input.spaceBytes));
+    while (commit.trim(input.trimBytes));
     files.environment.useFormat?.(formatOf(input.batch.mark.machine));
     const writer = new PieceWriter(files, files.clock, commit.operations(input.spaceBytes));
     files.flushing = { ...input, state, commit, writer };
