@@ -24,8 +24,8 @@ function outputOf(program, words, cwd = ".") {
 
 if (tag !== undefined) {
   if (tag !== `v${version}`) fail(`the tag is ${tag}, but package.json asks for v${version}`);
-  if (!new RegExp(`^## ${version}, \\d{4}-\\d\\d-\\d\\d$`, "m").test(readFileSync("CHANGELOG.md", "utf8")))
-    fail(`CHANGELOG.md needs the heading "## ${version}, YYYY-MM-DD", with the day of the release`);
+  if (!readFileSync("CHANGELOG.md", "utf8").includes(`\n## ${version}\n`))
+    fail(`CHANGELOG.md needs the heading "## ${version}", without "not released yet"`);
 }
 
 rmSync(TARGET, { recursive: true, force: true });

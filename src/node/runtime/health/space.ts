@@ -154,7 +154,7 @@ export class Space {
     return Math.max(0, this.#unusedBytes);
   }
 
-  /** The part of the reserve that trims leave alone. It is a little more than a node needs to accept deletes. */
+  /** Trims must leave this much space free. With a little less, the node would accept no entries, not even deletes. */
   get untouchedBytes(): number {
     return this.#reserveBytes() / 3;
   }
