@@ -29,6 +29,14 @@ export function warnOfMemoryLimit(log: Log): void {
 }
 
 /**
+ * Keeps the young generation at its size until `paceCollections` is called. The check of a large store is one long pass of the
+ * loop, so nothing could end the growth in time, and V8 does not shrink the generation of a busy node.
+ */
+export function holdYoungGeneration(): void {
+  setFlagsFromString("--semi-space-growth-factor=1");
+}
+
+/**
  * Bounds the garbage of this process and its threads, however it was started.
  *
  * Most of that garbage is buffers, and the C library keeps the pages of their peak. V8 counts buffers against the limit of

@@ -55,7 +55,7 @@ import { keyLogger } from "./key-log.ts";
 import { openLog } from "./log-lines.ts";
 import { LogOutput } from "./log-output.ts";
 import { machineFigures } from "./machine-figures.ts";
-import { paceCollections, warnOfMemoryLimit } from "./memory.ts";
+import { holdYoungGeneration, paceCollections, warnOfMemoryLimit } from "./memory.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import { NodeRecords } from "./node-records.ts";
 import { ignoreRotation, stopSignal } from "./node-signals.ts";
@@ -105,6 +105,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
+  holdYoungGeneration();
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, ...storageNotices(log) });
   warnOfDamage(log, storage);
   warnOfMemoryLimit(log);

@@ -30,24 +30,33 @@ t.test("old garbage far below the heap's limit is collected, and its pages are r
   t.equal(printed, "idle: trims 0\nafter growth: trims 1, collected true\n");
 });
 
-/** Keeps objects alive for a while, as requests do, and prints the MiB to which the young generation has grown. */
-const YOUNG_SCRIPT = `
-  import { setImmediate } from "node:timers/promises";
-  import { getHeapSpaceStatistics } from "node:v8";
-  import { paceCollections } from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
-  paceCollections();
-  const kept = [];
-  let peak = 0;
-  for (let at = 0; at < 1_500_000; at++) {
-    kept[at % 60_000] = { at, list: [at] };
-    if (at % 5000 > 0) continue;
-    await setImmediate();
-    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-    peak = Math.max(peak, young.space_used_size + young.space_available_size);
-  }
-  console.log(Math.round(peak / 2 ** 20));`;
+/**
+ * Keeps objects alive for a while, as requests do, and returns the MiB to which the young generation has grown. Before
+ * that comes a start of this many steps, which never returns to the loop.
+ */
+function youngMiB(startSteps: number): number {
+  const script = `
+    import { setImmediate } from "node:timers/promises";
+    import { getHeapSpaceStatistics } from "node:v8";
+    import * as memory from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
+    const kept = [];
+    const step = (at) => (kept[at % 60_000] = { at, list: [at] });
+    memory.holdYoungGeneration();
+    for (let at = 0; at < ${startSteps}; at++) step(at);
+    memory.paceCollections();
+    let peak = 0;
+    for (let at = 0; at < 1_500_000; at++) {
+      step(at);
+      if (at % 5000 > 0) continue;
+      await setImmediate();
+      const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+      peak = Math.max(peak, young.space_used_size + young.space_available_size);
+    }
+    console.log(Math.round(peak / 2 ** 20));`;
+  return Number(execFileSync(process.execPath, ["--input-type=module", "--eval", script]));
+}
 
 t.test("under load the young generation grows to its bound and no further, without a flag", async (t) => {
-  const flags = ["--input-type=module", "--eval", YOUNG_SCRIPT];
-  t.equal(execFileSync(process.execPath, flags, { encoding: "utf8" }), "8\n");
+  t.equal(youngMiB(0), 8);
+  t.equal(youngMiB(1_500_000), 8, "also after a long start");
 });
