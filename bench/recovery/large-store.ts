@@ -50,6 +50,7 @@ export class LargeStore {
     yield { what: "fill in transactions, s", value };
     await this.#rest();
     yield { what: "disk then, MiB", value: await this.#diskMiB() };
+    yield this.#memoryOf("fill");
     const steps = {
       start: () => this.#start(),
       save: () => this.#save(),
@@ -62,9 +63,16 @@ export class LargeStore {
     for (const step of STEPS.filter((one) => chosen.includes(one))) {
       yield* steps[step]();
       await this.#rest();
+      yield this.#memoryOf(step);
     }
     clearInterval(sampling);
-    yield { what: "most memory of a server or tool, without mapped files, MiB", value: this.#memoryMiB };
+  }
+
+  /** Begins the next step's peak. */
+  #memoryOf(step: string): Figure {
+    const value = this.#memoryMiB;
+    this.#memoryMiB = 0;
+    return { what: `${step}: most memory of a server or tool, without mapped files, MiB`, value };
   }
 
   async *#start(): AsyncIterable<Figure> {
