@@ -24,6 +24,7 @@ import {
   learned,
   pattern,
   promise,
+  receiveWhole,
   record,
   slotsOf,
   truncate,
@@ -177,7 +178,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const snapshots = first.snapshots(HOME_GROUP);
     const parsed = snapshots.manifestOf(manifest.encoded);
     t.same(comparable(parsed), comparable(manifest));
-    const receiver = snapshots.receive(manifest);
+    const receiver = receiveWhole(snapshots, manifest);
     await add(storage, receiver, 0);
     t.ok(
       receiver.add(2, storage.snapshots(HOME_GROUP).readChunk(2) ?? new Uint8Array(0), () => t.fail("done")),
@@ -191,7 +192,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     if (receiving === undefined) throw new Error("nothing is being received");
     t.same(comparable(receiving.manifest), comparable(manifest));
     t.same([receiving.nextMissing(0), receiving.nextMissing(2)], [1, 2]);
-    t.equal(second.snapshots(HOME_GROUP).receive(manifest), receiving, "the same one goes on");
+    t.equal(receiveWhole(second.snapshots(HOME_GROUP), manifest), receiving, "the same one goes on");
     await addAll(storage, receiving);
     const built = await new Promise((resolve) => receiving.build(resolve));
     t.match(built, { kind: "built" });
@@ -213,7 +214,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const target = await make(t);
     const copy = await target.open();
     const snapshots = copy.snapshots(HOME_GROUP);
-    const receiver = snapshots.receive(manifest);
+    const receiver = receiveWhole(snapshots, manifest);
     const chunk = storage.snapshots(HOME_GROUP).readChunk(0) ?? new Uint8Array(0);
     const never = (): void => {
       t.fail("done");
@@ -228,7 +229,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.equal(snapshots.manifestOf(manifest.encoded.with(7, 1)), undefined, "of another cluster");
     await flush(storage.state(HOME_GROUP), flushOf(50, 51, [keyRow(bytesOf("k"), undefined)], 3000));
     const next = await snapshotOf(storage);
-    const other = snapshots.receive(next);
+    const other = receiveWhole(snapshots, next);
     t.equal(other.nextMissing(0), 0);
     await addAll(storage, other);
     await copy.close();
@@ -241,7 +242,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     const target = await make(t);
     const copy = await target.open();
-    const receiver = copy.snapshots(HOME_GROUP).receive(manifest);
+    const receiver = receiveWhole(copy.snapshots(HOME_GROUP), manifest);
     const { chunks } = manifest;
     const rest = Array.from({ length: chunks }, (_, index) => storage.snapshots(HOME_GROUP).readChunk(index));
     // Only the hash shows that the value differs.
@@ -280,7 +281,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const target = await make(t);
     const copy = await target.open();
     await learn(copy, 70);
-    const receiver = copy.snapshots(HOME_GROUP).receive(manifest);
+    const receiver = receiveWhole(copy.snapshots(HOME_GROUP), manifest);
     await addAll(storage, receiver);
     const built = await new Promise<BuiltState>((resolve) => receiver.build(resolve));
     if (built.kind !== "built") throw new Error("it was not built");
@@ -639,7 +640,7 @@ async function addAll(from: Storage, receiver: SnapshotReceiver): Promise<void> 
 
 /** Receives, builds and installs the snapshot, which replaces the state of `to`. */
 export async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
-  const receiver = to.snapshots(HOME_GROUP).receive(manifest);
+  const receiver = receiveWhole(to.snapshots(HOME_GROUP), manifest);
   await addAll(from, receiver);
   await install(to, manifest, await new Promise<BuiltState>((resolve) => receiver.build(resolve)));
 }

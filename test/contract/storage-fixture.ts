@@ -8,6 +8,13 @@ import type { Write } from "../../src/core/paxos/effects.ts";
 import type { LogEntry } from "../../src/core/paxos/log/log-reader.ts";
 import type { ValueKind } from "../../src/core/paxos/value.ts";
 import type { FoundingIdentity } from "../../src/node/storage/format/identity-record.ts";
+import {
+  outlineOf,
+  type SnapshotManifest,
+  type SnapshotReceiver,
+  type SnapshotSpace,
+  type SnapshotStorage,
+} from "../../src/node/storage/snapshot.ts";
 import type { LogWrite, MarkedBatch, StateStorage, Storage } from "../../src/node/storage/storage.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
@@ -144,4 +151,15 @@ export function comparable(value: unknown): unknown {
     );
   }
   return value;
+}
+
+/** Begins or continues to receive a snapshot that is finished. */
+export function receiveWhole(
+  to: SnapshotStorage,
+  manifest: SnapshotManifest,
+  space?: SnapshotSpace,
+): SnapshotReceiver {
+  const receiver = to.receive(outlineOf(manifest), space);
+  if (receiver.manifest === undefined) receiver.describe(manifest);
+  return receiver;
 }

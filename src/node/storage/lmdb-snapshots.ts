@@ -2,6 +2,7 @@ import { assert, present } from "../../core/base/assert.ts";
 import { equalBytes } from "../../core/base/bytes.ts";
 import { CLUSTER_0_2 } from "../../core/base/cluster-version.ts";
 import { detached, type GroupDeps } from "./deps.ts";
+import type { Receipt } from "./format/receipt.ts";
 import { STREAM_START } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
@@ -65,9 +66,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     const manifest = latest?.manifest();
     if (latest !== undefined && manifest !== undefined) this.#whole = { directory: latest, manifest };
     if (latest !== undefined) this.#directories.add(latest);
-    this.#received =
-      receiving &&
-      this.#receiver(receiving.manifest ?? receiving.outline, receiving.state, receiving.progress);
+    this.#received = receiving && this.#receiver(receiving, receiving.state);
   }
 
   get latest(): SnapshotManifest | undefined {
@@ -147,14 +146,17 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#received?.isOver === false ? this.#received : undefined;
   }
 
-  receive(snapshot: SnapshotManifest | SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver {
+  receive(outline: SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver {
     this.#givenSpace = space;
     const known = this.#received;
     if (known !== undefined && !known.isOver) {
-      if (equalBytes(known.outline.name, "hash" in snapshot ? snapshot.hash : snapshot.name)) return known;
+      if (equalBytes(known.outline.name, outline.name)) return known;
       known.abandon();
     }
-    this.#received = this.#receiver(snapshot, this.newState());
+    this.#received = this.#receiver(
+      { outline, manifest: undefined, progress: STREAM_START },
+      this.newState(),
+    );
     return this.#received;
   }
 
@@ -223,13 +225,8 @@ export class LmdbSnapshots implements SnapshotStorage {
     void detached(this.#deps, removal);
   }
 
-  #receiver(snapshot: SnapshotManifest | SnapshotOutline, state: NewStateDirectory, progress = STREAM_START) {
+  #receiver(receipt: Receipt, state: NewStateDirectory): ReceivedSnapshot<NewStateDirectory> {
     state.files.space = this.#receivedSpace;
-    return new ReceivedSnapshot(snapshot, {
-      ...this.#deps,
-      state,
-      progress,
-      remove: () => this.#remove(state),
-    });
+    return new ReceivedSnapshot({ ...this.#deps, state, receipt, remove: () => this.#remove(state) });
   }
 }

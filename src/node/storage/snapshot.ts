@@ -105,20 +105,17 @@ export interface SnapshotStorage {
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
   /** The snapshot that is being received, or that was when the previous process ended. */
   readonly receiving: SnapshotReceiver | undefined;
-  /**
-   * Begins to receive a snapshot, or continues when it is the one being received. Drops any other. A draft has only
-   * an outline.
-   */
-  receive(snapshot: SnapshotManifest | SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver;
+  /** Begins to receive a snapshot, or continues when it is the one being received. Drops any other. */
+  receive(outline: SnapshotOutline, space?: SnapshotSpace): SnapshotReceiver;
 }
 
 /** Builds a state from the chunks of a peer's snapshot as they arrive. The part that is built survives a restart. */
 export interface SnapshotReceiver {
   /** That of the manifest, once there is one. */
   readonly outline: SnapshotOutline;
-  /** Undefined while the peer is still writing the snapshot. */
+  /** Undefined until `describe`, which has to wait while the peer is still writing the snapshot. */
   readonly manifest: SnapshotManifest | undefined;
-  /** Call once, when the peer has finished its draft. */
+  /** Call once. */
   describe(manifest: SnapshotManifest): void;
   /** The first chunk at or above `from` that was not added yet. */
   nextMissing(from: number): number;

@@ -5,7 +5,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotSpace } from "../../../src/node/storage/snapshot.ts";
-import { deps } from "../../contract/storage-fixture.ts";
+import { deps, receiveWhole } from "../../contract/storage-fixture.ts";
 
 /**
  * Lets snapshots run out of space on a small disk, and prints what became of each:
@@ -50,7 +50,11 @@ const [maker, taker] = [await openDataDirectory(from, deps), await openDataDirec
 const made = maker.snapshots(HOME_GROUP);
 
 function receive(space: SnapshotSpace, done: () => void): void {
-  const receiver = taker.snapshots(HOME_GROUP).receive(present(made.latest, "a snapshot was made"), space);
+  const receiver = receiveWhole(
+    taker.snapshots(HOME_GROUP),
+    present(made.latest, "a snapshot was made"),
+    space,
+  );
   const index = receiver.nextMissing(0);
   if (index + 1 === receiver.manifest?.chunks) done();
   else receiver.add(index, present(made.readChunk(index), "it is whole"), () => receive(space, done));

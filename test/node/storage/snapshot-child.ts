@@ -1,7 +1,7 @@
 import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import { deps, flush, flushOf, stillTimers, write } from "../../contract/storage-fixture.ts";
+import { deps, flush, flushOf, receiveWhole, stillTimers, write } from "../../contract/storage-fixture.ts";
 
 /**
  * A process of its own that makes a snapshot of one directory and installs it in another, and kills itself at
@@ -35,7 +35,7 @@ const made = new Promise<NonNullable<typeof snapshots.latest>>((resolve) => snap
 await flush(state, flushOf(at, at + 1, [], state.recovered.meta.keyCount));
 const manifest = await made;
 step();
-const receiver = to.snapshots(HOME_GROUP).receive(manifest);
+const receiver = receiveWhole(to.snapshots(HOME_GROUP), manifest);
 for (let index = receiver.nextMissing(0); index < manifest.chunks; index = receiver.nextMissing(index)) {
   const chunk = snapshots.readChunk(index) ?? new Uint8Array(0);
   await new Promise<void>((resolve) => receiver.add(index, chunk, resolve));

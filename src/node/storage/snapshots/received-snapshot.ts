@@ -1,6 +1,7 @@
 import { assert } from "../../../core/base/assert.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
-import { openChunk, type StreamProgress } from "../format/snapshot-chunks.ts";
+import type { Receipt } from "../format/receipt.ts";
+import { openChunk } from "../format/snapshot-chunks.ts";
 import {
   type BuiltState,
   outlineOf,
@@ -16,7 +17,7 @@ export interface ReceivedSnapshotParts<State extends NewState> {
   /** Lies beside the present one. */
   readonly state: State;
   /** What it has of the snapshot already. */
-  readonly progress: StreamProgress;
+  readonly receipt: Receipt;
   /** Deletes the state in the background. */
   readonly remove: () => void;
 }
@@ -39,12 +40,12 @@ export class ReceivedSnapshot<State extends NewState = NewState> implements Snap
   /** Whether the snapshot was installed or given up. */
   isOver = false;
 
-  constructor(snapshot: SnapshotManifest | SnapshotOutline, parts: ReceivedSnapshotParts<State>) {
-    this.manifest = "hash" in snapshot ? snapshot : undefined;
-    this.outline = "hash" in snapshot ? outlineOf(snapshot) : snapshot;
+  constructor(parts: ReceivedSnapshotParts<State>) {
+    this.manifest = parts.receipt.manifest;
+    this.outline = parts.receipt.outline;
     this.state = parts.state;
     this.#parts = parts;
-    this.#builtChunks = parts.progress.chunks;
+    this.#builtChunks = parts.receipt.progress.chunks;
   }
 
   get readyChunks(): number {
@@ -107,13 +108,13 @@ export class ReceivedSnapshot<State extends NewState = NewState> implements Snap
   }
 
   #wake(): void {
-    const { timers, state, progress: from } = this.#parts;
+    const { timers, state, receipt } = this.#parts;
     if (this.#build !== undefined || this.isOver) return this.#build?.wake();
     this.#build = new StateBuild({
       timers,
       snapshot: this,
       state,
-      from,
+      from: receipt.progress,
       onStep: (chunks) => this.#onStep(chunks),
       onEnd: (isSound) => {
         this.#outcome = isSound ? { kind: "built", state: state.number } : { kind: "damaged" };

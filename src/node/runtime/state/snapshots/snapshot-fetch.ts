@@ -278,11 +278,11 @@ export class SnapshotFetch {
 
   #begin(source: NodeId, offered: Offered, nowMs: number): void {
     const { snapshotStorage, space, clock } = this.#context;
-    const { manifest, name, watermarkMin, clusterVersion } = offered;
+    const { name, watermarkMin, clusterVersion } = offered;
     this.lacksSpace = false;
     this.#asksForSame = undefined;
-    const snapshot = this.#begun(offered) ?? manifest ?? { name, watermarkMin, clusterVersion };
-    const receiver = snapshotStorage.receive(snapshot, {
+    const outline = this.#begun(offered) ?? { name, watermarkMin, clusterVersion };
+    const receiver = snapshotStorage.receive(outline, {
       fits: (bytes) => space.canSpare(bytes),
       onDropped: (limit) => this.#waitForSpace(clock.nowMs(), limit),
     });

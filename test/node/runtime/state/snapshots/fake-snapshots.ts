@@ -47,9 +47,8 @@ class FakeReceiver implements SnapshotReceiver {
   /** Operations that the test has to finish. */
   readonly pending: (() => void)[] = [];
 
-  constructor(snapshot: SnapshotManifest | SnapshotOutline) {
-    this.manifest = "hash" in snapshot ? snapshot : undefined;
-    this.outline = "hash" in snapshot ? outlineOf(snapshot) : snapshot;
+  constructor(outline: SnapshotOutline) {
+    this.outline = outline;
   }
 
   describe(manifest: SnapshotManifest): void {
@@ -132,10 +131,10 @@ export class FakeSnapshots implements SnapshotStorage {
     );
   }
 
-  receive(snapshot: SnapshotManifest | SnapshotOutline): SnapshotReceiver {
-    const [known, fresh] = [this.receiver, new FakeReceiver(snapshot)];
-    if (known?.isAbandoned === false && equalBytes(known.outline.name, fresh.outline.name)) return known;
-    this.receiver = fresh;
-    return fresh;
+  receive(outline: SnapshotOutline): SnapshotReceiver {
+    const known = this.receiver;
+    if (known?.isAbandoned === false && equalBytes(known.outline.name, outline.name)) return known;
+    this.receiver = new FakeReceiver(outline);
+    return this.receiver;
   }
 }

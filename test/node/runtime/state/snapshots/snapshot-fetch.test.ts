@@ -9,6 +9,7 @@ import {
   WINDOW_CHUNKS_MIN,
 } from "../../../../../src/node/runtime/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
+import { receiveWhole } from "../../../../contract/storage-fixture.ts";
 import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
@@ -291,7 +292,7 @@ t.test(
 t.test("after a restart only what is missing is asked for", async (t) => {
   const snapshots = new FakeSnapshots();
   const manifest = manifestAt(20, 3);
-  const receiver = snapshots.receive(manifest);
+  const receiver = receiveWhole(snapshots, manifest);
   receiver.add(1, chunkOf(manifest, 1), () => undefined);
   const bench = new Bench(snapshots);
   bench.run(10);
