@@ -145,14 +145,11 @@ export class Groups {
   }
 
   get stateBytes(): number {
-    let bytes = this.home.state.bytes;
-    for (const { stateBytes } of this.#hosted.values()) bytes += stateBytes;
-    return bytes;
+    return this.all.reduce((bytes, { state }) => bytes + state.bytes, 0);
   }
 
   get statuses(): readonly GroupStatus[] {
-    const home = { group: this.home, isQuiescent: false, stateBytes: this.home.state.bytes };
-    return [home, ...this.#hosted.values()].map(statusOf);
+    return [{ group: this.home, isQuiescent: false }, ...this.#hosted.values()].map(statusOf);
   }
 
   /** A group besides home that is about to get an input; undefined when it is not here. */
@@ -370,11 +367,7 @@ function fixedMembership(ids: readonly NodeId[]): Membership {
   return { epoch: 2, members, nextNodeId: Math.max(...ids) + 1 };
 }
 
-function statusOf({
-  group,
-  isQuiescent,
-  stateBytes,
-}: Pick<HostedGroup, "group" | "isQuiescent" | "stateBytes">): GroupStatus {
+function statusOf({ group, isQuiescent }: Pick<HostedGroup, "group" | "isQuiescent">): GroupStatus {
   const { id, requests, state, consensus, replies } = group;
   const { keyCount, ownedShards } = state.machine;
   return {
@@ -384,7 +377,7 @@ function statusOf({
     chosen: consensus.view.chosen,
     applied: state.applied,
     keys: keyCount,
-    stateBytes,
+    stateBytes: state.bytes,
     requests,
     copiedKeys: ownedShards.part?.kind === "copying" ? ownedShards.part.cursor.keys : 0,
   };

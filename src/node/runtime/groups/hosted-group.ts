@@ -16,8 +16,8 @@ const QUIET_MS = 1_000;
 
 /**
  * A group besides home at this node. It is quiescent while it has nothing to do: it gets no ticks and sends nothing, until a
- * request or a message wakes it. A member that misses the rest message calls an election, which wakes all, so a lost
- * message costs only time.
+ * request or a message wakes it, or something in it grows too old. A member that misses the rest message calls an election,
+ * which wakes all, so a lost message costs only time.
  */
 export class HostedGroup {
   readonly group: Group;
@@ -28,8 +28,6 @@ export class HostedGroup {
   /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
   #currentMs: number;
   #balance = new LeaderBalance();
-  /** The size of the state at a watermark: asking the disk for it would be most of a quiescent group's cost. */
-  #size = { durable: 0, bytes: 0 };
 
   constructor(context: NodeContext, id: GroupId, homeTime: ClusterClock) {
     const { options, storage, crypto, clock } = context;
@@ -55,12 +53,6 @@ export class HostedGroup {
 
   get isQuiescent(): boolean {
     return this.group.consensus.clock.isPaused;
-  }
-
-  get stateBytes(): number {
-    const { state } = this.group;
-    if (this.#size.durable !== state.durable) this.#size = { durable: state.durable, bytes: state.bytes };
-    return this.#size.bytes;
   }
 
   /** Wakes the group at all of its members, and keeps it awake for a while. */
@@ -109,13 +101,11 @@ export class HostedGroup {
 
   /** Looks after a quiescent group. Returns the cluster time at which that is needed again. */
   lookAfter(timeMs: number): number {
-    const { state, queries, consensus } = this.group;
-    const { dueMs } = state.machine;
-    const hasChores = state.durable < state.applied || queries.isWaiting;
+    const { state, queries, consensus, reclaimer, isLeading } = this.group;
+    const dueMs = Math.min(state.machine.dueMs, this.#compactionMs());
+    const hasChores = state.durable < state.applied || queries.isWaiting || reclaimer.isTrimming;
     const owesHandOver =
-      this.group.isLeading &&
-      this.preferredLeader !== NOBODY &&
-      this.preferredLeader !== consensus.view.leader;
+      isLeading && this.preferredLeader !== NOBODY && this.preferredLeader !== consensus.view.leader;
     const retryMs = owesHandOver
       ? timeMs + this.#activeMs + this.#balance.pauseMs - this.#clock.nowMs()
       : dueMs;
@@ -123,6 +113,14 @@ export class HostedGroup {
     if (timeMs >= wakeMs) this.wake();
     else if (hasChores) this.group.keepHouse();
     return hasChores ? timeMs : wakeMs;
+  }
+
+  /** The cluster time at which this node should compact the history. Only the leader does, and not past a move's changes. */
+  #compactionMs(): number {
+    const { state, context, isLeading } = this.group;
+    const { compacted, ownedShards } = state.machine;
+    const mayCompact = isLeading && compacted < ownedShards.pinned;
+    return mayCompact ? context.compaction.agedAtMs(compacted) : Number.POSITIVE_INFINITY;
   }
 
   #wakeHere(): void {

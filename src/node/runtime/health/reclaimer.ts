@@ -1,4 +1,3 @@
-import { firstChangeFrom } from "../../../core/kv/history/revision-at.ts";
 import type { GroupContext } from "../group-context.ts";
 import { FREED_BYTES_MIN } from "./space.ts";
 
@@ -22,7 +21,12 @@ export class Reclaimer {
 
   /** Whether expendable or compacted history still takes space. */
   get canFree(): boolean {
-    return this.#lastExpendable() > this.#context.state.machine.compacted || !this.#isTrimmed();
+    return this.#lastExpendable() > this.#context.state.machine.compacted || this.isTrimming;
+  }
+
+  /** Whether compacted history still takes space. */
+  get isTrimming(): boolean {
+    return !this.isTrimmedTo(this.#context.state.machine.compacted);
   }
 
   /** The revision up to which the leader should compact now. It takes the older half first, unless writes are waiting. */
@@ -44,16 +48,16 @@ export class Reclaimer {
       alarms.raise("trim", "the disk has no room for discarding the compacted history: make room on it");
     else alarms.clear("trim");
     if (!space.isShort) return;
-    const isTrimming = !this.#isTrimmed();
+    const { isTrimming } = this;
     if (isTrimming && !space.isAtLimit) this.#busyMs = clock.nowMs();
     const isAwaited = space.isFreeing && state.space.unflushedBytes > FREED_BYTES_MIN;
     if (isTrimming || isAwaited || space.isLogLarge) state.hurryTo(state.applied);
   }
 
-  /** Whether the changes up to this compacted revision have left the disk. */
+  /** Whether the changes up to this compacted revision have left the disk, but for those that share a row with later ones. */
   isTrimmedTo(compacted: number): boolean {
     if (this.#trimmed >= compacted) return true;
-    const oldest = firstChangeFrom(this.#context.state.reader, 0);
+    const [oldest] = this.#context.state.reader.eventRows(0);
     if (oldest !== undefined && oldest.revision <= compacted) return false;
     this.#trimmed = compacted;
     return true;
@@ -66,9 +70,5 @@ export class Reclaimer {
     const hidden = space.isAtLimit ? floor : floor - 1;
     const aged = compaction.lastBefore(time.timeMs - options.history.ageMs);
     return Math.min(Math.max(hidden, aged), ownedShards.pinned);
-  }
-
-  #isTrimmed(): boolean {
-    return this.isTrimmedTo(this.#context.state.machine.compacted);
   }
 }

@@ -1,6 +1,8 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { shrinkOf } from "../../../../src/core/wire/disk-figures.ts";
+import { LAB_WINDOW } from "../../../../src/lab/oracles/compaction.ts";
+import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { CALM } from "../../../../src/lab/world/simulated-network.ts";
 import { SIZES } from "../../../../src/node/storage/sizes.ts";
@@ -88,4 +90,40 @@ t.test("a member deletes a large snapshot after its use, and a lone node keeps i
     await cluster.runFor(50_000);
     t.equal(bytesOf(node(1), "snapshot") > 0, members === 1);
   }
+});
+
+t.test("a round ends although the history is compacted to the middle of a slot", async (t) => {
+  const { cluster, client, ended, node } = await filled(1, Number.POSITIVE_INFINITY);
+  const slotsBefore = present(node(1).groups[0], "home is open").state.applied;
+  const puts = await ended(Promise.all(Array.from({ length: 50 }, (_, at) => client.put(`small${at}`, "v"))));
+  t.ok(present(node(1).groups[0], "home is open").state.applied < slotsBefore + 10, "puts share slots");
+  await ended(client.operator.compact(Math.max(...puts.map(({ revision }) => revision)) - 1));
+  let hasEnded = false;
+  void client.operator.shrink(node(1).address).then(() => {
+    hasEnded = true;
+  });
+  // The history's age would soon compact the rest.
+  await cluster.runFor(LAB_WINDOW.ageMs / 2, () => hasEnded);
+  t.ok(hasEnded);
+});
+
+t.test("a shard group that gets no more requests forgets its history, and returns the space", async (t) => {
+  const sizes = { ...SIZED.sizes, trimRowsMin: 1 };
+  const plan = { ...SIZED, sizes, waste: { bytesMin: 200_000, afterMs: 2000 } };
+  const { cluster, client, ended, leader } = virtualCluster(3, 1, CALM, plan);
+  await cluster.runFor(3000);
+  await ended(client.shards.spread("s/", 1));
+  await awaitMoves(cluster);
+  const putAll = (bytes: number) =>
+    Promise.all(Array.from({ length: 20 * KEYS }, (_, at) => client.put(`s/${at}`, new Uint8Array(bytes))));
+  await ended(putAll(VALUE_BYTES / 20));
+  await ended(putAll(0));
+  const reported = async () => (await ended(client.status(leader().address))).groups?.[1];
+  await cluster.runFor(7000);
+  t.ok(present(await reported(), "the group is there").stateBytes > WRITTEN_BYTES);
+  await cluster.runFor(LAB_WINDOW.ageMs + 120_000);
+  for (const member of cluster.members) t.ok(bytesOf(member) < WRITTEN_BYTES / 2, `${bytesOf(member)} bytes`);
+  const group = present(await reported(), "the group is there");
+  t.ok(group.resting);
+  t.equal(group.stateBytes, leader().groups[1]?.state.bytes);
 });

@@ -95,6 +95,12 @@ export class Compaction {
     return revision > compacted ? revision : undefined;
   }
 
+  /** The cluster time at which a change above this revision is first too old; infinite if there is none. */
+  agedAtMs(compacted: number): number {
+    const mark = this.#marks.find(({ revision }) => revision > compacted);
+    return (mark?.timeMs ?? Number.POSITIVE_INFINITY) + this.#window.ageMs;
+  }
+
   /** The last revision that surely existed at this cluster time; 0: none is known. */
   lastBefore(timeMs: number): number {
     let revision = 0;
