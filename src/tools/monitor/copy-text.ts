@@ -1,3 +1,5 @@
+import { shrinkOf } from "../../core/wire/disk-figures.ts";
+import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { PolledCopy } from "./poll.ts";
 import { formatBytes } from "./status-table.ts";
@@ -14,4 +16,16 @@ export function copyText(copy: PolledCopy): string {
   const leftMs = copyLeftMs(copy);
   const pace = leftMs ? `, ${formatBytes(bytesPerSecond)}/s, ${showDuration(leftMs)} left` : "";
   return `is copying the data from ${from} (${percent}% of ${formatBytes(totalBytes)}${pace})`;
+}
+
+/** A sentence about a node that is returning unused space. Undefined if it is not. */
+export function shrinkText(status: NodeStatus): string | undefined {
+  const { phase, copiedBytes, totalBytes } = shrinkOf(status);
+  if (phase === "idle") return undefined;
+  if (phase === "waiting") return `${status.name} waits for its turn to return unused space`;
+  const step =
+    totalBytes === 0
+      ? "it deletes old rows"
+      : `it has copied ${formatBytes(copiedBytes)} of about ${formatBytes(totalBytes)}`;
+  return `${status.name} is returning unused space: ${step}`;
 }

@@ -1,4 +1,4 @@
-import { diskUseOf } from "../../core/wire/disk-figures.ts";
+import { allStateBytes, diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { formatTable } from "../../system/text/table.ts";
@@ -60,7 +60,7 @@ function row(member: PolledMember, leader: NodeStatus | undefined, newest: numbe
     leaseOf(status),
     `${status.keys}`,
     formatBytes(status.logBytes),
-    formatBytes(status.stateBytes),
+    formatBytes(allStateBytes(status)),
     disk === undefined ? "-" : formatBytes(disk.filesBytes),
     rtt,
     loss,

@@ -1,7 +1,7 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { copyFigures } from "../../../src/core/wire/disk-figures.ts";
-import { copyText } from "../../../src/tools/monitor/copy-text.ts";
+import { copyFigures, type ShrinkPhase, shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
+import { copyText, shrinkText } from "../../../src/tools/monitor/copy-text.ts";
 import { absenceOf, pollAgain } from "../../../src/tools/monitor/poll.ts";
 import { polled } from "./polled.ts";
 
@@ -32,4 +32,16 @@ t.test("a copy is over once all is sent and the member answers", async (t) => {
   t.match(await receiver(25 * MIB, true), { copy: { from: "n1" } });
   t.match(await receiver(100 * MIB, false), { copy: { from: "n1" } });
   t.equal((await receiver(100 * MIB, true)).copy, undefined);
+});
+
+t.test("a node that returns unused space says how far it is", async (t) => {
+  const textOf = (phase: ShrinkPhase, totalBytes = 0) => {
+    const untroubled = { neededBytes: 0, isDamaged: false, isLimited: false };
+    const figures = new Map(shrinkFigures({ phase, copiedBytes: totalBytes / 4, totalBytes, ...untroubled }));
+    return shrinkText(present(polled([{ measures: { figures } }])[0]?.status, "n1 answers"));
+  };
+  t.equal(textOf("idle"), undefined);
+  t.equal(textOf("preparing"), "n1 is returning unused space: it deletes old rows");
+  t.equal(textOf("waiting"), "n1 waits for its turn to return unused space");
+  t.equal(textOf("copying", 100 * MIB), "n1 is returning unused space: it has copied 25M of about 100M");
 });

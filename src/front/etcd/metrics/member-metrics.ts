@@ -55,8 +55,7 @@ function serverMetrics({ status, hasLeader, members, version }: MemberFacts): re
 }
 
 function storeMetrics({ status }: MemberFacts): readonly Metric[] {
-  const figures = status.measures?.figures;
-  const sizes = figures?.has("disk_used_bytes") === true ? databaseSizes(status) : undefined;
+  const sizes = status.measures?.figures.has("disk_used_bytes") === true ? databaseSizes(status) : undefined;
   return [
     scalar("etcd_mvcc_db_total_size_in_bytes", "bytes of the data directory", sizes?.dbSize),
     scalar(
@@ -66,8 +65,8 @@ function storeMetrics({ status }: MemberFacts): readonly Metric[] {
     ),
     scalar(
       "etcd_server_quota_backend_bytes",
-      "size at which writes are refused: disk.quota, or what the disk can hold",
-      figures?.get("disk_usable_bytes"),
+      "the total size, plus what disk.quota or the disk still allows",
+      sizes?.dbSizeQuota,
     ),
     // The name is that of a counter, but the value can fall.
     { ...scalar("etcd_debugging_mvcc_keys_total", "keys that exist", status.keys), type: "untyped" },

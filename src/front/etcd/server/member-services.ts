@@ -52,7 +52,6 @@ export function maintenanceService(
         raftTerm: header.raftTerm,
         isLearner: isLearner(view),
         storageVersion: version.replace(/\d+$/, "0"),
-        dbSizeQuota: measured?.measures?.figures.get("disk_usable_bytes"),
         downgradeInfo: { enabled: false },
         errors: [
           ...(leader === undefined ? [etcdError("noLeader").message] : []),

@@ -46,7 +46,7 @@ const PANELS = [
   "etcd_server_has_leader",
   "etcd_server_leader_changes_seen_total",
   "etcd_mvcc_db_total_size_in_use_in_bytes",
-  `etcd_server_quota_backend_bytes == ${QUOTA_BYTES}`,
+  `etcd_server_quota_backend_bytes - etcd_mvcc_db_total_size_in_bytes < ${QUOTA_BYTES}`,
   "process_resident_memory_bytes",
   calls("OK"),
   ...[

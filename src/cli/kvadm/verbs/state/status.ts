@@ -4,7 +4,7 @@ import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
-import { copyText } from "../../../../tools/monitor/copy-text.ts";
+import { copyText, shrinkText } from "../../../../tools/monitor/copy-text.ts";
 import { disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
 import { frontOf } from "../../../../tools/monitor/front-state.ts";
 import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
@@ -90,9 +90,14 @@ function textOf(seen: Seen, columns: number): string {
   ];
   const { verdict, reason } = verdictOn(seen);
   const upgrade = upgradeOf(members);
-  const note =
-    upgrade.wayBack.kind === "none" ? "" : `upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}\n`;
-  return [...tables, wrapped(`${note}${verdict}: ${reason}\n`, columns)].join("\n");
+  const lines = [
+    ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
+    ...(upgrade.wayBack.kind === "none"
+      ? []
+      : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
+    `${verdict}: ${reason}\n`,
+  ];
+  return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
 }
 
 /** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data or has an alarm. */
