@@ -11,7 +11,7 @@ const LOOKS = 6;
 const LOOK_MS_MIN = 1000;
 /** After a round that it began itself, the node pauses this many times as long, and as long as it waited before it. */
 const PAUSE_FACTOR = 10;
-/** A follower has applied what the operator did just before the request after this long. */
+/** A follower has learned what the operator did just before the request after this long. */
 const CATCH_UP_MS = 200;
 /** Every group that is awake has had a tick after this long, and has truncated more of its log if it can. */
 const TRUNCATION_MS = 150;
@@ -157,9 +157,14 @@ export class Shrinker {
     this.#phase = "idle";
   }
 
-  /** Waits until the state on disk has all that is applied now, and none of the history that is compacted now. */
+  /** Waits until the state on disk has all that is chosen now, and none of the history that those slots have compacted. */
   *#trim(group: Group): Steps {
-    const { state, reclaimer } = group;
+    const { state, reclaimer, consensus } = group;
+    const { chosen } = consensus.view;
+    yield* this.#while(group, () => {
+      const { needed, damaged } = consensus.view;
+      return state.applied < chosen && !state.isLost && needed === undefined && damaged === 0;
+    });
     const [applied, { compacted }] = [state.applied, state.machine];
     yield* this.#while(group, () => {
       state.hurryTo(applied);
@@ -210,6 +215,7 @@ export class Shrinker {
       logs.reduce((sum, { group, durable }) => sum + Math.min(durable, group.consensus.view.firstKept), 0);
     for (let before = 0; reached() > before; ) {
       before = reached();
+      for (const { group } of logs) this.#groups.wake(group.id);
       // A slow tick may outlast the pause, and a new snapshot needs two to free the log.
       yield;
       yield;

@@ -127,3 +127,63 @@ t.test("a shard group that gets no more requests forgets its history, and return
   t.ok(group.resting);
   t.equal(group.stateBytes, leader().groups[1]?.state.bytes);
 });
+
+t.test("a lone voter shrinks although its learner has no room for the snapshot", async (t) => {
+  const plan = { ...SIZED, learners: 1, waste: { bytesMin: 200_000, afterMs: Number.POSITIVE_INFINITY } };
+  const { cluster, client, ended, node } = virtualCluster(2, 1, CALM, plan);
+  await cluster.runFor(3000);
+  node(2).keepDown();
+  for (let at = 0; at < KEYS; at++) await ended(client.put(`k${at}`, new Uint8Array(VALUE_BYTES)));
+  await ended(client.operator.shrink(node(1).address));
+  node(2).storage.fill(WRITTEN_BYTES / 2);
+  node(2).release();
+  await cluster.runFor(5000);
+  t.match((await ended(client.status(node(2).address))).alarms.join(), /no room for the snapshot/);
+  for (let at = 2; at < KEYS; at++) await ended(client.delete(`k${at}`));
+  await ended(client.operator.compact((await ended(client.put("last", ""))).revision));
+  void client.operator.shrink(node(1).address);
+  await cluster.runFor(70_000);
+  t.ok(bytesOf(node(1)) < WRITTEN_BYTES / 2, `${bytesOf(node(1))} bytes`);
+  node(2).storage.fill(2 ** 40);
+  await cluster.runFor(10_000);
+  t.equal(
+    node(2).groups[0]?.state.totals.keyCount,
+    3,
+    "with room, the learner does not wait for the end of its pause",
+  );
+});
+
+t.test("a round waits for a compaction that the node has learned, and not applied yet", async (t) => {
+  const { cluster, client, ended, leader, deleteMost } = await filled(3, Number.POSITIVE_INFINITY);
+  const follower = present(
+    cluster.members.find((member) => member !== leader()),
+    "a node follows",
+  );
+  const { state } = present(follower.groups[0], "home is open");
+  Object.defineProperty(state, "hasCapacity", { value: false, configurable: true });
+  await deleteMost();
+  const shrinking = client.operator.shrink(follower.address);
+  await cluster.runFor(3000);
+  t.equal(state.machine.keyCount, KEYS + 1, "it has applied no delete");
+  Reflect.deleteProperty(state, "hasCapacity");
+  await ended(shrinking);
+  t.ok(bytesOf(follower, "state") < WRITTEN_BYTES / 4, `${bytesOf(follower, "state")} bytes`);
+});
+
+t.test("a round keeps a shard group awake until its long log is truncated", async (t) => {
+  const plan = { ...SIZED, waste: { bytesMin: 200_000, afterMs: Number.POSITIVE_INFINITY } };
+  const { cluster, client, ended, node } = virtualCluster(1, 1, CALM, plan);
+  await cluster.runFor(3000);
+  await ended(client.shards.spread("s/", 1));
+  await awaitMoves(cluster);
+  const { consensus, state } = present(node(1).groups[1], "the group is open");
+  await ended(
+    (async () => {
+      while (state.applied < 12_000) await client.put("s/1", "v");
+    })(),
+  );
+  t.equal(consensus.view.firstKept, 1);
+  const { durable } = state;
+  await ended(client.operator.shrink(node(1).address));
+  t.ok(consensus.view.firstKept >= durable - SIZED.tailSlots, `${consensus.view.firstKept}`);
+});

@@ -42,8 +42,12 @@ const PROGRESS_MS = 5000;
 const VAIN_MS = 10_000;
 /** The pages of a state take up to twice its rows. */
 const SPACE_FACTOR = 2;
-/** Pause before members are asked again after the disk had no space. */
-const NO_SPACE_MS = 1000;
+/**
+ * Pause before members are asked again after the disk had no space. Unless the disk gains enough, each pause is twice as
+ * long as the last, because a question makes a member keep its snapshot, and the log behind it.
+ */
+const NO_SPACE_MS_MIN = 1000;
+const NO_SPACE_MS_MAX = 300_000;
 /** After this many bad chunks the node asks another member. */
 const WRONG_CHUNKS_MAX = 3;
 
@@ -101,8 +105,14 @@ interface Receiving {
   progressMs: number;
 }
 
+/** The node asks nobody until its disk has these bytes, or this time has come. */
+interface Lack {
+  readonly bytes: number;
+  readonly untilMs: number;
+}
+
 type State =
-  | { readonly kind: "idle"; readonly untilMs: number }
+  | { readonly kind: "idle"; readonly untilMs: number; readonly lack?: Lack }
   | { readonly kind: "asking"; readonly source: NodeId; readonly sentMs: number; readonly isMaking: boolean }
   | Receiving
   | { readonly kind: "ready"; readonly ready: ReadyState };
@@ -129,6 +139,7 @@ export class SnapshotFetch {
   /** How many more members to ask for the same snapshot that is partly received. */
   #asksForSame: number | undefined;
   #silenceMs = SILENCE_MS_MIN;
+  #noSpaceMs = NO_SPACE_MS_MIN;
   /** When a member last made or gave a snapshot, or none was needed. */
   #hopeMs: number | undefined;
   /** The snapshot that was offered last does not fit on the disk. */
@@ -173,9 +184,10 @@ export class SnapshotFetch {
     switch (state.kind) {
       case "idle":
         if (least === undefined) {
+          this.#noSpaceMs = NO_SPACE_MS_MIN;
           this.#dropOvertaken();
           this.#report(nowMs);
-        } else if (nowMs >= state.untilMs) this.#askNext(nowMs);
+        } else if (nowMs >= state.untilMs && !this.#lasts(state.lack, nowMs)) this.#askNext(nowMs);
         return;
       case "asking":
         if (state.isMaking && nowMs - state.sentMs >= POLL_MS) this.#ask(state.source, nowMs);
@@ -206,7 +218,7 @@ export class SnapshotFetch {
     else {
       // The remains of another snapshot may be all that is in the way.
       this.#context.snapshotStorage.receiving?.abandon();
-      this.#waitForSpace(nowMs);
+      this.#waitForSpace(nowMs, offered.stateBytes);
     }
   }
 
@@ -284,7 +296,8 @@ export class SnapshotFetch {
     const outline = this.#begun(offered) ?? { name, watermarkMin, clusterVersion };
     const receiver = snapshotStorage.receive(outline, {
       fits: (bytes) => space.canSpare(bytes),
-      onDropped: (limit) => this.#waitForSpace(clock.nowMs(), limit),
+      // The estimate was too low.
+      onDropped: (limit) => this.#waitForSpace(clock.nowMs(), SPACE_FACTOR * offered.stateBytes, limit),
     });
     const state: Receiving = {
       kind: "receiving",
@@ -341,10 +354,16 @@ export class SnapshotFetch {
     this.#state = IDLE;
   }
 
-  #waitForSpace(nowMs: number, limit?: string): void {
+  #waitForSpace(nowMs: number, bytes: number, limit?: string): void {
     this.limit = limit;
     this.lacksSpace = true;
-    this.#state = { kind: "idle", untilMs: nowMs + NO_SPACE_MS };
+    const lack = { bytes, untilMs: nowMs + this.#noSpaceMs };
+    this.#state = { kind: "idle", untilMs: nowMs + NO_SPACE_MS_MIN, lack };
+    this.#noSpaceMs = Math.min(2 * this.#noSpaceMs, NO_SPACE_MS_MAX);
+  }
+
+  #lasts(lack: Lack | undefined, nowMs: number): boolean {
+    return lack !== undefined && nowMs < lack.untilMs && !this.#context.space.hasSpaceFor(lack.bytes);
   }
 
   #isTooShort(state: State): boolean {

@@ -435,3 +435,21 @@ t.test(
     t.match(bench.take()[0]?.message, { kind: "chunk-ask" });
   },
 );
+
+t.test("a node without room leaves the members in peace, and asks as soon as it has room", async (t) => {
+  const bench = new Bench();
+  bench.freeBytes = 1;
+  const askedAtMs: number[] = [];
+  while (bench.nowMs < 1_200_000) {
+    bench.run(10);
+    for (const { to } of bench.take()) {
+      askedAtMs.push(bench.nowMs);
+      bench.offer(to, manifestAt(20, 3));
+    }
+  }
+  const pauses = askedAtMs.slice(1).map((atMs, index) => Math.round((atMs - askedAtMs[index]!) / 1000));
+  t.same(pauses, [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
+  bench.freeBytes = Number.POSITIVE_INFINITY;
+  bench.run(10);
+  t.match(bench.take(), [{ message: { kind: "snapshot-ask" } }]);
+});
