@@ -62,23 +62,18 @@ export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
   return { filesBytes, unusedBytes: Math.min(filesBytes, unusedBytes) };
 }
 
-/** The bytes in use in the states of all of a node's groups. */
-export function allStateBytes({ stateBytes, groups = [] }: NodeStatus): number {
-  return groups.length === 0 ? stateBytes : groups.reduce((sum, group) => sum + group.stateBytes, 0);
-}
-
 /** The sizes as etcd names them. */
 export interface DatabaseSizes {
   /** On disk. */
   readonly dbSize: number;
-  /** What a defragmentation leaves. */
+  /** The most that a defragmentation leaves. */
   readonly dbSizeInUse: number;
   /** etcd's alerts compare it with `dbSize`. So it includes the snapshots and unused pages, which `disk.quota` does not count. */
   readonly dbSizeQuota: number | undefined;
 }
 
 export function databaseSizes(status: NodeStatus): DatabaseSizes {
-  const { filesBytes = status.logBytes + allStateBytes(status), unusedBytes = 0 } = diskUseOf(status) ?? {};
+  const { filesBytes = status.logBytes + status.stateBytes, unusedBytes = 0 } = diskUseOf(status) ?? {};
   const [usedBytes = 0, usableBytes] = ["used", "usable"].map((name) =>
     status.measures?.figures.get(`disk_${name}_bytes`),
   );

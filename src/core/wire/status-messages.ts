@@ -73,6 +73,7 @@ export interface NodeStatus {
   /** Whether it leads under a lease. */
   readonly leased: boolean;
   readonly logBytes: number;
+  /** Of all groups at the node, unless the status is that of a group besides home. */
   readonly stateBytes: number;
   readonly startCount: number;
   readonly damaged: number;

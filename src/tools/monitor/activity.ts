@@ -1,5 +1,4 @@
 import { countOf, countsSince, countsTogether, quantileMs } from "../../core/base/time-buckets.ts";
-import { allStateBytes } from "../../core/wire/disk-figures.ts";
 import type { NodeMeasures, NodeStatus } from "../../core/wire/status-messages.ts";
 import { absenceOf, leaderOf, outageOf, type PolledMember } from "./poll.ts";
 import { roleOf } from "./status-table.ts";
@@ -99,7 +98,7 @@ function nodeActivity(member: PolledMember, { before, leader, newest }: Beside):
     rates: before && status && ratesOf(before, status),
     lag: status && Math.max(0, newest - status.applied),
     logBytes: status?.logBytes,
-    stateBytes: status && allStateBytes(status),
+    stateBytes: status?.stateBytes,
     memoryBytes: status?.measures?.figures.get("process_rss_bytes"),
     rttMs: path?.up === true && path.rttMs > 0 ? path.rttMs : undefined,
     loss: path?.up === true ? path.loss : undefined,

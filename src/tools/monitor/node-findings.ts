@@ -1,6 +1,6 @@
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { firstClientExpiry } from "../../core/kv/access/certified.ts";
-import { allStateBytes, diskUseOf, shrinkOf } from "../../core/wire/disk-figures.ts";
+import { diskUseOf, shrinkOf } from "../../core/wire/disk-figures.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
@@ -182,17 +182,17 @@ function waste({ name, status }: Answered): readonly Finding[] {
   ];
 }
 
-/** A backup keeps the snapshots of all groups until its end, so all states count. */
+/** All states count, because a backup keeps the snapshots of all groups until its end. */
 function noRoomForCopy({ name, status }: Answered, { figures }: NodeMeasures): readonly Finding[] {
   const available = figures.get("disk_available_bytes");
   const reserve = figures.get("disk_reserve_bytes") ?? 0;
-  const copied = allStateBytes(status);
-  if (available === undefined || copied < WASTE_BYTES_MIN || available >= copied + reserve) return [];
+  const { stateBytes } = status;
+  if (available === undefined || stateBytes < WASTE_BYTES_MIN || available >= stateBytes + reserve) return [];
   return [
     {
       severity: "warning",
       subject: name,
-      evidence: `its disk is too small for a copy of its state: that needs ${formatBytes(copied + reserve)}, and ${formatBytes(available)} are free`,
+      evidence: `its disk is too small for a copy of its state: that needs ${formatBytes(stateBytes + reserve)}, and ${formatBytes(available)} are free`,
       consequence: "it may be unable to shrink its files, to serve a backup, or to send or fetch a snapshot",
       remedy: "free space on its disk or enlarge it",
     },

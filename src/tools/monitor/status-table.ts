@@ -1,4 +1,4 @@
-import { allStateBytes, diskUseOf } from "../../core/wire/disk-figures.ts";
+import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { formatTable } from "../../system/text/table.ts";
@@ -25,14 +25,10 @@ const HEADER = [
 ];
 
 /** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
-export function statusTable(
-  members: readonly PolledMember[],
-  columns?: number,
-  stateBytesOf = allStateBytes,
-): string {
+export function statusTable(members: readonly PolledMember[], columns?: number): string {
   const leader = leaderOf(members)?.status;
   const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
-  const rows = members.map((member) => row(member, leader, newest, stateBytesOf));
+  const rows = members.map((member) => row(member, leader, newest));
   const doors = members.map(({ status }) => status && doorOf(status));
   if (doors.every((door) => door === undefined)) return formatTable(HEADER, rows, columns);
   const withDoors = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
@@ -44,12 +40,7 @@ export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
   return measures?.figures.get("etcd_up") === 0 ? "down" : doorUrl;
 }
 
-function row(
-  member: PolledMember,
-  leader: NodeStatus | undefined,
-  newest: number,
-  stateBytesOf: (status: NodeStatus) => number,
-): readonly string[] {
+function row(member: PolledMember, leader: NodeStatus | undefined, newest: number): readonly string[] {
   const { name, endpoint, status } = member;
   const path = leader?.peers.find((peer) => peer.name === name);
   const rtt = path?.up === true && path.rttMs > 0 ? `${path.rttMs.toFixed(1)}ms` : "-";
@@ -69,7 +60,7 @@ function row(
     leaseOf(status),
     `${status.keys}`,
     formatBytes(status.logBytes),
-    formatBytes(stateBytesOf(status)),
+    formatBytes(status.stateBytes),
     disk === undefined ? "-" : formatBytes(disk.filesBytes),
     rtt,
     loss,

@@ -1,12 +1,6 @@
 import t from "tap";
-import { allStateBytes, databaseSizes } from "../../../src/core/wire/disk-figures.ts";
+import { databaseSizes } from "../../../src/core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
-
-t.test("the states of all groups count, home's once", async (t) => {
-  t.equal(allStateBytes({ stateBytes: 5 } as NodeStatus), 5);
-  const groups = [{ stateBytes: 5 }, { stateBytes: 70 }];
-  t.equal(allStateBytes({ stateBytes: 5, groups } as unknown as NodeStatus), 75);
-});
 
 t.test(
   "dbSize reaches etcd's quota when writes are refused, whatever snapshots and unused pages take",

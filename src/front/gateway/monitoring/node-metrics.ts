@@ -1,6 +1,5 @@
 import { toHex } from "../../../core/base/bytes.ts";
 import { firstClientExpiry } from "../../../core/kv/access/certified.ts";
-import { allStateBytes } from "../../../core/wire/disk-figures.ts";
 import { exposition, histogram, type Metric, type NodeStatus, scalar, timingOf } from "./exposition.ts";
 
 type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
@@ -67,7 +66,7 @@ const FIGURES: readonly Figure[] = [
     help: "every slot below it is in the state on disk",
     value: ({ stateDurable }) => stateDurable,
   },
-  { name: "kvd_state_bytes", help: "bytes in use in the states of all groups", value: allStateBytes },
+  { name: "kvd_state_bytes", help: "bytes of all states in use", value: ({ stateBytes }) => stateBytes },
   {
     name: "kvd_disk_used_bytes",
     help: "bytes of the log and of all states in use",

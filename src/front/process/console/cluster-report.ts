@@ -1,6 +1,6 @@
 import type { Address } from "../../../core/base/seams.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
-import { allStateBytes, diskUseOf } from "../../../core/wire/disk-figures.ts";
+import { diskUseOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";
@@ -94,7 +94,7 @@ function memberReport(
       readsPerSecond: rates?.reads,
       writeP99Ms: rates?.writeTimes.p99Ms,
       syncP99Ms: rates?.syncTimes.p99Ms,
-      stored: formatBytes(status.logBytes + allStateBytes(status)),
+      stored: formatBytes(status.logBytes + status.stateBytes),
       ...(disk && { onDisk: formatBytes(disk.filesBytes) }),
       version: status.version,
       ...(status.doorUrl !== undefined && { door: doorOf(status) }),

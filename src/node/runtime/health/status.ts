@@ -53,7 +53,7 @@ export class Status {
       leaderLeaseMs: machine.leaderLeaseMs,
       leased: view.leaseUntilMs > consensus.clock.nowMs(),
       logBytes: storage.logBytes(),
-      stateBytes: state.bytes,
+      stateBytes: group === this.#groups.home ? this.#groups.stateBytes : state.bytes,
       startCount: identity.startCount,
       damaged: view.damaged,
     };

@@ -121,6 +121,7 @@ t.test("a shard group that gets no more requests forgets its history, and return
   const reported = async () => (await ended(client.status(leader().address))).groups?.[1];
   await cluster.runFor(7000);
   t.ok(present(await reported(), "the group is there").stateBytes > WRITTEN_BYTES);
+  t.ok((await ended(client.status(leader().address))).stateBytes > WRITTEN_BYTES, "the node counts it too");
   await cluster.runFor(LAB_WINDOW.ageMs + 120_000);
   for (const member of cluster.members) t.ok(bytesOf(member) < WRITTEN_BYTES / 2, `${bytesOf(member)} bytes`);
   const group = present(await reported(), "the group is there");

@@ -1,4 +1,4 @@
-import { allStateBytes, diskUseOf, SHRINK_LIMITED, shrinkOf } from "../../../../core/wire/disk-figures.ts";
+import { diskUseOf, SHRINK_LIMITED, shrinkOf } from "../../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import type { AskedGroup } from "../../../../tools/monitor/group-poll.ts";
@@ -118,7 +118,7 @@ class Progress {
     if (totalBytes === 0)
       this.#line.show(
         undefined,
-        `${shown.name} deletes old rows, ${formatBytes(shown.logBytes + allStateBytes(shown))} in use; ${done}`,
+        `${shown.name} deletes old rows, ${formatBytes(shown.logBytes + shown.stateBytes)} in use; ${done}`,
       );
     else
       this.#line.show(

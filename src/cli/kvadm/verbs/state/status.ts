@@ -2,7 +2,6 @@ import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
-import { allStateBytes } from "../../../../core/wire/disk-figures.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { copyText, shrinkText } from "../../../../tools/monitor/copy-text.ts";
@@ -86,7 +85,7 @@ async function look(run: Run, client: Client): Promise<Seen> {
 function textOf(seen: Seen, columns: number): string {
   const { members, groups } = seen;
   const tables = [
-    statusTable(members, columns, groups === undefined ? ({ stateBytes }) => stateBytes : allStateBytes),
+    statusTable(members, columns),
     ...(groups === undefined ? [] : [groupTable(groups, columns)]),
   ];
   const { verdict, reason } = verdictOn(seen);

@@ -44,10 +44,10 @@ const VAIN_MS = 10_000;
 const SPACE_FACTOR = 2;
 /**
  * Pause before members are asked again after the disk had no space. Unless the disk gains enough, each pause is twice as
- * long as the last, because a question makes a member keep its snapshot, and the log behind it.
+ * long as the last, because a question makes a member write or keep a snapshot, and keep the log behind it.
  */
 const NO_SPACE_MS_MIN = 1000;
-const NO_SPACE_MS_MAX = 300_000;
+const NO_SPACE_MS_MAX = 3_600_000;
 /** After this many bad chunks the node asks another member. */
 const WRONG_CHUNKS_MAX = 3;
 

@@ -10,7 +10,7 @@ import type { SnapshotMaker } from "./snapshot-maker.ts";
 
 type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
 type ChunkAsk = Extract<SnapshotMessage, { kind: "chunk-ask" }>;
-type Maker = Pick<SnapshotMaker, "want" | "begun" | "bytesMax">;
+type Maker = Pick<SnapshotMaker, "want" | "begun" | "bytesMax" | "hasSpace">;
 
 /** A snapshot whose chunks can be sent: a finished one, or a draft. */
 interface Servable extends Omit<SnapshotDraft, "clusterVersion"> {
@@ -81,6 +81,10 @@ export class SnapshotServer {
       this.#peerSender.sendSnapshot(from, snapshot.offer);
       // A node that needs one itself has no state from which to make one that helps.
     } else if (ask.hash !== undefined || chosen < ask.least || needed !== undefined) {
+      this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
+    } else if (!this.#maker.hasSpace && !this.#context.snapshotStorage.isWriting) {
+      // Another member may have room. If none has, the wish raises this node's alarm.
+      this.#maker.want(least);
       this.#peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else {
       // The snapshot that is made will reach at least as far as the state does now.

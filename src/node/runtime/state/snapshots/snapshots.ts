@@ -279,7 +279,7 @@ export class Snapshots {
     }
     const what = "the state is lost: this node votes, but answers no reads";
     const outlook = this.#fetch.isInVain(nowMs)
-      ? "no member offers a snapshot: start the members that have a state, or restore a backup"
+      ? "no member offers a snapshot: start the members that have a state, give them disk space, or restore a backup"
       : "it fetches a snapshot from another member";
     alarms.raise("state", `${what}; ${outlook}`);
   }

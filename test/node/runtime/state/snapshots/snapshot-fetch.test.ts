@@ -440,7 +440,7 @@ t.test("a node without room leaves the members in peace, and asks as soon as it 
   const bench = new Bench();
   bench.freeBytes = 1;
   const askedAtMs: number[] = [];
-  while (bench.nowMs < 1_200_000) {
+  while (bench.nowMs < 12_000_000) {
     bench.run(10);
     for (const { to } of bench.take()) {
       askedAtMs.push(bench.nowMs);
@@ -448,7 +448,7 @@ t.test("a node without room leaves the members in peace, and asks as soon as it 
     }
   }
   const pauses = askedAtMs.slice(1).map((atMs, index) => Math.round((atMs - askedAtMs[index]!) / 1000));
-  t.same(pauses, [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
+  t.same(pauses, [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 2048, 3600, 3600]);
   bench.freeBytes = Number.POSITIVE_INFINITY;
   bench.run(10);
   t.match(bench.take(), [{ message: { kind: "snapshot-ask" } }]);

@@ -22,7 +22,8 @@ function setUp(firstKept: number, needed?: Slot) {
     roster: { members: IDENTITY.genesis.members.map((member) => ({ ...member, id: N2 })) },
   });
   const pins = new Pins(context);
-  const maker: Pick<SnapshotMaker, "want" | "begun" | "bytesMax"> = {
+  const maker: Pick<SnapshotMaker, "want" | "begun" | "bytesMax"> & { hasSpace: boolean } = {
+    hasSpace: true,
     want: (least) => wanted.push(least),
     begun: undefined,
     bytesMax: 5000,
@@ -60,6 +61,15 @@ t.test("a node that needs a snapshot makes none, but serves the one that it has"
   t.same(wanted, []);
   snapshots.latest = manifestAt(40);
   t.match(ask(10), { answer: "offered" });
+});
+
+t.test("a node without room for a snapshot promises none, so that the next member is asked", async (t) => {
+  const { maker, ask, pins } = setUp(30);
+  maker.hasSpace = false;
+  t.match(ask(10), { answer: "none" });
+  t.equal(pins.neededFrom(0), undefined);
+  maker.hasSpace = true;
+  t.match(ask(10), { answer: "making" });
 });
 
 t.test("a partial receiver is offered the same snapshot, or learns that it is gone", async (t) => {
