@@ -152,6 +152,8 @@ export class Ledger {
     /** Follows the revisions at which clearings remove doomed keys. */
     const followClearings = (isDue: (key: Uint8Array) => boolean): void => {
       for (const one of [...clearings, ...machine.clearings]) {
+        // A later command of this slot begins it.
+        if (one.revision > revision) continue;
         const removed = events.filter(
           (event) => event.revision === revision + 1 && event.record === undefined,
         );
