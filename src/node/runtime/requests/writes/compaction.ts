@@ -95,7 +95,7 @@ export class Compaction {
     return revision > compacted ? revision : undefined;
   }
 
-  /** The cluster time at which a change above this revision is first too old; infinite if there is none. */
+  /** Returns the cluster time at which the oldest change above `compacted` leaves the window, or infinity without one. */
   agedAtMs(compacted: number): number {
     const mark = this.#marks.find(({ revision }) => revision > compacted);
     return (mark?.timeMs ?? Number.POSITIVE_INFINITY) + this.#window.ageMs;

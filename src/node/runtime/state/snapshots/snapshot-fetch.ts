@@ -105,7 +105,7 @@ interface Receiving {
   progressMs: number;
 }
 
-/** The node asks nobody until its disk has these bytes, or this time has come. */
+/** A snapshot did not fit. The node asks for one again when its disk has room for `bytes`, and at `untilMs` at the latest. */
 interface Lack {
   readonly bytes: number;
   readonly untilMs: number;
