@@ -9,6 +9,7 @@ import type { Timer } from "../../core/base/seams.ts";
 import {
   type Answers,
   type FromFront,
+  type FrontAlarm,
   type FrontSetup,
   lookMsOf,
   STREAM_DESCRIPTOR,
@@ -44,7 +45,7 @@ const system = {
 };
 const ports: Port[] = [];
 /** By subject. */
-const alarms = new Map<string, string>();
+const alarms = new Map<string, FrontAlarm>();
 /** Those who wait for the node's answer on each topic. They share one question. */
 const askers: { readonly [Wanted in Topic]: ((answer: Answers[Wanted]) => void)[] } = {
   view: [],
@@ -105,7 +106,7 @@ async function open(setup: FrontSetup): Promise<void> {
 function surplusAlarm(shares: ConnectionShares): Front["onSurplus"] {
   const ends = new Map<string, Timer>();
   return (port) => {
-    alarms.set(port, surplusText(port, shares));
+    alarms.set(port, { kind: "at_limit", text: surplusText(port, shares) });
     ends.get(port)?.cancel();
     ends.set(
       port,
@@ -139,7 +140,11 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
     onProblem: (reason) => log("error", `${name}_certificate_kept`, { reason }),
     onListProblem: (reason) => {
       if (reason === undefined) alarms.delete("tls.crl");
-      else alarms.set("tls.crl", `tls.crl is unusable, so newly revoked clients still get in: ${reason}`);
+      else
+        alarms.set("tls.crl", {
+          kind: "crl_unusable",
+          text: `tls.crl is unusable, so newly revoked clients still get in: ${reason}`,
+        });
     },
   });
 }

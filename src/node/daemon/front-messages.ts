@@ -2,6 +2,7 @@ import type { HeapSpaceInfo } from "node:v8";
 import type { Address } from "../../core/base/seams.ts";
 import type { Durations } from "../../core/base/time-buckets.ts";
 import type { StoredPrincipal } from "../../core/kv/access/principals.ts";
+import type { Alarm } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { Log } from "../runtime/log.ts";
 import type { EtcdConfig } from "../settings/etcd-config.ts";
@@ -9,6 +10,8 @@ import type { HttpConfig } from "../settings/http-config.ts";
 
 /** The front's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
 export const STREAM_DESCRIPTOR = 4;
+
+export type FrontAlarm = Pick<Alarm, "kind" | "text">;
 
 /** At least one of `http` and `etcd` is set. */
 export interface FrontSetup {
@@ -95,6 +98,6 @@ export type FromFront =
       readonly kind: "ask";
       readonly topic: Topic;
       readonly figures: ReadonlyMap<string, number>;
-      readonly alarms: ReadonlyMap<string, string>;
+      readonly alarms: ReadonlyMap<string, FrontAlarm>;
     }
   | { readonly kind: "log"; readonly line: Parameters<Log> };

@@ -13,6 +13,7 @@ import type { KvdNode } from "../runtime/node.ts";
 import {
   type Answers,
   type FromFront,
+  type FrontAlarm,
   type FrontSetup,
   lookMsOf,
   STREAM_DESCRIPTOR,
@@ -67,7 +68,7 @@ export class FrontSupervisor {
   #life: Life | undefined;
   /** Watches the running process, or waits to start the next one. */
   #timer: Timer | undefined;
-  #alarms: ReadonlyMap<string, string> = new Map();
+  #alarms: ReadonlyMap<string, FrontAlarm> = new Map();
   #restarts = 0;
   #restartMs = RESTART_MS_MIN;
   /** Set while `open` or `close` waits. The process is then not started again when it ends. */
@@ -198,10 +199,10 @@ export class FrontSupervisor {
     }
   }
 
-  #showAlarms(lasting: ReadonlyMap<string, string>): void {
+  #showAlarms(lasting: ReadonlyMap<string, FrontAlarm>): void {
     const alarms = this.#node?.node.alarms;
-    for (const subject of this.#alarms.keys()) if (!lasting.has(subject)) alarms?.clear(subject);
-    for (const [subject, text] of lasting) alarms?.raise(subject, text);
+    for (const [subject, { kind }] of this.#alarms) if (!lasting.has(subject)) alarms?.clear(kind, subject);
+    for (const [subject, { kind, text }] of lasting) alarms?.raise(kind, text, subject);
     this.#alarms = lasting;
   }
 

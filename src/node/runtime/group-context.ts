@@ -2,7 +2,7 @@ import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { SnapshotStorage } from "../storage/snapshot.ts";
 import type { GroupClock } from "./cluster-clock.ts";
 import type { Consensus } from "./consensus.ts";
-import type { Alarms } from "./health/alarms.ts";
+import type { AlarmScope } from "./health/alarms.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeContext } from "./node-context.ts";
 import { Replies, type ReplyHead } from "./replies.ts";
@@ -24,7 +24,7 @@ export interface GroupContext extends Omit<NodeContext, "alarms">, GroupCore {
   /** The members of this group; `roster` has those of the whole cluster. */
   readonly groupRoster: Pick<Roster, "members" | "nameOf">;
   /** Outside home, each alarm names the group. */
-  readonly alarms: Pick<Alarms, "raise" | "clear">;
+  readonly alarms: AlarmScope;
   readonly replies: Replies;
   readonly proposals: Proposals;
   readonly compaction: Compaction;

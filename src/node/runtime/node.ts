@@ -23,7 +23,7 @@ import { Consensus } from "./consensus.ts";
 import { Group } from "./group.ts";
 import { Groups } from "./groups/groups.ts";
 import { HomeQuiescence } from "./groups/home-quiescence.ts";
-import { Alarms } from "./health/alarms.ts";
+import { type AlarmScope, Alarms } from "./health/alarms.ts";
 import { Counters } from "./health/counters.ts";
 import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
@@ -182,7 +182,7 @@ export class KvdNode {
   }
 
   /** For the problems that only the daemon or its front can see. */
-  get alarms(): Pick<Alarms, "raise" | "clear"> {
+  get alarms(): AlarmScope {
     return this.#context.alarms;
   }
 
@@ -268,7 +268,7 @@ function openHealth(
 ): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "load" | "refusals"> {
   const { clock, log, disk, storage } = deps;
   const counters = new Counters();
-  const alarms = new Alarms(log);
+  const alarms = new Alarms(ownMember(storage.identity).name, log);
   const space = new Space(options.space, clock, alarms, disk);
   const measures = new Measures(deps, space, storage.snapshots(HOME_GROUP), options.settings ?? new Map());
   return {

@@ -295,7 +295,7 @@ export class Groups {
     if (dropped !== undefined) return this.#close(dropped);
     if (missing !== undefined) return;
     this.#followed = map.groups;
-    this.#context.alarms.clear("new group");
+    this.#context.alarms.clear("at_limit", "new group");
   }
 
   #add({ id, members }: ShardGroup): void {
@@ -304,7 +304,7 @@ export class Groups {
       this.#isRegrouping = false;
       if (limit !== undefined) {
         this.#addsFromMs = this.#context.clock.nowMs() + ADD_PAUSE_MS;
-        return this.#context.alarms.raise("new group", `group ${id} has to wait: ${limit}`);
+        return this.#context.alarms.raise("at_limit", `group ${id} has to wait: ${limit}`, "new group");
       }
       this.#context.log("info", "group_added", { group: id });
       this.#open(id);

@@ -89,7 +89,7 @@ export class Mover {
     this.#nextMs = nowMs + this.#attemptMs;
     if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
       this.#context.alarms.raise(
-        "move",
+        "move_stuck",
         `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor names the way out`,
       );
     this.#router.ask(this.#requestOf(errand, map), (body) => this.#onAnswer(errand, body));
@@ -170,6 +170,6 @@ export class Mover {
   #noteAnswer(nowMs: number): void {
     this.#answeredMs = nowMs;
     this.#attemptMs = Math.max(ATTEMPT_MS, 0.9 * this.#attemptMs);
-    this.#context.alarms.clear("move");
+    this.#context.alarms.clear("move_stuck");
   }
 }

@@ -1,52 +1,83 @@
-import type { GroupId } from "../../../core/base/ids.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { MEMBERS_MAX } from "../../../core/base/limits.ts";
+import { ALARM_KINDS, type Alarm, type AlarmKind } from "../../../core/wire/alarm.ts";
 import type { Log } from "../log.ts";
 
-/** Alarms that are remembered at once; beyond it all are forgotten. */
-const ALARMS_MAX = 32;
+/** A stranger can claim any number of names. Beyond this many subjects, a group forgets its oldest alarm of that kind. */
+const SUBJECTS_MAX = MEMBERS_MAX;
+/** A status shows this many alarms of each kind, so that no kind can hide another. */
+const SHOWN_MAX = 32;
 
-/** Problems for an operator: each is logged when it is raised, and shown by `status` until it is cleared. */
-export class Alarms {
+/**
+ * The alarms of the node or of one group. An alarm replaces the earlier one with the same kind and subject. The subject
+ * is needed only where several alarms of a kind can last at once, such as one for each other member.
+ */
+export interface AlarmScope {
+  /** Each new text is a line in the log, so the text should not contain a figure that keeps changing. */
+  raise(kind: AlarmKind, text: string, subject?: string): void;
+  clear(kind: AlarmKind, subject?: string): void;
+}
+
+/** This node's problems. Each is logged when it is raised, and the status shows it until it is cleared. */
+export class Alarms implements AlarmScope {
+  readonly #member: string;
   readonly #log: Log;
-  /** A later alarm about the same subject replaces the earlier one. */
-  readonly #bySubject = new Map<string, string>();
+  /** By kind, then by group, then by subject. */
+  readonly #raised = new Map<AlarmKind, Map<GroupId, Map<string, Alarm>>>();
+  #shown: readonly Alarm[] | undefined;
 
-  constructor(log: Log) {
+  constructor(member: string, log: Log) {
+    this.#member = member;
     this.#log = log;
   }
 
+  /** The critical ones come first. It is the same array until an alarm changes. */
+  get shown(): readonly Alarm[] {
+    this.#shown ??= [...this.#raised.values()]
+      .flatMap((groups) => shortened([...groups.values()].flatMap((subjects) => [...subjects.values()])))
+      .sort((left, right) => Number(right.severity === "critical") - Number(left.severity === "critical"));
+    return this.#shown;
+  }
+
   get texts(): readonly string[] {
-    return [...this.#bySubject.values()];
+    return this.shown.map(({ text }) => text);
   }
 
-  raise(subject: string, text: string): void {
-    if (this.#bySubject.get(subject) === text) return;
-    if (this.#bySubject.size >= ALARMS_MAX) this.#bySubject.clear();
-    this.#bySubject.set(subject, text);
-    this.#log("warning", "alarm", { text });
+  raise(kind: AlarmKind, problem: string, subject = "", group: GroupId = HOME_GROUP): void {
+    const text = group === HOME_GROUP ? problem : `group ${group}: ${problem}`;
+    const groups = this.#raised.get(kind) ?? new Map<GroupId, Map<string, Alarm>>();
+    const subjects = groups.get(group) ?? new Map<string, Alarm>();
+    if (subjects.get(subject)?.text === text) return;
+    subjects.set(subject, { kind, member: this.#member, group, severity: ALARM_KINDS[kind], text });
+    const [oldest = subject] = subjects.keys();
+    if (subjects.size > SUBJECTS_MAX) subjects.delete(oldest);
+    this.#raised.set(kind, groups.set(group, subjects));
+    this.#shown = undefined;
+    this.#log("warning", "alarm", { text, kind });
   }
 
-  /** The alarms of one group. Those of a group besides home name it. */
-  of(group: GroupId): Pick<Alarms, "raise" | "clear"> {
-    if (group === HOME_GROUP) return this;
-    const label = labelOf(group);
+  clear(kind: AlarmKind, subject = "", group: GroupId = HOME_GROUP): void {
+    if (this.#raised.get(kind)?.get(group)?.delete(subject)) this.#shown = undefined;
+  }
+
+  of(group: GroupId): AlarmScope {
     return {
-      raise: (subject, text) => this.raise(label + subject, label + text),
-      clear: (subject) => this.clear(label + subject),
+      raise: (kind, text, subject) => this.raise(kind, text, subject, group),
+      clear: (kind, subject) => this.clear(kind, subject, group),
     };
   }
 
   /** Call when a group has left this node. */
   clearGroup(group: GroupId): void {
-    for (const subject of this.#bySubject.keys()) if (subject.startsWith(labelOf(group))) this.clear(subject);
-  }
-
-  /** The problem with this subject is over. */
-  clear(subject: string): void {
-    this.#bySubject.delete(subject);
+    for (const groups of this.#raised.values()) groups.delete(group);
+    this.#shown = undefined;
   }
 }
 
-function labelOf(group: GroupId): string {
-  return `group ${group}: `;
+/** Keeps the alarms of the lowest groups, and so always those of home. The last one says how many are left out. */
+function shortened(alarms: readonly Alarm[]): readonly Alarm[] {
+  const kept = alarms.toSorted((left, right) => left.group - right.group).slice(0, SHOWN_MAX);
+  const [last, hidden] = [kept.at(-1), alarms.length - kept.length];
+  if (last === undefined || hidden === 0) return kept;
+  return kept.with(-1, { ...last, text: `${last.text} (the log has ${hidden} more of this kind)` });
 }

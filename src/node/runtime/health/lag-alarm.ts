@@ -1,18 +1,17 @@
-import type { Alarms } from "./alarms.ts";
+import type { AlarmScope } from "./alarms.ts";
 
 /** A member that needs longer to apply what its leader has chosen raises the alarm. Its reads have long timed out by then. */
 export const LAG_MS_MAX = 10_000;
-const SUBJECT = "lag";
 
 /** Tells operators that this member is far behind. It measures time, because a slot may hold a few bytes or megabytes. */
 export class LagAlarm {
-  readonly #alarms: Pick<Alarms, "raise" | "clear">;
+  readonly #alarms: AlarmScope;
   /** The highest watermark that a leader has told. */
   #told = 0;
   /** An earlier one that is not applied yet, and since when this member has been working towards it. */
   #goal: { readonly chosen: number; readonly sinceMs: number } | undefined;
 
-  constructor(alarms: Pick<Alarms, "raise" | "clear">) {
+  constructor(alarms: AlarmScope) {
     this.#alarms = alarms;
   }
 
@@ -26,13 +25,13 @@ export class LagAlarm {
     if (goal !== undefined && applied < goal.chosen) {
       if (isLate)
         this.#alarms.raise(
-          SUBJECT,
+          "behind",
           `behind: this node lags by more than ${LAG_MS_MAX / 1000} s, so its reads fail or are old`,
         );
       return;
     }
     const isLevel = applied >= this.#told;
-    if (isLevel || !isLate) this.#alarms.clear(SUBJECT);
+    if (isLevel || !isLate) this.#alarms.clear("behind");
     this.#goal = isLevel ? undefined : { chosen: this.#told, sinceMs: nowMs };
   }
 }

@@ -25,7 +25,7 @@ export class Notices {
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
     if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();
-    if (notice.kind === "alarm") return alarms.raise(notice.text, notice.text);
+    if (notice.kind === "alarm") return alarms.raise("ballot_jump", notice.text, notice.text);
     log(
       notice.kind === "slow-disk" || notice.kind === "snapshot-damaged" ? "warning" : "info",
       event,

@@ -7,7 +7,6 @@ const LASTS_MS = 2_500;
 const REPEAT_MS = 900;
 const NAMED_MAX = 3;
 const OTHERS = "(others)";
-const SUBJECT = "overload";
 
 /** Tells operators who overloads this node: an alarm while it lasts, and a count of the seconds. */
 export class Overload {
@@ -41,7 +40,7 @@ export class Overload {
 
   #tell(): void {
     const { alarms } = this.#context;
-    if (this.#reportedMs.size === 0) alarms.clear(SUBJECT);
-    else alarms.raise(SUBJECT, `overloaded by ${[...this.#reportedMs.keys()].join(" and ")}`);
+    if (this.#reportedMs.size === 0) alarms.clear("overloaded");
+    else alarms.raise("overloaded", `overloaded by ${[...this.#reportedMs.keys()].join(" and ")}`);
   }
 }

@@ -45,8 +45,12 @@ export class Reclaimer {
   tick(): void {
     const { space, state, clock, alarms } = this.#context;
     if (space.isShort && state.space.isTrimWaiting)
-      alarms.raise("trim", "the disk has no room for discarding the compacted history: make room on it");
-    else alarms.clear("trim");
+      alarms.raise(
+        "no_room",
+        "the disk has no room for discarding the compacted history: make room on it",
+        "trim",
+      );
+    else alarms.clear("no_room", "trim");
     if (!space.isShort) return;
     const { isTrimming } = this;
     if (isTrimming && !space.isAtLimit) this.#busyMs = clock.nowMs();

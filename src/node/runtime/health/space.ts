@@ -374,12 +374,15 @@ export class Space {
 
   #reportDisk(): void {
     this.#diskAlarm.note(this.#isLow && !this.#isFreeing, this.#lookedMs);
-    if (!this.#diskAlarm.isOn && !this.isExhausted) return this.#alarms.clear("disk");
+    if (!this.#diskAlarm.isOn && !this.isExhausted) return this.#alarms.clear("disk_full");
     const what = this.isExhausted
       ? "writes are refused, and this node accepts no more log entries"
       : "writes are refused while this node leads";
     // The text does not say how much is free now, since each change of it is a line in the log.
-    this.#alarms.raise("disk", `less than ${mebibytes(this.#reserveBytes())} are free on the disk: ${what}`);
+    this.#alarms.raise(
+      "disk_full",
+      `less than ${mebibytes(this.#reserveBytes())} are free on the disk: ${what}`,
+    );
   }
 
   #reportQuota(): void {
@@ -390,12 +393,16 @@ export class Space {
     const warning = QUOTA_WARNINGS.find((least) => part >= least);
     if (this.#quotaAlarm.isOn)
       this.#alarms.raise(
-        "quota",
+        "quota_full",
         `the quota of ${mebibytes(quota)} is used up: writes are refused while this node leads`,
       );
-    else if (warning !== undefined)
-      this.#alarms.raise("quota", `more than ${warning * 100} % of the quota of ${mebibytes(quota)} is used`);
-    else this.#alarms.clear("quota");
+    else this.#alarms.clear("quota_full");
+    if (warning !== undefined && !this.#quotaAlarm.isOn)
+      this.#alarms.raise(
+        "quota_low",
+        `more than ${warning * 100} % of the quota of ${mebibytes(quota)} is used`,
+      );
+    else this.#alarms.clear("quota_low");
   }
 }
 

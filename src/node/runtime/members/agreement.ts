@@ -10,7 +10,6 @@ import type { GroupContext } from "../group-context.ts";
  * keep circling when all states differ.
  */
 const HAND_OVER_MS = 60_000;
-const SET_ASIDE = "log";
 
 /**
  * Checks that the members make the same state of the same slots. Each follower tells the leader the hash of its state
@@ -52,7 +51,7 @@ export class Agreement {
     }
     if (this.#disagreeing.has(member)) return;
     this.#disagreeing.add(member);
-    alarms.raise(`log of ${member}`, disagreementText(reason));
+    alarms.raise("disagreement", disagreementText(reason), `log of ${member}`);
   }
 
   /** Ends the alarms about members that were removed. */
@@ -60,7 +59,7 @@ export class Agreement {
     for (const member of this.#disagreeing) {
       if (members.some(({ id }) => id === member)) continue;
       this.#disagreeing.delete(member);
-      this.#context.alarms.clear(`log of ${member}`);
+      this.#context.alarms.clear("disagreement", `log of ${member}`);
     }
   }
 
@@ -103,12 +102,12 @@ export class Agreement {
     const subject = `state of ${this.#context.groupRoster.nameOf(from)}`;
     if (own.hash === hash) {
       this.#equal.set(from, at);
-      if (this.#differing.delete(from)) this.#context.alarms.clear(subject);
+      if (this.#differing.delete(from)) this.#context.alarms.clear("state_differs", subject);
       return false;
     }
     this.#differing.set(from, at);
     const text = `the ${subject} differs from this leader's, which has applied the same slots: kvadm check`;
-    this.#context.alarms.raise(subject, text);
+    this.#context.alarms.raise("state_differs", text, subject);
     if (!this.#isOutvoted() || nowMs - this.#handedOverMs < HAND_OVER_MS) return false;
     this.#handedOverMs = nowMs;
     return true;
@@ -128,7 +127,7 @@ export class Agreement {
   #setAside(reason: string): void {
     this.#isSetAside = true;
     this.#context.alarms.raise(
-      SET_ASIDE,
+      "disagreement",
       disagreementText(`${reason}, so this node neither votes nor learns`),
     );
   }

@@ -92,8 +92,9 @@ export class Founding {
     });
     if (stranger === undefined) return true;
     alarms.raise(
-      stranger.name,
+      "link_failed",
       `the founding entry names a different disk for ${stranger.name} than the one this node has seen`,
+      stranger.name,
     );
     return false;
   }

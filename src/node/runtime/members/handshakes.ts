@@ -71,7 +71,7 @@ export class Handshakes {
     for (const [node, peer] of this.#alarmed) {
       if (!this.#context.roster.isRemoved(node)) continue;
       this.#alarmed.delete(node);
-      this.#context.alarms.clear(peer);
+      this.#context.alarms.clear("link_failed", peer);
     }
   }
 
@@ -135,7 +135,7 @@ export class Handshakes {
     const verdict = this.#peers.onUp(link, hello, initiator);
     if (verdict === undefined) {
       this.#silences.delete(this.#context.roster.nameOf(hello.node));
-      this.#context.alarms.clear(this.#context.roster.nameOf(hello.node));
+      this.#context.alarms.clear("link_failed", this.#context.roster.nameOf(hello.node));
       this.#context.log("info", "peer_up", {
         peer: this.#context.roster.nameOf(hello.node),
         start_count: hello.startCount,
@@ -166,7 +166,7 @@ export class Handshakes {
   #raise(node: NodeId, text: string): void {
     const peer = this.#context.roster.nameOf(node);
     if (this.#context.roster.idNamed(peer) === node) this.#alarmed.set(node, peer);
-    this.#context.alarms.raise(peer, text);
+    this.#context.alarms.raise("link_failed", text, peer);
   }
 }
 

@@ -3,7 +3,6 @@ import type { PeerDisks } from "./peer-disks.ts";
 
 /** A voter that runs and can be reached has met this node long before this. */
 const MEETING_MS = 2_000;
-const SUBJECT = "copy";
 
 type Context = Pick<NodeContext, "clock" | "log" | "marks" | "roster" | "alarms">;
 
@@ -34,9 +33,9 @@ export class Vouching {
     const { roster, alarms, marks, log } = this.#context;
     const unmet = this.#disks.unmet.map((id) => roster.nameOf(id)).join(", ");
     if (unmet !== "" && nowMs < this.#dueMs) return;
-    if (unmet !== "" && !this.#disks.isAmongCopies) return alarms.raise(SUBJECT, waitingText(unmet));
+    if (unmet !== "" && !this.#disks.isAmongCopies) return alarms.raise("copied", waitingText(unmet));
     this.#mayVote = true;
-    alarms.clear(SUBJECT);
+    alarms.clear("copied");
     marks?.acceptCopy();
     log("info", "copy_accepted", unmet === "" ? {} : { without: unmet });
   }

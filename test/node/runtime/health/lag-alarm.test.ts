@@ -4,7 +4,7 @@ import { LAG_MS_MAX, LagAlarm } from "../../../../src/node/runtime/health/lag-al
 
 /** The leader chooses one slot each second. Returns for each second whether a member with this lag has the alarm. */
 function alarmsAt(lagSeconds: readonly number[]): boolean[] {
-  const alarms = new Alarms(() => undefined);
+  const alarms = new Alarms("n1", () => undefined);
   const lag = new LagAlarm(alarms);
   return lagSeconds.map((behind, second) => {
     lag.onHeartbeat(100 + second);

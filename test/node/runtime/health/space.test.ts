@@ -7,7 +7,7 @@ const MIB = 2 ** 20;
 
 function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
   const lines: string[] = [];
-  const alarms = new Alarms((_level, _event, fields) => lines.push(String(fields["text"])));
+  const alarms = new Alarms("n1", (_level, _event, fields) => lines.push(String(fields["text"])));
   const now = {
     freeBytes: totalBytes,
     usedBytes: 0,

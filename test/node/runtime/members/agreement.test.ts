@@ -18,8 +18,8 @@ function member(voters: number, watermark: number, from = 1) {
     fakeContext({
       self: SELF,
       alarms: {
-        raise: (subject, text) => void alarms.set(subject, text),
-        clear: (subject) => void alarms.delete(subject),
+        raise: (kind, text, subject = kind) => void alarms.set(subject, text),
+        clear: (kind, subject = kind) => void alarms.delete(subject),
       },
       quarantine: (reason) => {
         quarantined.push(reason);

@@ -22,7 +22,7 @@ function world(met: readonly number[], joined?: Membership) {
   const { roster } = leader;
   const retired: string[] = [];
   const logged: unknown[] = [];
-  const alarms = new Alarms(() => undefined);
+  const alarms = new Alarms("n1", () => undefined);
   const identity = {
     clusterId: EMPTY_BYTES,
     node: nodeId(1),

@@ -34,7 +34,7 @@ t.test(
 
 /** n1, whose attempt to reach n3 has ended with the hint that n3 has another key. */
 function afterWrongKey(linkFromPeer: LinkId | undefined) {
-  const [alarms, roster] = [new Alarms(() => undefined), new Roster({}, membershipOf(3))];
+  const [alarms, roster] = [new Alarms("n1", () => undefined), new Roster({}, membershipOf(3))];
   const context = fakeContext({ alarms, roster });
   const peers: Partial<PeerLinks> = { onDown: () => n(3), linkTo: () => linkFromPeer };
   const handshakes = new Handshakes(context, peers as PeerLinks, context);

@@ -22,7 +22,7 @@ function setUp() {
   const context = fakeContext({
     name: "n1",
     transport: { sendMessage },
-    alarms: new Alarms(() => undefined),
+    alarms: new Alarms("n1", () => undefined),
   });
   const replies = new Replies(context, { applied: slot(1), revision: 1, leader: undefined });
   const admission = new AdmissionControl(

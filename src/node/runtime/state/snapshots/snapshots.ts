@@ -231,7 +231,8 @@ export class Snapshots {
     this.#isInstalling = false;
     this.#isRefetching = false;
     this.#fetch.installed();
-    this.#context.alarms.clear("state");
+    this.#context.alarms.clear("quarantined");
+    this.#context.alarms.clear("state_lost");
   }
 
   /** Fetches a state from another member in the place of one that is quarantined; false: it is not quarantined. */
@@ -275,23 +276,25 @@ export class Snapshots {
     if (state.quarantine !== undefined && this.#isQuarantined()) {
       const how =
         "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
-      return alarms.raise("state", `fenced: ${state.quarantine}; ${how}`);
+      return alarms.raise("quarantined", `fenced: ${state.quarantine}; ${how}`);
     }
     const what = "the state is lost: this node votes, but answers no reads";
     const outlook = this.#fetch.isInVain(nowMs)
       ? "no member offers a snapshot: start the members that have a state, give them disk space, or restore a backup"
       : "it fetches a snapshot from another member";
-    alarms.raise("state", `${what}; ${outlook}`);
+    alarms.clear("quarantined");
+    alarms.raise("state_lost", `${what}; ${outlook}`);
   }
 
   #reportSpace(): void {
     const { alarms } = this.#context;
-    const limit = [this.#fetch, this.#maker].find(({ lacksSpace }) => lacksSpace)?.limit;
-    if (limit !== undefined) alarms.raise("snapshot", `a snapshot has to wait: ${limit}`);
-    else if (this.#fetch.lacksSpace)
-      alarms.raise("snapshot", "the disk has no room for the snapshot that this node needs: make room on it");
-    else if (this.#maker.lacksSpace)
-      alarms.raise("snapshot", "the disk has no room for a new snapshot of the state: make room on it");
-    else alarms.clear("snapshot");
+    const waiting = [this.#fetch, this.#maker].find(({ lacksSpace }) => lacksSpace);
+    const limit = waiting?.limit;
+    if (limit === undefined) alarms.clear("at_limit", "snapshot");
+    else alarms.raise("at_limit", `a snapshot has to wait: ${limit}`, "snapshot");
+    if (waiting === undefined || limit !== undefined) return alarms.clear("no_room", "snapshot");
+    const what =
+      waiting === this.#fetch ? "the snapshot that this node needs" : "a new snapshot of the state";
+    alarms.raise("no_room", `the disk has no room for ${what}: make room on it`, "snapshot");
   }
 }

@@ -1,0 +1,50 @@
+import type { GroupId } from "../base/ids.ts";
+
+/** `critical`: data is at risk, and only an operator can end that. `warning`: any other problem. */
+export type AlarmSeverity = "critical" | "warning";
+
+/** Every kind of alarm, with its severity. The names appear on the wire, in JSON and in the log, so they never change. */
+export const ALARM_KINDS = {
+  /** Two members hold different values in a chosen slot. */
+  disagreement: "critical",
+  /** The member's state differs from the majority's, so it answers no reads. */
+  quarantined: "critical",
+  /** The state of another member differs from that of this leader. */
+  state_differs: "warning",
+  state_lost: "warning",
+  /** Less than the reserve is free on the disk. */
+  disk_full: "warning",
+  /** A write to the disk has been pending for too long. */
+  disk_stalled: "warning",
+  quota_full: "warning",
+  quota_low: "warning",
+  /** Some work, such as a snapshot, waits for room on the disk. */
+  no_room: "warning",
+  /** The process lacks file descriptors, memory, address space or threads, or a port has all the connections it may have. */
+  at_limit: "warning",
+  behind: "warning",
+  overloaded: "warning",
+  /** The member runs from a copy of its directory, and does not vote yet. */
+  copied: "warning",
+  /** The member and another one refuse each other, or the path between them is too narrow. */
+  link_failed: "warning",
+  ballot_jump: "warning",
+  move_stuck: "warning",
+  crl_unusable: "warning",
+  /** An alarm of another release that is none of the above. */
+  other: "warning",
+} as const satisfies Record<string, AlarmSeverity>;
+
+export type AlarmKind = keyof typeof ALARM_KINDS;
+
+/** A lasting problem of one member. Programs look at its kind; the text is for people. */
+export interface Alarm {
+  readonly kind: AlarmKind;
+  /** The name of the member that has raised it. */
+  readonly member: string;
+  /** The home group also stands for the node as a whole. */
+  readonly group: GroupId;
+  readonly severity: AlarmSeverity;
+  /** Begins with `group N: ` unless the group is home. */
+  readonly text: string;
+}
