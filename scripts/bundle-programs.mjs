@@ -79,8 +79,7 @@ function place(path, content) {
 const bundle = await rolldown({
   input: ENTRIES.map((name) => join(ROOT, "build/src", `${name}.js`)),
   platform: "node",
-  // lmdb looks for its native part at run time.
-  external: ["lmdb", ...Object.keys(PROTOBUF)],
+  external: Object.keys(PROTOBUF),
   resolve: { symlinks: false },
   // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
   checks: { emptyImportMeta: false },

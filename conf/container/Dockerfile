@@ -4,11 +4,13 @@
 ARG NODE_IMAGE=node:22-bookworm-slim
 
 FROM ${NODE_IMAGE} AS build
+# Only this stage needs a compiler, for the storage engine.
+RUN command -v c++ || (apt-get update && apt-get install -y --no-install-recommends g++)
 WORKDIR /kvd
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
-RUN npm run build && npm prune --omit=dev --ignore-scripts
+RUN node scripts/engine/build.mjs --required && npm run build && npm prune --omit=dev --ignore-scripts
 
 FROM ${NODE_IMAGE}
 # The number is for those who say that no container may run as root.

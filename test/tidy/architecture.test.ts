@@ -40,7 +40,8 @@ t.test("the node's process loads no web framework, client library or tool", asyn
     for (const { specifier } of importsOf(text.replaceAll(unloaded, "")))
       loaded.add(specifier.startsWith(".") ? resolveImport(path, specifier) : specifier);
   }
-  t.ok(loaded.has("lmdb"), "the walk has reached the storage");
+  t.ok(loaded.has("src/system/io/lmdb-engine.ts"), "the walk has reached the storage");
+  t.notOk(loaded.has("lmdb"), "a direct import would load the published binary");
   const foreign =
     /^(?:src\/(?:client|front|lab|tools(?!\/dev\/make-directories))\/|fastify|prom-client|node:https?2?$)/;
   t.same(
@@ -164,14 +165,14 @@ t.test("a planted circle is found, through type-only imports too", async (t) => 
   t.equal(importCycle(files.slice(0, 2)), undefined);
 });
 
-t.test("protobufjs and lmdb have one home each", async (t) => {
+t.test("each of the main packages is known only where it belongs", async (t) => {
   const homes = (name: string): readonly string[] =>
     Object.entries(IMPORT_TABLE)
       .filter(([, row]) =>
         [row, ...Object.values(row.exceptions ?? {})].some(({ outside }) => outside?.includes(name)),
       )
       .map(([folder]) => folder);
-  t.strictSame(homes("lmdb"), ["storage"]);
+  t.strictSame(homes("lmdb"), ["storage", "io"]);
   t.strictSame(homes("protobufjs"), ["wire"]);
   t.strictSame(homes("yargs"), ["cli"]);
   t.strictSame(homes("fastify"), ["gateway"]);

@@ -51,12 +51,13 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
-    files: ["src/system/io/kernel/file-lock.ts"],
+    files: ["src/system/io/kernel/file-lock.ts", "src/system/io/lmdb-engine.ts"],
     outside: ["node:path"],
     // The real side of the seam in `storage/disk.ts`.
     exceptions: {
       "src/node/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
       "src/node/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
+      "src/node/storage/lmdb/unmended-engine.ts": { folders: [], outside: ["lmdb"] },
       "src/node/storage/lmdb/": { folders: [], outside: ["node:fs"] },
     },
   },
@@ -79,6 +80,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:perf_hooks",
     ],
     exceptions: {
+      "src/system/io/lmdb-engine.ts": { folders: [], outside: ["lmdb", "node:path", "node:url"] },
       "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
       "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
       "src/system/io/memory-usage.ts": { folders: [], outside: ["node:v8"] },

@@ -1,7 +1,7 @@
-import * as lmdb from "lmdb";
-import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
+import type { Database, PutOptions, RangeOptions, RootDatabase } from "lmdb";
 import { present } from "../../../core/base/assert.ts";
 import { newCopy } from "../../../core/base/new-bytes.ts";
+import { lmdb, whyUnmended } from "../../../system/io/lmdb-engine.ts";
 import {
   type Environment,
   type EnvironmentOptions,
@@ -18,9 +18,10 @@ import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 import { demandRoomToOpen } from "./room-to-open.ts";
 import { HISTORY_TABLE, headBytes, joinTail, mayHaveTail, tailKey } from "./row-tails.ts";
+import { Workarounds } from "./unmended-engine.ts";
 
 /*
- * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
+ * The only module that opens an environment of lmdb. It relies on these facts, found by experiment with the pinned version:
  *
  * - With `overlappingSync: false` a batch's promise resolves after the fdatasync of its pages and the
  *   synchronous write of the meta page, so the batch is durable then. With the default setting a device that
@@ -30,10 +31,6 @@ import { HISTORY_TABLE, headBytes, joinTail, mayHaveTail, tailKey } from "./row-
  * - A read without a transaction starts a timer, which wakes the process a millisecond later.
  * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
  * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
- * - lmdb keeps its list of free pages in memory, and a later commit saves only the parts that have changed. When no newer
- *   pages became free meanwhile, as under a pinned reader, it can save them in the wrong place. So it must keep nothing.
- * - A commit that frees more pages than it takes leaves a record in the tree of free pages. When that tree gains or loses
- *   its third level, lmdb can damage it, and later overwrites pages that are in use. So the tree must stay small.
  * - A failed commit may leave the environment unusable, so nothing is ever tried again.
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
@@ -46,14 +43,6 @@ let mapSize: number | undefined;
 const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
 const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
-const RELOAD_FREE_PAGES = { maxFreeSpaceToRetain: 0 };
-
-/** The tree of free pages has a third level from about 220 leaves on. */
-const FREE_LEAVES_GROWTH_MAX = 8;
-/** Few runs of free pages have just this length. */
-const ODD_ROW_BYTES = 250.5 * PAGE_BYTES;
-/** Shorter than the key of any row. */
-const ODD_ROW_KEY = new Uint8Array(1);
 
 /** Of the four threads in Node's pool, a prefetch leaves one to the log. */
 const PREFETCH_THREADS = 3;
@@ -64,9 +53,6 @@ let closing = 0;
 
 /** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
 export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
-
-/** The types of lmdb leave out this export. */
-const OPENED = (lmdb as unknown as { readonly allDbs: Map<string, unknown> }).allDbs;
 
 /** The types of lmdb allow only a version here, but lmdb also takes options. */
 const APPEND = { append: true } as PutOptions as unknown as number;
@@ -109,8 +95,7 @@ export class LmdbEnvironment implements Environment {
   readonly #tables = new Map<string, Table>();
   /** lmdb may return the same transaction for several pins. */
   readonly #pinned: ReadTransaction[] = [];
-  /** The fewest leaves that the tree of free pages has had since its records were last merged. */
-  #freeLeavesMin = Number.POSITIVE_INFINITY;
+  readonly #workarounds = whyUnmended === undefined ? undefined : new Workarounds();
   #cutsKeys = false;
 
   /** Throws when the environment or a table cannot be opened. */
@@ -119,12 +104,12 @@ export class LmdbEnvironment implements Environment {
     mapSize ??= mapBytes();
     const ownMapSize = OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize;
     demandRoomToOpen(options, ownMapSize);
-    this.#root = open<Uint8Array, Uint8Array>({
+    this.#root = lmdb.open<Uint8Array, Uint8Array>({
       path: options.path,
       noSubdir: false,
       overlappingSync: false,
       ...START_AT_ONCE,
-      ...RELOAD_FREE_PAGES,
+      ...this.#workarounds?.options,
       encoding: "binary",
       keyEncoding: "binary",
       pageSize: PAGE_BYTES,
@@ -197,7 +182,7 @@ export class LmdbEnvironment implements Environment {
     // An older state that is only read lacks the added tables.
     if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
     // With options that are made by spreading, a short range takes more than twice as long.
-    const options = { start: bounds.start, end: bounds.end, transaction, offset } as lmdb.RangeOptions;
+    const options = { start: bounds.start, end: bounds.end, transaction, offset } as RangeOptions;
     for (const row of this.#table(table).getRange(options)) yield this.#whole(table, row, transaction);
   }
 
@@ -295,14 +280,16 @@ export class LmdbEnvironment implements Environment {
     // lmdb keeps every database that it ever opened, by the name of its directory, and the memory that
     // belongs to it.
     const own = new Set<unknown>([this.#root, ...this.#tables.values()]);
-    for (const [name, database] of OPENED) if (own.has(database)) OPENED.delete(name);
+    for (const [name, database] of lmdb.allDbs) if (own.has(database)) lmdb.allDbs.delete(name);
   }
 
   #write(
     operations: Iterable<RowOperation>,
     append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
   ): void {
-    this.#mergeFreeRecords();
+    this.#workarounds?.mergeFreeRecords(
+      present(this.#tables.values().next().value, "an environment has a table"),
+    );
     for (const operation of operations) {
       const { table, key, isLast } = operation;
       const value = this.#hasTails() ? this.#writeTail(operation) : operation.value;
@@ -310,20 +297,6 @@ export class LmdbEnvironment implements Environment {
       else if (isLast === true) append(this.#table(table), key, value);
       else this.#table(table).put(key, value);
     }
-  }
-
-  /**
-   * In search of room for an odd row, lmdb reads the newest records of free pages, and the commit saves them as a few long
-   * ones. The row itself never reaches the disk.
-   */
-  #mergeFreeRecords(): void {
-    const leaves = (this.#root.getStats() as { readonly free: Statistics }).free.treeLeafPageCount;
-    this.#freeLeavesMin = Math.min(this.#freeLeavesMin, leaves);
-    if (leaves < this.#freeLeavesMin + FREE_LEAVES_GROWTH_MAX) return;
-    this.#freeLeavesMin = Number.POSITIVE_INFINITY;
-    const table = present(this.#tables.values().next().value, "an environment has a table");
-    table.put(ODD_ROW_KEY, new Uint8Array(ODD_ROW_BYTES));
-    table.remove(ODD_ROW_KEY);
   }
 
   /** Writes or removes the row's tail, and returns its head. */

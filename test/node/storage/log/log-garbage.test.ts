@@ -1,8 +1,8 @@
-import * as lmdb from "lmdb";
 import t from "tap";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
+import { lmdb } from "../../../../src/system/io/lmdb-engine.ts";
 import {
   deps,
   entryWrite,
@@ -40,7 +40,7 @@ t.test("a few large slots that were truncated leave the disk without another wri
 });
 
 t.test("nothing is kept of an environment that was closed", async (t) => {
-  const { allDbs } = lmdb as unknown as { readonly allDbs: ReadonlyMap<string, unknown> };
+  const { allDbs } = lmdb;
   const before = allDbs.size;
   for (let number = 0; number < 20; number++) {
     const environment = await createEnvironment(`${scratch(t)}-${number}`, ["chunks"]);

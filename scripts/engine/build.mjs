@@ -1,0 +1,39 @@
+// Builds the mended storage engine into build/programs/engine, unless it is there already. Without a working compiler
+// it only warns, because kvd can run on lmdb's published binary. With `--required` it fails instead.
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { binaryIn, compile, patchedSource, patchParts } from "./compile.mjs";
+
+const ROOT = join(import.meta.dirname, "../..");
+const TARGET = join(ROOT, "build/programs/engine");
+const STAMP = join(TARGET, "inputs.sha256");
+
+const source = patchedSource(patchParts());
+const inputs = createHash("sha256")
+  .update(source)
+  .update(readFileSync(join(ROOT, "node_modules/lmdb/package.json")))
+  .update(readFileSync(join(import.meta.dirname, "compile.mjs")))
+  .digest("hex");
+
+const isBuilt = [STAMP, binaryIn(TARGET)].every(existsSync) && readFileSync(STAMP, "utf8") === inputs;
+try {
+  if (!isBuilt) {
+    console.error("compiling the storage engine, which takes about half a minute");
+    await compile(source, TARGET);
+  }
+  createRequire(import.meta.url)(binaryIn(TARGET));
+  writeFileSync(STAMP, inputs);
+} catch (error) {
+  // The binary of an earlier patch must not pass for the mended one.
+  rmSync(TARGET, { recursive: true, force: true });
+  const isMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
+  const reason = isMissing ? `the compiler ${error.path} is not installed` : error.stderr || error.message;
+  const isRequired = process.argv.includes("--required");
+  console.error(`The mended storage engine cannot be built: ${reason.trim()}`);
+  if (!isRequired)
+    console.error("kvd will run on lmdb's published binary, which can fail after a large delete.");
+  console.error("Install a C++ compiler (on Debian: apt install g++), and run npm run build.");
+  process.exitCode = isRequired ? 1 : 0;
+}
