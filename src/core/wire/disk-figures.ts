@@ -1,3 +1,4 @@
+import { allFigures, type Figure } from "../base/figures.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
 // What the figures of a status say about the node's files and their copies. Nodes before 0.6.0 have none of them.
@@ -23,7 +24,7 @@ export interface ShrinkProgress {
 export const SHRINK_LIMITED =
   "its process lacks file descriptors, memory or address space for the copy of a file; see ulimit -n and -v";
 
-export function shrinkFigures(progress: ShrinkProgress): readonly (readonly [string, number])[] {
+export function shrinkFigures(progress: ShrinkProgress): readonly Figure[] {
   return [
     ["shrink_phase", SHRINK_PHASES.indexOf(progress.phase)],
     ["shrink_copied_bytes", progress.copiedBytes],
@@ -34,15 +35,21 @@ export function shrinkFigures(progress: ShrinkProgress): readonly (readonly [str
   ];
 }
 
+/** A node that cannot shrink its files is always idle. */
 export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
-  const figure = (name: string): number => measures?.figures.get(`shrink_${name}`) ?? 0;
+  const { phase, damaged, limited, ...sizes } = allFigures(measures, {
+    phase: "shrink_phase",
+    copiedBytes: "shrink_copied_bytes",
+    totalBytes: "shrink_total_bytes",
+    neededBytes: "shrink_needed_bytes",
+    damaged: "shrink_damaged",
+    limited: "shrink_limited",
+  }) ?? { phase: 0, copiedBytes: 0, totalBytes: 0, neededBytes: 0, damaged: 0, limited: 0 };
   return {
-    phase: SHRINK_PHASES[figure("phase")] ?? "copying",
-    copiedBytes: figure("copied_bytes"),
-    totalBytes: figure("total_bytes"),
-    neededBytes: figure("needed_bytes"),
-    isDamaged: figure("damaged") > 0,
-    isLimited: figure("limited") > 0,
+    ...sizes,
+    phase: SHRINK_PHASES[phase] ?? "copying",
+    isDamaged: damaged > 0,
+    isLimited: limited > 0,
   };
 }
 
@@ -55,11 +62,8 @@ export interface DiskUse {
 }
 
 export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
-  const [filesBytes, unusedBytes] = ["files", "unused"].map((name) =>
-    measures?.figures.get(`disk_${name}_bytes`),
-  );
-  if (filesBytes === undefined || unusedBytes === undefined) return undefined;
-  return { filesBytes, unusedBytes: Math.min(filesBytes, unusedBytes) };
+  const use = allFigures(measures, { filesBytes: "disk_files_bytes", unusedBytes: "disk_unused_bytes" });
+  return use && { ...use, unusedBytes: Math.min(use.filesBytes, use.unusedBytes) };
 }
 
 /** The sizes as etcd names them. */
@@ -74,13 +78,11 @@ export interface DatabaseSizes {
 
 export function databaseSizes(status: NodeStatus): DatabaseSizes {
   const { filesBytes = status.logBytes + status.stateBytes, unusedBytes = 0 } = diskUseOf(status) ?? {};
-  const [usedBytes = 0, usableBytes] = ["used", "usable"].map((name) =>
-    status.measures?.figures.get(`disk_${name}_bytes`),
-  );
+  const quota = allFigures(status.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
   return {
     dbSize: filesBytes,
     dbSizeInUse: filesBytes - unusedBytes,
-    dbSizeQuota: usableBytes === undefined ? undefined : filesBytes + Math.max(0, usableBytes - usedBytes),
+    dbSizeQuota: quota && filesBytes + Math.max(0, quota.usable - quota.used),
   };
 }
 
@@ -93,7 +95,7 @@ export interface SentCopy {
   readonly bytesPerSecond: number;
 }
 
-export function copyFigures(to: string, copy: SentCopy): readonly (readonly [string, number])[] {
+export function copyFigures(to: string, copy: SentCopy): readonly Figure[] {
   return [
     [`copy_sent_bytes_${to}`, copy.sentBytes],
     [`copy_total_bytes_${to}`, copy.totalBytes],
@@ -103,8 +105,9 @@ export function copyFigures(to: string, copy: SentCopy): readonly (readonly [str
 
 /** Undefined unless the member of this name is fetching a snapshot from the node. */
 export function copyTo({ measures }: NodeStatus, to: string): SentCopy | undefined {
-  const [sentBytes, totalBytes = 0, bytesPerSecond = 0] = ["sent_bytes", "total_bytes", "rate"].map((name) =>
-    measures?.figures.get(`copy_${name}_${to}`),
-  );
-  return sentBytes === undefined ? undefined : { sentBytes, totalBytes, bytesPerSecond };
+  return allFigures(measures, {
+    sentBytes: `copy_sent_bytes_${to}`,
+    totalBytes: `copy_total_bytes_${to}`,
+    bytesPerSecond: `copy_rate_${to}`,
+  });
 }

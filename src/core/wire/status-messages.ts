@@ -38,7 +38,7 @@ export interface PathStatus {
 export interface NodeMeasures {
   /** Its wall clock when it answered, ms since 1970. */
   readonly wallMs: number;
-  /** Names end in their unit: `disk_free_bytes`, `uptime_ms`. */
+  /** `base/figures.ts` declares the names, and has the functions that read them. */
   readonly figures: ReadonlyMap<string, number>;
   /** Settings that all members should have alike, by the names of the configuration. */
   readonly settings: ReadonlyMap<string, string>;

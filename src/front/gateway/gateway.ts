@@ -10,6 +10,7 @@ import {
 import type { Client } from "../../client/client.ts";
 import { type Intake, LISTEN_BACKLOG } from "../../core/admission/intake.ts";
 import { toHex } from "../../core/base/bytes.ts";
+import type { Figure } from "../../core/base/figures.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
@@ -146,7 +147,7 @@ export class Gateway {
   }
 
   /** For the node's status. */
-  get figures(): readonly (readonly [string, number])[] {
+  get figures(): readonly Figure[] {
     return this.#identities?.figures ?? [];
   }
 

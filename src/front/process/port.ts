@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { Intake } from "../../core/admission/intake.ts";
+import type { Figure } from "../../core/base/figures.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -35,7 +36,7 @@ export interface Front {
 /** The etcd door or the HTTP interface, once it listens. */
 export interface Port {
   /** For the node's status. */
-  readonly figures: Iterable<readonly [string, number]>;
+  readonly figures: Iterable<Figure>;
   renewTls(pair: TlsPair): void;
   close(): Promise<void>;
 }

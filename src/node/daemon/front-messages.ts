@@ -1,4 +1,5 @@
 import type { HeapSpaceInfo } from "node:v8";
+import type { Figures } from "../../core/base/figures.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { Durations } from "../../core/base/time-buckets.ts";
 import type { StoredPrincipal } from "../../core/kv/access/principals.ts";
@@ -97,7 +98,7 @@ export type FromFront =
   | {
       readonly kind: "ask";
       readonly topic: Topic;
-      readonly figures: ReadonlyMap<string, number>;
+      readonly figures: Figures;
       readonly alarms: ReadonlyMap<string, FrontAlarm>;
     }
   | { readonly kind: "log"; readonly line: Parameters<Log> };

@@ -3,6 +3,7 @@ import { createHmac } from "node:crypto";
 import { Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { unreachable } from "../../core/base/assert.ts";
+import type { Figures } from "../../core/base/figures.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
@@ -42,7 +43,7 @@ interface Life {
   readonly child: ChildProcess;
   seconds: number;
   heardSeconds: number;
-  figures: ReadonlyMap<string, number>;
+  figures: Figures;
   isListening: boolean;
   /** The questions that came before the node was there. */
   readonly early: Topic[];
@@ -81,18 +82,15 @@ export class FrontSupervisor {
   }
 
   /** For the node's status. The front's own counts begin again with each process. */
-  get figures(): ReadonlyMap<string, number> {
+  get figures(): Figures {
     const life = this.#life;
     const isUp = life?.isListening === true && !isFrozen(life, this.#setup);
-    const states = {
-      up: Number(isUp),
-      frozen: Number(life !== undefined && isFrozen(life, this.#setup)),
-      restarts: this.#restarts,
-    };
-    const prefixes = this.#setup.etcd === undefined ? ["front"] : ["front", "etcd"];
     const figures = new Map(life?.figures);
-    for (const prefix of prefixes)
-      for (const [name, value] of Object.entries(states)) figures.set(`${prefix}_${name}`, value);
+    for (const part of this.#setup.etcd === undefined ? (["front"] as const) : (["front", "etcd"] as const))
+      figures
+        .set(`${part}_up`, Number(isUp))
+        .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life, this.#setup)))
+        .set(`${part}_restarts`, this.#restarts);
     return figures;
   }
 

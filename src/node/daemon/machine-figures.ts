@@ -1,11 +1,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
+import type { Figures } from "../../core/base/figures.ts";
 import type { LoopDelays } from "../../system/io/loop-delays.ts";
 import type { UdpNetwork } from "../../system/io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../system/io/udp-network.ts";
 
 /** Machine and process figures for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
-export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => ReadonlyMap<string, number> {
+export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Figures {
   return () => {
     const { rss, heapUsed } = process.memoryUsage();
     const { user, system } = process.cpuUsage();

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import { shortCrc32 } from "../../core/base/crc32.ts";
+import { type Figure, type FigureName, type Figures, knownFigures } from "../../core/base/figures.ts";
 import {
   filesOf,
   flawOf,
@@ -33,7 +34,7 @@ const COMPARED_BYTES = 1024 * 1024;
 export class NodeCertificates implements CertificateFile {
   readonly #config: Settings;
   readonly #log: Log;
-  #known = { marks: "", figures: new Map<string, number>() };
+  #known = { marks: "", figures: new Map<FigureName, number>() };
 
   /** An expired certificate is only logged: the cluster needs the node, and only a running node can be renewed. */
   constructor(config: Settings, log: Log) {
@@ -62,20 +63,18 @@ export class NodeCertificates implements CertificateFile {
   }
 
   /** When the first certificate and authority expire, in ms since 1970, and checksums. Files are read only after a change. */
-  figures(): ReadonlyMap<string, number> {
+  figures(): Figures {
     const all = this.#allPaths();
     const marks = marksOf(all.flatMap(filesOf));
     if (marks === this.#known.marks) return this.#known.figures;
-    const figures = new Map<string, number>();
-    const lower = (name: string, one: X509Certificate | undefined): void => {
+    const figures = new Map(checksums(tlsOf(this.#config)));
+    const lower = (name: FigureName, one: X509Certificate | undefined): void => {
       if (one !== undefined) figures.set(name, Math.min(expiryMsOf(one), figures.get(name) ?? Infinity));
     };
     for (const [own, authority] of all.map(chainOf)) {
       lower("certificate_expiry_ms", own);
       lower("authority_expiry_ms", authority);
     }
-    for (const [name, text] of comparedTexts(tlsOf(this.#config)))
-      figures.set(name, text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
     this.#known = { marks, figures };
     return figures;
   }
@@ -104,13 +103,13 @@ function pemOf(list: Buffer): string {
 }
 
 /** What members must agree on, in a form that does not depend on how their files are saved. */
-function comparedTexts(paths: TlsPaths | undefined): readonly (readonly [string, string])[] {
-  return Object.entries({
-    issuer_checksum: (paths && chainOf(paths)[0]?.issuer) ?? "",
-    client_authorities_checksum: [...new Set(authoritiesOf(paths?.ca).map(String))].sort().join(""),
-    revocations_checksum: listsOf(paths?.crl)
-      .map((list) => pemOf(list.subarray(-COMPARED_BYTES)))
-      .join(""),
+function checksums(paths: TlsPaths | undefined): readonly Figure[] {
+  const of = (text: string): number => (text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
+  const lists = listsOf(paths?.crl).map((list) => pemOf(list.subarray(-COMPARED_BYTES)));
+  return knownFigures({
+    issuer_checksum: of((paths && chainOf(paths)[0]?.issuer) ?? ""),
+    client_authorities_checksum: of([...new Set(authoritiesOf(paths?.ca).map(String))].sort().join("")),
+    revocations_checksum: of(lists.join("")),
   });
 }
 

@@ -1,3 +1,4 @@
+import { type Figure, knownFigures } from "../../core/base/figures.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { showDuration } from "../../system/text/duration.ts";
@@ -56,9 +57,6 @@ function reachOf(address: Address | undefined): string {
 }
 
 /** A new member takes these over. They are no shared settings, because members on one machine must differ in them. */
-export function doorPorts(etcd: EtcdSetting | undefined): readonly (readonly [string, number])[] {
-  const ports = { door_port: etcd?.listen, door_metrics_port: etcd?.metricsListen };
-  return Object.entries(ports).flatMap(([name, address]) =>
-    address === undefined ? [] : [[name, address.port] as const],
-  );
+export function doorPorts(etcd: EtcdSetting | undefined): readonly Figure[] {
+  return knownFigures({ door_port: etcd?.listen.port, door_metrics_port: etcd?.metricsListen?.port });
 }

@@ -1,3 +1,4 @@
+import type { Figures } from "../../core/base/figures.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import type {
   Address,
@@ -32,7 +33,7 @@ export interface CertificateFile {
   /** Replaces the key and the certificates on disk, or returns why it will not. */
   install(text: string): string | undefined;
   /** For status: when they expire. */
-  figures(): ReadonlyMap<string, number>;
+  figures(): Figures;
 }
 
 /** The parts of the machine and the process that a node uses. */

@@ -1,3 +1,4 @@
+import { type FigureName, figureOf } from "../../core/base/figures.ts";
 import { countOf, countsSince, countsTogether, quantileMs } from "../../core/base/time-buckets.ts";
 import type { NodeMeasures, NodeStatus } from "../../core/wire/status-messages.ts";
 import { absenceOf, leaderOf, outageOf, type PolledMember } from "./poll.ts";
@@ -73,7 +74,7 @@ export function activityOf(earlier: readonly PolledMember[], later: readonly Pol
   const rates = nodes.find(({ name }) => name === leader?.name)?.rates;
   return {
     leader: leader?.name,
-    ledMs: leader?.measures?.figures.get("leader_age_ms"),
+    ledMs: figureOf(leader?.measures, "leader_age_ms"),
     ballot: leader?.ballot,
     chosen: rates?.chosen,
     revisions: rates?.revisions,
@@ -99,7 +100,7 @@ function nodeActivity(member: PolledMember, { before, leader, newest }: Beside):
     lag: status && Math.max(0, newest - status.applied),
     logBytes: status?.logBytes,
     stateBytes: status?.stateBytes,
-    memoryBytes: status?.measures?.figures.get("process_rss_bytes"),
+    memoryBytes: figureOf(status?.measures, "process_rss_bytes"),
     rttMs: path?.up === true && path.rttMs > 0 ? path.rttMs : undefined,
     loss: path?.up === true ? path.loss : undefined,
     alarms: status?.alarms ?? [],
@@ -141,8 +142,9 @@ export function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefin
   };
 }
 
-function figure({ figures }: NodeMeasures, name: string): number {
-  return figures.get(name) ?? 0;
+/** Only a simulated node lacks these totals, because it has no socket and no process. */
+function figure(measures: NodeMeasures, name: FigureName): number {
+  return figureOf(measures, name) ?? 0;
 }
 
 function failuresIn(counters: NodeStatus["counters"]): number {

@@ -1,4 +1,5 @@
 import { CLUSTER_0_4 } from "../../core/base/cluster-version.ts";
+import { figureOf } from "../../core/base/figures.ts";
 import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
@@ -66,7 +67,7 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
 /** How far the time of changes is ahead of most members' clocks. Undefined if it is not far ahead. */
 export function timeAheadMs(answered: readonly Answered[]): number | undefined {
   const aheads = answered.flatMap(({ status: { measures } }) => {
-    const changeMs = measures?.figures.get("change_time_ms");
+    const changeMs = figureOf(measures, "change_time_ms");
     return measures === undefined || changeMs === undefined ? [] : [changeMs - measures.wallMs];
   });
   const middle = aheads.sort((left, right) => left - right)[Math.floor((aheads.length - 1) / 2)];
@@ -89,11 +90,11 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
 }
 
 /** The figures by which members with an etcd door compare their files for TLS. */
-const TRUST_FIGURES = {
-  issuer_checksum: "the issuer of the door's certificate",
-  client_authorities_checksum: "the file tls.ca",
-  revocations_checksum: "the file tls.crl",
-};
+const TRUST_FIGURES = [
+  ["issuer_checksum", "the issuer of the door's certificate"],
+  ["client_authorities_checksum", "the file tls.ca"],
+  ["revocations_checksum", "the file tls.crl"],
+] as const;
 const SERVED_DIFFERENTLY = "a client that one member serves may be refused by another, or find no door there";
 
 function drift(answered: readonly Answered[]): readonly Finding[] {
@@ -118,9 +119,9 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
 
 function trust(answered: readonly Answered[]): readonly Finding[] {
   const doors = answered.filter(({ status }) => status.doorUrl !== undefined);
-  return Object.entries(TRUST_FIGURES).flatMap(([figure, what]): readonly Finding[] => {
+  return TRUST_FIGURES.flatMap(([figure, what]): readonly Finding[] => {
     const values = differences(doors, ({ measures }) => {
-      const checksum = measures?.figures.get(figure);
+      const checksum = figureOf(measures, figure);
       return checksum === 0 ? "none" : checksum?.toString(16);
     });
     if (values === undefined) return [];
@@ -153,7 +154,7 @@ function differences(
 function elections(answered: readonly Answered[]): readonly Finding[] {
   const most = Math.max(
     0,
-    ...answered.map(({ status }) => status.measures?.figures.get("leaders_lately") ?? 0),
+    ...answered.flatMap(({ status }) => figureOf(status.measures, "leaders_lately") ?? []),
   );
   if (most <= LEADERS_MAX) return [];
   return [
@@ -178,7 +179,7 @@ const NO_BACKUP: Finding = {
 
 function backups(answered: readonly Answered[]): readonly Finding[] {
   const ages = answered.flatMap(({ status: { measures } }) => {
-    const untilMs = measures?.figures.get("backup_until_ms");
+    const untilMs = figureOf(measures, "backup_until_ms");
     return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
   });
   // A cluster of an earlier version forgets its last backup in a restart.

@@ -1,5 +1,5 @@
+import { allFigures, figureOf, firstClientExpiry, hasFigure } from "../../core/base/figures.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
-import { firstClientExpiry } from "../../core/kv/access/certified.ts";
 import { diskUseOf, shrinkOf } from "../../core/wire/disk-figures.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
@@ -43,7 +43,8 @@ const EXPIRIES = [
     soonMs: 90 * DAY_MS,
     remedy: "kvadm cert renew-authority, and the steps that it prints; or renew your own authority",
   },
-];
+] as const;
+const DISK_SPACE = { free: "disk_free_bytes", reserve: "disk_reserve_bytes" } as const;
 
 /** Finds the problems that a node's measurements show, if it reports any. */
 export function nodeFindings(member: Answered): readonly Finding[] {
@@ -84,11 +85,14 @@ function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Findi
   ];
 }
 
-function stalls({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  const delayMs = figures.get("loop_delay_ms") ?? 0;
-  if (delayMs <= LOOP_DELAY_MS_MAX) return [];
-  const load = figures.get("host_load") ?? 0;
-  const processors = figures.get("host_processors") ?? 0;
+function stalls({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const host = allFigures(measures, {
+    delayMs: "loop_delay_ms",
+    load: "host_load",
+    processors: "host_processors",
+  });
+  if (host === undefined || host.delayMs <= LOOP_DELAY_MS_MAX) return [];
+  const { delayMs, load, processors } = host;
   return [
     {
       severity: "advice",
@@ -101,11 +105,14 @@ function stalls({ name }: Answered, { figures }: NodeMeasures): readonly Finding
   ];
 }
 
-function smallBuffers({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  const of = (way: string, setting: string): readonly Finding[] => {
-    const granted = figures.get(`${way}_buffer_bytes`) ?? 0;
-    const wanted = figures.get(`${way}_buffer_wanted_bytes`) ?? 0;
-    if (granted >= wanted) return [];
+function smallBuffers({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const of = (way: "receive" | "send", setting: string): readonly Finding[] => {
+    const buffer = allFigures(measures, {
+      granted: `${way}_buffer_bytes`,
+      wanted: `${way}_buffer_wanted_bytes`,
+    });
+    if (buffer === undefined || buffer.granted >= buffer.wanted) return [];
+    const { granted, wanted } = buffer;
     return [
       {
         severity: "advice",
@@ -119,11 +126,12 @@ function smallBuffers({ name }: Answered, { figures }: NodeMeasures): readonly F
   return [...of("receive", "rmem_max"), ...of("send", "wmem_max")];
 }
 
-function littleSpace({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  const free = figures.get("disk_free_bytes");
-  const reserve = figures.get("disk_reserve_bytes") ?? 0;
+function littleSpace({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const disk = allFigures(measures, DISK_SPACE);
+  if (disk === undefined) return [];
+  const { free, reserve } = disk;
   // Below the reserve the node raises an alarm by itself.
-  if (free === undefined || free < reserve || free >= RESERVES_MIN * reserve) return [];
+  if (free < reserve || free >= RESERVES_MIN * reserve) return [];
   return [
     {
       severity: "warning",
@@ -135,14 +143,19 @@ function littleSpace({ name }: Answered, { figures }: NodeMeasures): readonly Fi
   ];
 }
 
-function filling({ name }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  const free = figures.get("disk_free_bytes") ?? 0;
-  const reserve = figures.get("disk_reserve_bytes") ?? 0;
+function filling({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const disk = allFigures(measures, DISK_SPACE);
+  if (disk === undefined) return [];
+  const { free, reserve } = disk;
   if (free < reserve) return [];
-  const [soonest] = ["hour", "day"]
+  const [soonest] = (["hour", "day"] as const)
     .flatMap((span) => {
-      const before = figures.get(`disk_free_${span}_bytes`) ?? 0;
-      const ageMs = figures.get(`disk_free_${span}_age_ms`) ?? 0;
+      const past = allFigures(measures, {
+        before: `disk_free_${span}_bytes`,
+        ageMs: `disk_free_${span}_age_ms`,
+      });
+      if (past === undefined) return [];
+      const { before, ageMs } = past;
       const leftMs = ((free - reserve) / (before - free)) * ageMs;
       const isKnown = before > free && ageMs >= FILLING_MS_MIN && leftMs <= FILLING_TIMES_MAX * ageMs;
       return isKnown ? [{ before, ageMs, leftMs }] : [];
@@ -183,11 +196,12 @@ function waste({ name, status }: Answered): readonly Finding[] {
 }
 
 /** All states count, because a backup keeps the snapshots of all groups until its end. */
-function noRoomForCopy({ name, status }: Answered, { figures }: NodeMeasures): readonly Finding[] {
-  const available = figures.get("disk_available_bytes");
-  const reserve = figures.get("disk_reserve_bytes") ?? 0;
+function noRoomForCopy({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const disk = allFigures(measures, { available: "disk_available_bytes", reserve: "disk_reserve_bytes" });
+  if (disk === undefined) return [];
+  const { available, reserve } = disk;
   const { stateBytes } = status;
-  if (available === undefined || stateBytes < WASTE_BYTES_MIN || available >= stateBytes + reserve) return [];
+  if (stateBytes < WASTE_BYTES_MIN || available >= stateBytes + reserve) return [];
   return [
     {
       severity: "warning",
@@ -199,11 +213,12 @@ function noRoomForCopy({ name, status }: Answered, { figures }: NodeMeasures): r
   ];
 }
 
-function oldSnapshot({ name, status }: Answered, { figures, settings }: NodeMeasures): readonly Finding[] {
-  const period = Number(settings.get("snapshot.slots"));
-  const slot = figures.get("snapshot_slot") ?? 0;
+function oldSnapshot({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const period = Number(measures.settings.get("snapshot.slots"));
+  const slot = figureOf(measures, "snapshot_slot");
+  if (slot === undefined) return [];
   const age = status.stateDurable - slot;
-  if (figures.has("snapshot_paused") || !(age > SNAPSHOT_PERIODS_MAX * period)) return [];
+  if (hasFigure(measures, "snapshot_paused") || !(age > SNAPSHOT_PERIODS_MAX * period)) return [];
   return [
     {
       severity: "advice",
@@ -233,9 +248,9 @@ function longLog({ name, status }: Answered, { settings }: NodeMeasures): readon
   ];
 }
 
-function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readonly Finding[] {
+function expiries({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
   return EXPIRIES.flatMap(({ figure, what, soonMs, remedy }): readonly Finding[] => {
-    const leftMs = (figures.get(figure) ?? Number.POSITIVE_INFINITY) - wallMs;
+    const leftMs = (figureOf(measures, figure) ?? Number.POSITIVE_INFINITY) - measures.wallMs;
     if (leftMs > soonMs) return [];
     const when = expiryText(leftMs);
     const consequence =
@@ -244,14 +259,14 @@ function expiries({ name }: Answered, { figures, wallMs }: NodeMeasures): readon
   });
 }
 
-function clientExpiry({ name }: Answered, { figures, wallMs }: NodeMeasures): readonly Finding[] {
-  const first = firstClientExpiry(figures);
-  if (first === undefined || first.expiryMs - wallMs > EXPIRES_SOON_MS) return [];
+function clientExpiry({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const first = firstClientExpiry(measures);
+  if (first === undefined || first.expiryMs - measures.wallMs > EXPIRES_SOON_MS) return [];
   return [
     {
       severity: "warning",
       subject: name,
-      evidence: `the certificate of its client ${JSON.stringify(first.name)} ${expiryText(first.expiryMs - wallMs)}`,
+      evidence: `the certificate of its client ${JSON.stringify(first.name)} ${expiryText(first.expiryMs - measures.wallMs)}`,
       consequence: "after that date, the node refuses that client",
       remedy:
         "renew it with kvadm cert issue or your own authority, and restart the client; with etcd.external, kubeadm does not",

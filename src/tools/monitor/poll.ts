@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
+import { figureOf } from "../../core/base/figures.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -288,8 +289,8 @@ export function outageOf(members: readonly PolledMember[]): string | undefined {
   if (members.every(({ status }) => status === undefined))
     return "no member sent its status in time, so this host cannot tell the cluster's state";
   const answering = `${answered} of ${voters.length} voters answer`;
-  const isNew = members.every(({ status }) => status?.measures?.figures.get("founded") !== 1);
-  if (isNew && members.some(({ status }) => status?.measures?.figures.get("founded") === 0)) {
+  const isNew = members.every(({ status }) => figureOf(status?.measures, "founded") !== 1);
+  if (isNew && members.some(({ status }) => figureOf(status?.measures, "founded") === 0)) {
     return `the cluster is not founded yet: ${answering}, and all must meet once before it serves`;
   }
   const majority = Math.floor(voters.length / 2) + 1;

@@ -1,3 +1,4 @@
+import { figureOf } from "../../core/base/figures.ts";
 import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
@@ -37,7 +38,7 @@ export function statusTable(members: readonly PolledMember[], columns?: number):
 
 /** The URL of a node's etcd door, or `down`. Undefined if it has none. */
 export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
-  return measures?.figures.get("etcd_up") === 0 ? "down" : doorUrl;
+  return figureOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
 }
 
 function row(member: PolledMember, leader: NodeStatus | undefined, newest: number): readonly string[] {

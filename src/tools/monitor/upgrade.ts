@@ -5,6 +5,7 @@ import {
   laterVersion,
   releaseOf,
 } from "../../core/base/cluster-version.ts";
+import { hasFigure } from "../../core/base/figures.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { compareNames, type PolledMember } from "./poll.ts";
 
@@ -40,7 +41,7 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   // A start converts the directory of an earlier release, whatever rules the cluster follows.
   const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
   const newest = versions.at(-1) ?? oldest;
-  const isPending = answers.some(({ measures }) => measures?.figures.has("finish_pending"));
+  const isPending = answers.some(({ measures }) => hasFigure(measures, "finish_pending"));
   const wayBack = wayBackOf(oldest, newest, isPending);
   return {
     releases: new Map(versions.map((version) => [version, namesAt(version)])),

@@ -1,3 +1,4 @@
+import { hasFigure } from "../../core/base/figures.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
@@ -9,7 +10,7 @@ import { dueMoves, showMove } from "./due-moves.ts";
 /** An older node would exit when it finds a change of the map in its log. */
 export function refuseOlderNodes(members: readonly PolledMember[]): void {
   const older = members.filter(
-    ({ status }) => status !== undefined && !status.measures?.figures.has("groups_max"),
+    ({ status }) => status !== undefined && !hasFigure(status.measures, "groups_max"),
   );
   if (older.length > 0)
     throw unsafe(

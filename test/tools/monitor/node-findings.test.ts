@@ -1,5 +1,6 @@
 import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
+import { shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
 import { polled } from "./polled.ts";
@@ -177,9 +178,24 @@ t.test(
     t.match(found(figures(sizes)), [
       { severity: "advice", evidence: /^3.0G of the 4.0G/, remedy: /compact/ },
     ]);
-    t.match(found(figures({ ...sizes, shrink_needed_bytes: GIB })), [
-      { severity: "warning", consequence: /1.0G/ },
-    ]);
+    t.match(
+      found(
+        figures({
+          ...sizes,
+          ...Object.fromEntries(
+            shrinkFigures({
+              phase: "idle",
+              copiedBytes: 0,
+              totalBytes: 0,
+              neededBytes: GIB,
+              isDamaged: false,
+              isLimited: false,
+            }),
+          ),
+        }),
+      ),
+      [{ severity: "warning", consequence: /1.0G/ }],
+    );
   },
 );
 

@@ -1,6 +1,7 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
+import { figureOf, hasFigure } from "../../../core/base/figures.ts";
 import { ELECTION_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
@@ -51,7 +52,7 @@ export async function inheritanceOf(
 ): Promise<Inheritance> {
   const others = (await pollMembers(client, timeoutOf(run))).filter(({ name }) => name !== joiner.name);
   if (!isEncrypted) return { ...changedDefaults(others), note: undefined };
-  const model = others.find(({ status }) => status?.measures?.figures.has("door_port"));
+  const model = others.find(({ status }) => hasFigure(status?.measures, "door_port"));
   const text = model === undefined ? "" : await client.operator.certificates(model.address);
   const [theirs] = certificatesIn(text);
   const tls = await certificateFor(run, joiner, theirs);
@@ -107,10 +108,10 @@ function doorObstacle(
 }
 
 function doorOf({ status }: PolledMember, { host: own }: Address): Readonly<Record<string, string>> {
-  const ports = { "etcd.listen": "door_port", "etcd.metrics_listen": "door_metrics_port" };
+  const ports = { "etcd.listen": "door_port", "etcd.metrics_listen": "door_metrics_port" } as const;
   return Object.fromEntries(
     Object.entries(ports).flatMap(([setting, figure]) => {
-      const [reach, port] = [status?.measures?.settings.get(setting), status?.measures?.figures.get(figure)];
+      const [reach, port] = [status?.measures?.settings.get(setting), figureOf(status?.measures, figure)];
       const host =
         reach === OWN_ADDRESS && isIP(own) !== 0
           ? own

@@ -1,3 +1,4 @@
+import type { Figure } from "../../../core/base/figures.ts";
 import { Durations } from "../../../core/base/time-buckets.ts";
 import { GRPC_CODES, type GrpcCode } from "../../../system/etcd-protocol/errors.ts";
 import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -46,7 +47,7 @@ export class CallCounts {
   }
 
   /** For the node's status. */
-  get figures(): readonly (readonly [string, number])[] {
+  get figures(): readonly Figure[] {
     return [
       ...[...this.#byMethod].map(([{ name }, { started }]) => [`etcd_calls_${name}`, started] as const),
       ["etcd_calls_other", this.#unknown.started] as const,

@@ -1,7 +1,8 @@
+import { allFigures, hasFigure } from "../../../core/base/figures.ts";
 import { Durations } from "../../../core/base/time-buckets.ts";
 import { databaseSizes } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
-import { histogram, type Metric, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
+import { histogram, type Metric, measured, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
 
 /** What the door knows about its member at a scrape. */
 export interface MemberFacts {
@@ -55,7 +56,7 @@ function serverMetrics({ status, hasLeader, members, version }: MemberFacts): re
 }
 
 function storeMetrics({ status }: MemberFacts): readonly Metric[] {
-  const sizes = status.measures?.figures.has("disk_used_bytes") === true ? databaseSizes(status) : undefined;
+  const sizes = hasFigure(status.measures, "disk_used_bytes") ? databaseSizes(status) : undefined;
   return [
     scalar("etcd_mvcc_db_total_size_in_bytes", "bytes of the data directory", sizes?.dbSize),
     scalar(
@@ -107,19 +108,18 @@ function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Met
   ];
 }
 
-function processMetrics({ status: { measures } }: MemberFacts): readonly Metric[] {
-  if (measures === undefined) return [];
-  const figure = (name: string): number => measures.figures.get(name) ?? 0;
+function processMetrics({ status }: MemberFacts): readonly Metric[] {
+  const memory = allFigures(status.measures, { node: "process_rss_bytes", door: "etcd_rss_bytes" });
   return [
     scalar(
       "process_resident_memory_bytes",
       "memory of the node and its door",
-      figure("process_rss_bytes") + figure("etcd_rss_bytes"),
+      memory && memory.node + memory.door,
     ),
     // A sum would fall when only the door restarts, and Prometheus would count the node's time again.
     scalar("process_cpu_seconds_total", "processor time of the node and of its door", [
-      [{ process: "node" }, figure("process_cpu_ms") / 1000],
-      [{ process: "door" }, figure("etcd_cpu_ms") / 1000],
+      [{ process: "node" }, measured("process_cpu_ms")(status)],
+      [{ process: "door" }, measured("etcd_cpu_ms")(status)],
     ]),
   ];
 }

@@ -1,4 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
+import type { Figure } from "../../../core/base/figures.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
 import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -63,7 +64,7 @@ export class Calls {
     return this.#open.size;
   }
 
-  get figures(): readonly (readonly [string, number])[] {
+  get figures(): readonly Figure[] {
     return [
       ["etcd_open_calls", this.#open.size],
       ["etcd_held_bytes", this.#context.heldBytes],

@@ -1,5 +1,6 @@
 import type { Server } from "node:http";
 import type { Intake } from "../../../core/admission/intake.ts";
+import type { Figures } from "../../../core/base/figures.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { TlsPair } from "../../../system/certificates/trust.ts";
@@ -103,7 +104,7 @@ export class DoorServer {
   }
 
   /** Counts and sizes for the node's status. */
-  get figures(): ReadonlyMap<string, number> {
+  get figures(): Figures {
     return new Map([...this.#listener.figures, ...this.#calls.figures]);
   }
 

@@ -1,13 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { DetailedPeerCertificate, Server, TLSSocket } from "node:tls";
+import type { Figure } from "../../../core/base/figures.ts";
 import type { Clock } from "../../../core/base/seams.ts";
-import {
-  authorOf,
-  CLIENT_EXPIRY_FIGURE,
-  refusalText,
-  type Subject,
-} from "../../../core/kv/access/certified.ts";
+import { authorOf, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
 import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
 
 /** A certificate counts as in use for this long after its last connection, unless another with its name has come. */
@@ -72,7 +68,7 @@ export class TlsIdentities {
   }
 
   /** The figure of the client certificate in use that expires first, in ms since 1970. Its name ends in the common name. */
-  get figures(): readonly (readonly [string, number])[] {
+  get figures(): readonly Figure[] {
     const sinceMs = this.#clock.wallMs() - IN_USE_MS;
     const [first] = [
       ...[...this.#verified.values()].map(({ subject, untilMs }) => [authorOf(subject), untilMs] as const),
@@ -82,7 +78,7 @@ export class TlsIdentities {
     ]
       .filter(([, untilMs]) => untilMs > 0)
       .sort((one, other) => one[1] - other[1]);
-    return first === undefined ? [] : [[`${CLIENT_EXPIRY_FIGURE}${first[0]}`, first[1]]];
+    return first === undefined ? [] : [[`client_expiry_ms:${first[0]}`, first[1]]];
   }
 
   #identify(socket: TLSSocket): void {

@@ -1,5 +1,6 @@
 import { AggregatorRegistry } from "prom-client";
 import type { Client } from "../../../client/client.ts";
+import { figureOf, type SingleFigure, unitOf } from "../../../core/base/figures.ts";
 import { bucketOf, countOf, type Durations } from "../../../core/base/time-buckets.ts";
 
 /** The text format that every version of Prometheus reads. */
@@ -60,7 +61,7 @@ export function histogram(name: string, help: string, durations: Counted | Serie
 
 /** The durations that a node has measured under this name. */
 export function timingOf({ measures }: NodeStatus, name: string): Counted {
-  return { counts: measures?.timings.get(name) ?? [], sumMs: measures?.figures.get(`${name}_sum_ms`) ?? 0 };
+  return { counts: measures?.timings.get(name) ?? [], sumMs: figureOf(measures, `${name}_sum_ms`) ?? 0 };
 }
 
 /** Values with equal labels are added up. */
@@ -68,4 +69,13 @@ export function exposition(metrics: readonly Metric[]): Promise<string> {
   return AggregatorRegistry.aggregate([
     metrics.map((metric) => ({ ...metric, aggregator: "sum" })),
   ]).metrics();
+}
+
+/** Reads a figure in the units of Prometheus, which has times in seconds. A missing figure makes no series. */
+export function measured(name: SingleFigure): (status: NodeStatus) => number | undefined {
+  const divisor = unitOf(name) === "ms" || unitOf(name) === "time" ? 1000 : 1;
+  return ({ measures }) => {
+    const value = figureOf(measures, name);
+    return value && value / divisor;
+  };
 }

@@ -1,3 +1,4 @@
+import { type Figure, knownFigures } from "../../../core/base/figures.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { countsTogether, Durations } from "../../../core/base/time-buckets.ts";
 import type { NodeMeasures } from "../../../core/wire/status-messages.ts";
@@ -91,16 +92,17 @@ export class Measures {
     const nowMs = clock.nowMs();
     const { watermark, bytes } = this.#snapshots.latest ?? { watermark: 0, bytes: 0 };
     return new Map([
-      ["uptime_ms", nowMs - this.#startMs],
-      ["leaders_lately", this.#recentLeaders(nowMs).length],
-      ...(this.#lastLeaderMs === undefined ? [] : [["leader_age_ms", nowMs - this.#lastLeaderMs] as const]),
-      ["founded", isFounded ? 1 : 0],
-      // A node without this figure is too old for shards.
-      ["groups_max", GROUPS_MAX],
-      ["snapshot_slot", watermark],
-      ["snapshot_bytes", bytes],
-      ...(isSnapshotPaused ? [["snapshot_paused", 1] as const] : []),
-      ...(this.#backupUntilMs === undefined ? [] : [["backup_until_ms", this.#backupUntilMs] as const]),
+      ...knownFigures({
+        uptime_ms: nowMs - this.#startMs,
+        leaders_lately: this.#recentLeaders(nowMs).length,
+        leader_age_ms: this.#lastLeaderMs === undefined ? undefined : nowMs - this.#lastLeaderMs,
+        founded: Number(isFounded),
+        groups_max: GROUPS_MAX,
+        snapshot_slot: watermark,
+        snapshot_bytes: bytes,
+        snapshot_paused: isSnapshotPaused ? 1 : undefined,
+        backup_until_ms: this.#backupUntilMs,
+      }),
       ...diskFigures(space),
       ...this.#timings.sums,
       ...(machine?.() ?? []),
@@ -113,11 +115,14 @@ export class Measures {
   }
 }
 
-function diskFigures(space: SpaceFigures): readonly (readonly [string, number])[] {
+function diskFigures(space: SpaceFigures): readonly Figure[] {
   const { seen } = space;
   if (seen === undefined) return [];
-  const past = Object.entries(SPACE_AGES_MS).flatMap(([name, longMs]) => {
-    const { freeBytes, ageMs } = space.freeBefore(longMs) ?? { freeBytes: seen.freeBytes, ageMs: 0 };
+  const past = (["hour", "day"] as const).flatMap((name) => {
+    const { freeBytes, ageMs } = space.freeBefore(SPACE_AGES_MS[name]) ?? {
+      freeBytes: seen.freeBytes,
+      ageMs: 0,
+    };
     return [[`disk_free_${name}_bytes`, freeBytes] as const, [`disk_free_${name}_age_ms`, ageMs] as const];
   });
   return [
@@ -147,7 +152,7 @@ export class Timings {
   }
 
   /** As the figures `NAME_sum_ms`. */
-  get sums(): readonly (readonly [string, number])[] {
+  get sums(): readonly Figure[] {
     return [...this.#byName].map(([name, { sumMs }]) => [`${name}_sum_ms`, sumMs]);
   }
 }

@@ -1,4 +1,5 @@
 import { CLUSTER_AUTOMATIC_MAX, CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
+import { type Figure, figureOf, knownFigures } from "../../../core/base/figures.ts";
 import { formatBallot, HOME_GROUP, slot } from "../../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
@@ -61,7 +62,7 @@ export class Status {
 
   /** The same with all that is measured. */
   measured(group: Group): NodeStatus {
-    const { founding, options, space, load } = this.#context;
+    const { founding, options, load } = this.#context;
     const { doorUrl } = options;
     const groups = this.#groups;
     const measures = this.#context.measures.report({
@@ -69,26 +70,7 @@ export class Status {
       isSnapshotPaused: !groups.home.snapshots.isKept,
     });
     const plain = this.of(group);
-    const { limit, dropped } = groups.home.state.machine.audit;
-    const figures = new Map(measures.figures)
-      .set("audit_limit", limit)
-      .set("audit_dropped", dropped)
-      .set("change_time_ms", Math.max(...groups.all.map(({ state }) => state.machine.wallMs)))
-      .set("data_format", this.#context.storage.format)
-      .set("links", this.#context.sources.count);
-    const { backupUntilMs } = groups.home.state.machine.sideLog;
-    if (backupUntilMs !== undefined && backupUntilMs > (figures.get("backup_until_ms") ?? 0))
-      figures.set("backup_until_ms", backupUntilMs);
-    if (this.#hasUnappliedFinish()) figures.set("finish_pending", 1);
-    figures.set("disk_unused_bytes", groups.shrinker.unusedBytes);
-    for (const [name, value] of [...shrinkFigures(groups.shrinker.progress), ...this.#copies()])
-      figures.set(name, value);
-    const { usage } = space;
-    if (usage !== undefined)
-      figures
-        .set("disk_available_bytes", space.availableBytes)
-        .set("disk_used_bytes", usage.usedBytes)
-        .set("disk_usable_bytes", usage.usableBytes);
+    const figures = new Map([...measures.figures, ...this.#figures(figureOf(measures, "backup_until_ms"))]);
     const counters = new Map([...plain.counters, ...load.counters(), ...this.#traffic()]);
     const status = {
       ...plain,
@@ -97,6 +79,28 @@ export class Status {
       ...(doorUrl !== undefined && { doorUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
+  }
+
+  /** `reportedBackupMs`: how far a backup has come that reports to this node, and not through the log. */
+  #figures(reportedBackupMs = 0): readonly Figure[] {
+    const { space, storage, sources } = this.#context;
+    const { home, all, shrinker } = this.#groups;
+    const { audit, sideLog } = home.state.machine;
+    const { usage } = space;
+    const own = knownFigures({
+      audit_limit: audit.limit,
+      audit_dropped: audit.dropped,
+      change_time_ms: Math.max(...all.map(({ state }) => state.machine.wallMs)),
+      data_format: storage.format,
+      links: sources.count,
+      backup_until_ms: Math.max(sideLog.backupUntilMs ?? 0, reportedBackupMs) || undefined,
+      finish_pending: this.#hasUnappliedFinish() ? 1 : undefined,
+      disk_unused_bytes: shrinker.unusedBytes,
+      disk_available_bytes: usage && space.availableBytes,
+      disk_used_bytes: usage?.usedBytes,
+      disk_usable_bytes: usage?.usableBytes,
+    });
+    return [...own, ...shrinkFigures(shrinker.progress), ...this.#copies()];
   }
 
   /** A later leader may still choose a finish that was proposed without a quorum, and a node that went back would stop at it. */
@@ -115,7 +119,7 @@ export class Status {
   }
 
   /** A member may fetch the snapshots of several groups at once. */
-  *#copies(): Iterable<readonly [string, number]> {
+  *#copies(): Iterable<Figure> {
     const { roster, clock } = this.#context;
     const { all } = this.#groups;
     for (const { id, name } of roster.members) {

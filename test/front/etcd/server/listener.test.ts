@@ -148,7 +148,8 @@ async function openDoor(
     listener.close();
     callers.close();
   });
-  const figure = (name: string) => new Map([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
+  const figure = (name: string) =>
+    new Map<string, number>([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
   return {
     ...{ world, node, calls, listener, etcd, session, address, url, figure, pending },
     /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */

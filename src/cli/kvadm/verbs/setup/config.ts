@@ -1,3 +1,4 @@
+import { figureOf } from "../../../../core/base/figures.ts";
 import {
   AUDIT_ENTRIES_MAX,
   AUDIT_ENTRIES_MIN,
@@ -46,7 +47,7 @@ async function show(run: Run): Promise<Result> {
   if (status === undefined) throw noLeaderError(members);
   return settingsResult(run, {
     leaseMs: status.leaderLeaseMs,
-    audit: status.measures?.figures.get("audit_limit"),
+    audit: figureOf(status.measures, "audit_limit"),
   });
 }
 

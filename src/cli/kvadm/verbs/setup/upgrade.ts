@@ -1,6 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
 import { CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
+import { figureOf } from "../../../../core/base/figures.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { FORMAT_VERSION } from "../../../../node/storage/format/schema.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
@@ -147,7 +148,7 @@ async function unconfirmed(
 ): Promise<readonly PolledMember[]> {
   for (const endMs = performance.now() + CONFIRM_MS; ; await pause(POLL_MS)) {
     const waiting = (await pollAgain(client, members)).filter(
-      ({ status }) => status?.measures?.figures.get("data_format") !== FORMAT_VERSION,
+      ({ status }) => figureOf(status?.measures, "data_format") !== FORMAT_VERSION,
     );
     if (waiting.length === 0 || performance.now() >= endMs) return waiting;
   }

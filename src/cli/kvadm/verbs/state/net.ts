@@ -1,4 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
+import { figureOf } from "../../../../core/base/figures.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { packetsIn } from "../../../../core/transport/packets/joined-packets.ts";
 import type { NodeStatus, PeerStatus } from "../../../../core/wire/status-messages.ts";
@@ -105,8 +106,8 @@ function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number
   for (const [name, count] of counters) {
     if (name.startsWith(DROPPED)) drops.set(name.slice(DROPPED.length), count);
   }
-  const full = measures?.figures.get("receive_drops") ?? 0;
-  return full > 0 ? drops.set("full_buffer", full) : drops;
+  const full = figureOf(measures, "receive_drops");
+  return full ? drops.set("full_buffer", full) : drops;
 }
 
 function jsonNode({ name, endpoint, status }: PolledMember): Json {

@@ -1,0 +1,170 @@
+// A figure is a named number in a node's status. This file declares each name once, with its unit. The names are public:
+// `kvadm status -o json` prints them. Any figure may be missing, because the node is older, or lacks the part that measures it.
+
+/** A `time` is in ms since 1970, and a `flag` is 0 or 1. A `code` identifies something, so it cannot be added up. */
+export type Unit = "bytes" | "bytes/s" | "ms" | "time" | "count" | "flag" | "code";
+
+const FIGURES = {
+  // The node and its cluster.
+  uptime_ms: "ms",
+  founded: "flag",
+  /** The leaders of the last ten minutes. */
+  leaders_lately: "count",
+  leader_age_ms: "ms",
+  /** A node without this figure is too old for shards. */
+  groups_max: "count",
+  links: "count",
+  audit_limit: "count",
+  audit_dropped: "count",
+  /** The time that the latest change was given. */
+  change_time_ms: "time",
+  /** The last good backup has all changes up to this time. */
+  backup_until_ms: "time",
+  data_format: "code",
+  /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not go back a release then. */
+  finish_pending: "flag",
+  snapshot_slot: "code",
+  snapshot_bytes: "bytes",
+  /** Present while the node makes no periodic snapshots. */
+  snapshot_paused: "flag",
+
+  // Its disk.
+  disk_total_bytes: "bytes",
+  /** Free on the disk. */
+  disk_available_bytes: "bytes",
+  /** Free on the disk and inside the node's files. */
+  disk_free_bytes: "bytes",
+  /** Writes are refused when less than this is free. */
+  disk_reserve_bytes: "bytes",
+  /** What was free about an hour and a day ago, and the exact ages of these two measurements. */
+  disk_free_hour_bytes: "bytes",
+  disk_free_hour_age_ms: "ms",
+  disk_free_day_bytes: "bytes",
+  disk_free_day_age_ms: "ms",
+  /** What the log and all states use, and how much they may use. */
+  disk_used_bytes: "bytes",
+  disk_usable_bytes: "bytes",
+  /** The size of the data directory, and the part of it that a shrink would return. */
+  disk_files_bytes: "bytes",
+  disk_unused_bytes: "bytes",
+  /** These six are the fields of `ShrinkProgress`. */
+  shrink_phase: "code",
+  shrink_copied_bytes: "bytes",
+  shrink_total_bytes: "bytes",
+  shrink_needed_bytes: "bytes",
+  shrink_damaged: "flag",
+  shrink_limited: "flag",
+
+  // Its UDP socket.
+  receive_buffer_bytes: "bytes",
+  receive_buffer_wanted_bytes: "bytes",
+  send_buffer_bytes: "bytes",
+  send_buffer_wanted_bytes: "bytes",
+  send_errors: "count",
+  /** The datagrams that the kernel has dropped because the buffer was full. */
+  receive_drops: "count",
+  sent_bytes: "bytes",
+  received_bytes: "bytes",
+
+  // Its process and its machine.
+  process_cpu_ms: "ms",
+  process_rss_bytes: "bytes",
+  process_heap_bytes: "bytes",
+  /** The longest recent stall of the event loop. */
+  loop_delay_ms: "ms",
+  host_load: "count",
+  host_processors: "count",
+  host_memory_bytes: "bytes",
+  host_memory_free_bytes: "bytes",
+
+  // Its files for TLS. The checksum of an absent file is 0.
+  certificate_expiry_ms: "time",
+  authority_expiry_ms: "time",
+  issuer_checksum: "code",
+  client_authorities_checksum: "code",
+  revocations_checksum: "code",
+
+  // Its front process, and the etcd door in it.
+  front_up: "flag",
+  front_frozen: "flag",
+  front_restarts: "count",
+  door_port: "code",
+  door_metrics_port: "code",
+  etcd_up: "flag",
+  etcd_frozen: "flag",
+  etcd_restarts: "count",
+  etcd_connections: "count",
+  etcd_dropped_connections: "count",
+  etcd_open_calls: "count",
+  etcd_held_bytes: "bytes",
+  etcd_rss_bytes: "bytes",
+  etcd_cpu_ms: "ms",
+} as const satisfies Record<string, Unit>;
+
+/** In the names of a family, a label takes the place of the star. */
+const FAMILIES = {
+  /** By timing: the sum of its durations. */
+  "*_sum_ms": "ms",
+  /** By the member that fetches a snapshot from this node. */
+  "copy_sent_bytes_*": "bytes",
+  "copy_total_bytes_*": "bytes",
+  "copy_rate_*": "bytes/s",
+  /** By gRPC's method, and by its status code. */
+  "etcd_calls_*": "count",
+  "etcd_failures_*": "count",
+  /** By common name: the client certificate in use that expires first. */
+  "client_expiry_ms:*": "time",
+} as const satisfies Record<string, Unit>;
+
+export type SingleFigure = keyof typeof FIGURES;
+export type FigureFamily = keyof typeof FAMILIES;
+type NameIn<Family> = Family extends `${infer Head}*${infer Tail}` ? `${Head}${string}${Tail}` : never;
+export type FigureName = SingleFigure | NameIn<FigureFamily>;
+
+export type Figure = readonly [name: FigureName, value: number];
+export type Figures = ReadonlyMap<FigureName, number>;
+
+/** The measures of a status, if it has any. A newer node may send names that are not declared here. */
+type Measured = { readonly figures: ReadonlyMap<string, number> } | undefined;
+
+export function unitOf(name: SingleFigure): Unit {
+  return FIGURES[name];
+}
+
+export function figureOf(measures: Measured, name: FigureName): number | undefined {
+  return measures?.figures.get(name);
+}
+
+export function hasFigure(measures: Measured, name: FigureName): boolean {
+  return figureOf(measures, name) !== undefined;
+}
+
+/** The values of figures that make sense only together, under the caller's names. Undefined if any of them is missing. */
+export function allFigures<Key extends string>(
+  measures: Measured,
+  names: Readonly<Record<Key, FigureName>>,
+): Readonly<Record<Key, number>> | undefined {
+  const found = Object.entries<FigureName>(names).map(([key, name]) => [key, figureOf(measures, name)]);
+  return found.some(([, value]) => value === undefined) ? undefined : Object.fromEntries(found);
+}
+
+/** The figures of a family, each with its label. */
+export function figuresIn(measures: Measured, family: FigureFamily): (readonly [string, number])[] {
+  const [head = "", tail = ""] = family.split("*");
+  return [...(measures?.figures ?? [])]
+    .filter(([name]) => name.startsWith(head) && name.endsWith(tail))
+    .map(([name, value]) => [name.slice(head.length, name.length - tail.length), value]);
+}
+
+/** Lists the figures that have a value. */
+export function knownFigures(values: { readonly [Name in SingleFigure]?: number | undefined }): Figure[] {
+  return Object.entries(values).filter((entry): entry is [SingleFigure, number] => entry[1] !== undefined);
+}
+
+/** The client certificate in use at a node that expires first. */
+export function firstClientExpiry(
+  measures: Measured,
+): { readonly name: string; readonly expiryMs: number } | undefined {
+  const [first] = figuresIn(measures, "client_expiry_ms:*").sort((one, other) => one[1] - other[1]);
+  return first && { name: first[0], expiryMs: first[1] };
+}
