@@ -1,0 +1,104 @@
+import t from "tap";
+import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { Space } from "../../../../src/node/runtime/health/space.ts";
+
+const MIB = 2 ** 20;
+
+/** In MiB. The reserve is 100. */
+const USUAL = {
+  free: 5000,
+  log: 10,
+  state: 100,
+  logSpare: 0,
+  stateSpare: 0,
+  unflushed: 0,
+  quota: 0,
+  hasOldHistory: false,
+};
+const AT_LIMIT = "bound-log compact compact-all shrink-snapshot";
+
+/** Each row: the case, its measurements, the pressure, and the actions that are due. */
+const DECISIONS: readonly (readonly [string, Partial<typeof USUAL>, string, string])[] = [
+  ["ample space", {}, "none", ""],
+  ["a log that costs more than a snapshot", { log: 201 }, "none", "bound-log"],
+  ["a log of a third of the free space", { log: 1700, state: 1000 }, "none", "limit-votes"],
+  ["less than twice the reserve", { free: 199 }, "none", "bound-log snapshot"],
+  ["the same, with free pages in the log", { free: 199, logSpare: 1 }, "none", ""],
+  [
+    "the same, with free pages in the state",
+    { free: 199, stateSpare: 101 },
+    "none",
+    "bound-log snapshot truncate-log truncate-without-snapshot",
+  ],
+  ["70 % of the disk", { free: 400, state: 700 }, "short", "bound-log compact"],
+  ["just the reserve", { free: 100 }, "short", "bound-log compact snapshot"],
+  ["less than the reserve", { free: 99 }, "full", `${AT_LIMIT} snapshot`],
+  ["the same, with old history", { free: 99, hasOldHistory: true }, "freeing", `${AT_LIMIT} snapshot`],
+  ["pending writes reach the reserve", { free: 110, unflushed: 6 }, "freeing", `${AT_LIMIT} snapshot flush`],
+  [
+    "only the log lacks space",
+    { free: 40, stateSpare: 500 },
+    "freeing",
+    `${AT_LIMIT} snapshot truncate-log truncate-without-snapshot`,
+  ],
+  ["space only inside the files", { free: 0, stateSpare: 500, logSpare: 250 }, "none", ""],
+  ["no space at all", { free: 0 }, "full", `${AT_LIMIT} snapshot limit-votes`],
+  ["69 % of the quota", { quota: 1000, state: 680 }, "none", ""],
+  ["70 % of the quota", { quota: 1000, state: 690 }, "short", "bound-log compact"],
+  [
+    "a log above what the quota has left",
+    { quota: 1000, state: 700, log: 200 },
+    "short",
+    "bound-log compact flush snapshot truncate-log",
+  ],
+  ["the state uses up the quota", { quota: 1000, state: 990 }, "full", AT_LIMIT],
+  [
+    "the log uses up the quota",
+    { quota: 1000, state: 900, log: 100 },
+    "freeing",
+    `${AT_LIMIT} flush snapshot truncate-log`,
+  ],
+];
+
+function decide(given: Partial<typeof USUAL>) {
+  const { free, log, state, logSpare, stateSpare, unflushed, quota, hasOldHistory } = { ...USUAL, ...given };
+  const limits = { reserveBytes: 100 * MIB, quotaBytes: quota * MIB || undefined };
+  const disk = { freeBytes: free * MIB, totalBytes: 10_000 * MIB, logFileBytes: (log + logSpare) * MIB };
+  const group = {
+    group: HOME_GROUP,
+    spareBytes: stateSpare * MIB,
+    unflushedBytes: unflushed * MIB,
+    rewrittenBytes: 0,
+    proposedBytes: 0,
+    snapshotBytes: 0,
+    reclaimer: { canFree: hasOldHistory },
+  };
+  const alarms = { raise: () => undefined, clear: () => undefined };
+  const space = new Space(limits, { nowMs: () => 0, wallMs: () => 0 }, alarms as never, () => ({
+    ...disk,
+    stateFileBytes: 0,
+  }));
+  space.watch(() => [group]);
+  space.look({ logBytes: log * MIB, stateBytes: state * MIB });
+  const actions = {
+    "bound-log": !space.isLogCheap,
+    "truncate-log": space.isLogLarge || space.isLogInTheWay(HOME_GROUP),
+    snapshot: space.isLogShort || space.isLogLarge,
+    "truncate-without-snapshot": space.isLogInTheWay(HOME_GROUP),
+    "shrink-snapshot": space.isAtLimit,
+    flush: space.isShort && (space.isLogLarge || (space.isFreeing && unflushed > 0)),
+    compact: space.isShort,
+    "compact-all": space.isAtLimit,
+    "limit-votes": space.isLogOversized,
+  };
+  const pressure = space.isFreeing ? "freeing" : space.isAtLimit ? "full" : space.isShort ? "short" : "none";
+  return { pressure, actions };
+}
+
+t.test("measurements decide the pressure and the actions", async (t) => {
+  for (const [name, given, pressure, actions] of DECISIONS) {
+    const decided = decide(given);
+    const due = Object.entries(decided.actions).flatMap(([action, isDue]) => (isDue ? [action] : []));
+    t.same([decided.pressure, due.sort().join(" ")], [pressure, actions.split(" ").sort().join(" ")], name);
+  }
+});
