@@ -102,9 +102,10 @@ security: auto
   # Bytes of values. A size such as 256MiB; by default 256MiB.
   # bytes: 256MiB
 
-# Disk space.
+# The disk.
 # disk:
-  # Space to keep free. Below it, the leader refuses writes that need space (no_space), but allows deletes.
+  # Space to keep free. Below it, a leader hands over to a member with space. If there is none, it refuses writes
+  # that need space (no_space), but allows deletes.
   # Below a quarter of it, a node stores nothing more. Both recover once you free some space.
   # A size such as 512MiB; by default 256MiB. On a small disk, the default is a twentieth of the disk, and grows with the data.
   # reserve: 256MiB
@@ -112,6 +113,10 @@ security: auto
   # The most that the log and the stored data may take together. An alarm starts at 70 %; at the limit, writes are refused as above.
   # A size; by default unlimited.
   # quota: 8GiB
+
+  # How long a write may be pending before the node ends. Until then it raises an alarm, and lets another member lead.
+  # A duration from 5s to 24h.
+  # timeout: 5m
 
 # Your own PEM files for TLS. Replaced files are loaded within five seconds. Without these settings the node uses tls.pem
 # in its data directory, which comes from its node file or from `kvadm cert renew`.

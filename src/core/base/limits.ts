@@ -201,8 +201,8 @@ export const SNAPSHOT_HASH_BYTES = 32;
 /** Chunks that an operator asks for at a time. This covers a round trip, and fits the memory of a link. */
 export const CHUNKS_ASKED_MAX = 4;
 
-/** A storage step that takes longer than this counts as a failed disk, and the process stops. */
-export const STORAGE_HANG_MS = 10_000;
+/** The default of `disk.timeout`. A write that is pending for longer counts as failed, and the process ends. */
+export const DISK_TIMEOUT_MS = 300_000;
 
 /** The timeout of a request, unless its caller gives one. */
 export const DEFAULT_TIMEOUT_MS = 5_000;

@@ -28,6 +28,8 @@ import type { SeededRandom } from "./seeded-random.ts";
 /** How long the disk takes for a write or a sync, in ms. */
 export type DiskPace = readonly [min: number, max: number];
 
+/** The usual `disk.timeout` is short, so that a seed can reach it. */
+export const LAB_DISK_TIMEOUT_MS = 10_000;
 export const DATA_DIRECTORY = "/data";
 /** A start blanks the whole journal, so even a world without scaled sizes has a short one. */
 const USUAL_SIZES: Sizes = { ...SIZES, ringSectors: 256, commitSectorsMax: 64 };
@@ -63,6 +65,8 @@ export class MemberDisk {
   /** For each write or sync under way, the function that ends it. */
   readonly #ends = new Set<() => void>();
   pace: DiskPace = [0.05, 0.5];
+  /** Takes effect at the next start. */
+  timeoutMs = LAB_DISK_TIMEOUT_MS;
   /** The chance that the end of a process is a power cut. */
   powerCutChance = 0;
   /** What goes wrong at the next opportunity. */
@@ -243,6 +247,7 @@ export class MemberDisk {
     };
     return {
       crypto,
+      diskTimeoutMs: this.timeoutMs,
       drive: this.#driveOf(alive, noting),
       timers: {
         after: (ms, action) => host.after(ms, noting(action)),

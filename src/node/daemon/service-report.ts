@@ -1,4 +1,5 @@
 import { unreachable } from "../../core/base/assert.ts";
+import { DISK_TIMEOUT_MS } from "../../core/base/limits.ts";
 import type { Clock, Timers } from "../../core/base/seams.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { ServiceManager } from "../../system/io/kernel/sd-notify.ts";
@@ -14,6 +15,8 @@ const EXTEND_EVERY_MS = 10_000;
 const STILL_MS = 5_000;
 /** Pings sent within each watchdog timeout. */
 const PINGS_PER_WATCHDOG = 3;
+/** The watchdog counts from the last ping, so rare pings would shorten the time that a stalled disk gets. */
+const PING_MS_MAX = 10_000;
 /** A member with fewer unapplied slots counts as in step. */
 const IN_STEP_SLOTS = 1_000;
 
@@ -27,6 +30,7 @@ export interface ServiceReportOptions {
   readonly manager: ServiceManager;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly diskTimeoutMs?: number;
 }
 
 type Phase =
@@ -50,16 +54,19 @@ export class ServiceReport {
   /** Starts extending the start timeout and pinging the watchdog. */
   constructor(options: ServiceReportOptions) {
     this.#options = options;
-    const { manager, timers, clock } = options;
+    const { manager, timers, clock, diskTimeoutMs = DISK_TIMEOUT_MS } = options;
     this.#extendedAtMs = clock.nowMs();
     this.#extend();
     this.#say("opening the data directory");
     timers.every(EXTEND_EVERY_MS, () => {
       if (this.#phase.kind === "opening") this.#extend();
     });
-    if (manager.watchdogMs !== undefined) {
-      timers.every(manager.watchdogMs / PINGS_PER_WATCHDOG, () => manager.notify("WATCHDOG=1"));
-    }
+    const { watchdogMs } = manager;
+    if (watchdogMs === undefined) return;
+    // A stalled disk can block the event loop. The unit's watchdog allows only for the default `disk.timeout`.
+    const extraMs = diskTimeoutMs - DISK_TIMEOUT_MS;
+    if (extraMs > 0) manager.notify(`WATCHDOG_USEC=${Math.round((watchdogMs + extraMs) * 1000)}`);
+    timers.every(Math.min(PING_MS_MAX, watchdogMs / PINGS_PER_WATCHDOG), () => manager.notify("WATCHDOG=1"));
   }
 
   /** Call once the node listens. `status` is then polled every second. */

@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
-import { STORAGE_HANG_MS } from "../../core/base/limits.ts";
 import { VERSION } from "../../core/base/version.ts";
 import type { EnvironmentOptions } from "../storage/disk.ts";
 import type { StateThread } from "../storage/state/lazy-thread.ts";
@@ -8,6 +7,8 @@ import { type JobKind, StateDamage, type StateJobs } from "../storage/state/stat
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 const WORKER = new URL("./state-worker.js", import.meta.url);
+/** How long a process that exits waits for the thread's job. */
+const EXIT_WAIT_MS_MAX = 10_000;
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };
 
 /** One thread serves the states of all groups, because each thread would cost a heap of its own. */
@@ -56,7 +57,7 @@ async function run(order: StateOrder): Promise<unknown> {
     worker = undefined;
   });
   // A process that exits stops its threads, and lmdb would then wait for ever for the lock of an open transaction.
-  const finishWork = (): unknown => Atomics.wait(busy, 0, 1, STORAGE_HANG_MS);
+  const finishWork = (): unknown => Atomics.wait(busy, 0, 1, EXIT_WAIT_MS_MAX);
   process.once("exit", finishWork);
   Atomics.store(busy, 0, 1);
   worker.ref();

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { isMap, isScalar, type Scalar, type YAMLMap } from "yaml";
 import { z } from "zod";
 import {
+  DISK_TIMEOUT_MS,
   ELECTION_TIMEOUT_MS,
   ELECTION_TIMEOUT_MS_MIN,
   TTL_MS_MAX,
@@ -47,6 +48,7 @@ export interface Config {
   /** The longest UDP payload on this node's links, in both directions. */
   readonly datagramBytesMax: number | undefined;
   readonly electionTimeoutMs: number;
+  readonly diskTimeoutMs: number;
   /** `auto` follows the data directory: encrypted if it has keys. */
   readonly security: "encrypted" | "plain" | "auto";
   readonly log_level: (typeof LOG_LEVELS)[number];
@@ -172,6 +174,9 @@ const SETTINGS = {
   "snapshot.bytes": size().default("256MiB"),
   "disk.reserve": size().optional(),
   "disk.quota": size().optional(),
+  "disk.timeout": setting("a duration from 5s to 24h is needed", (text) =>
+    isBetween(durationMs(text), 5_000, 24 * 3_600_000) ? text : undefined,
+  ).default("5m"),
   "tls.cert": pathOrOff("a file is needed"),
   "tls.key": pathOrOff("a file is needed"),
   "tls.ca": pathOrOff("a file is needed"),
@@ -370,6 +375,7 @@ function toConfig(checked: Checked): Config {
       slots: checked["snapshot.slots"],
       bytes: sizeBytes(checked["snapshot.bytes"]) ?? SNAPSHOT_PERIOD.bytes,
     },
+    diskTimeoutMs: durationMs(checked["disk.timeout"]) ?? DISK_TIMEOUT_MS,
     space: {
       reserveBytes: sizeBytes(checked["disk.reserve"] ?? ""),
       quotaBytes: sizeBytes(checked["disk.quota"] ?? ""),

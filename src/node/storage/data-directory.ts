@@ -194,7 +194,7 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
     // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
     if (disk.isFull(path)) throw diskFull(path, undefined);
     const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk, mode: "write" });
-    const snapshotGuard = new HangGuard(deps.timers, deps.fatal, "snapshot");
+    const snapshotGuard = new HangGuard(deps, "snapshot");
     const directories = new Map<GroupId, GroupDirectory>();
     try {
       await saveJournal(log, deps);

@@ -1,15 +1,13 @@
-import type { Crypto, Fatal, Timers } from "../../core/base/seams.ts";
+import type { Crypto } from "../../core/base/seams.ts";
 import type { Disk } from "./disk.ts";
-import type { HangGuard } from "./lmdb/hang-guard.ts";
+import type { GuardDeps, HangGuard } from "./lmdb/hang-guard.ts";
 import type { OpenedLog } from "./log/log-directory.ts";
 import type { StoragePath } from "./sizes.ts";
 import type { OpenStateThread } from "./state/lazy-thread.ts";
 
 /** What the storage needs from the process that opens it. */
-export interface StorageDeps {
+export interface StorageDeps extends GuardDeps {
   readonly crypto: Crypto;
-  readonly timers: Timers;
-  readonly fatal: Fatal;
   /** The machine's own by default. */
   readonly disk?: Disk;
   /** Without it, the main thread writes all rows of the state. */

@@ -75,7 +75,7 @@ export class LmdbStorage implements Storage {
     this.#format = Math.max(log.format, FORMAT_VERSION_WRITTEN_MIN);
     this.#plannedFormat = this.#format;
     this.#groupParts = { log: this.#log.rows, crypto, fatal };
-    this.#guard = new HangGuard(parts.timers, fatal, "log");
+    this.#guard = new HangGuard(parts, "log");
 
     for (const [group, found] of log.groups) {
       this.#groups.set(group, new LogGroup(this.#groupParts, group, found));
@@ -180,6 +180,10 @@ export class LmdbStorage implements Storage {
 
   unlearnedEntries(group: GroupId): number {
     return this.#group(group).unlearnedEntries;
+  }
+
+  isLogStalled(): boolean {
+    return this.#guard.isStalled;
   }
 
   logBytes(): number {

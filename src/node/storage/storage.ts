@@ -132,6 +132,8 @@ export interface StateStorage extends AppliedState {
   keepFree?(bytes: number): void;
   /** How much of the present flush is on disk, from 0 to 1, if the storage can tell. */
   readonly flushedPart?: number;
+  /** Whether a write has been pending for seconds. */
+  readonly isStalled?: boolean;
   /**
    * A hint that these keys are about to be read, in this order. A state that has left the page cache then fetches
    * several of their pages at once. Any other state does not call `keys`.
@@ -204,6 +206,8 @@ export interface Storage {
   sweepLog(group: GroupId, below: Slot): boolean;
   /** Free bytes inside the log's file. */
   logSpareBytes(): number;
+  /** Whether a commit of the log has been pending for seconds. */
+  isLogStalled(): boolean;
   /** One at a time. Commits and reads go on. The new file has another inode, so call `acceptCopy` afterwards. */
   shrinkLog(shrink: Shrink): void;
   /**

@@ -1,7 +1,7 @@
 import t from "tap";
 import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
-import { STORAGE_HANG_MS } from "../../../src/core/base/limits.ts";
 import { damageEntry, damageState } from "../../../src/lab/world/disk-damage.ts";
+import { LAB_DISK_TIMEOUT_MS } from "../../../src/lab/world/member-disk.ts";
 import { SmallWorld } from "./small-world.ts";
 
 const PACE = [0.1, 1] as const;
@@ -40,16 +40,16 @@ t.test("a failed commit ends the process, which recovers at the next start", asy
   t.equal(world.details("n1", "started").length, 2);
 });
 
-t.test("a commit that hangs ends the process at the limit of the real storage", async (t) => {
+t.test("a commit that hangs ends the process at disk.timeout", async (t) => {
   const world = new SmallWorld(3);
   world.start();
   await world.run(50);
   world.member(0).storage.pace = [60_000, 60_000];
   world.restarts = false;
-  await world.run(3 * STORAGE_HANG_MS, () => !world.member(0).isUp);
+  await world.run(3 * LAB_DISK_TIMEOUT_MS, () => !world.member(0).isUp);
   t.match(world.details("n1", "disk-fatal"), [/log: a commit has not ended after 10000 ms: the disk hangs/]);
-  t.ok(world.scheduler.nowMs >= STORAGE_HANG_MS, `after ${world.scheduler.nowMs} ms`);
-  t.ok(world.scheduler.nowMs < STORAGE_HANG_MS + 3000, `after ${world.scheduler.nowMs} ms`);
+  t.ok(world.scheduler.nowMs >= LAB_DISK_TIMEOUT_MS, `after ${world.scheduler.nowMs} ms`);
+  t.ok(world.scheduler.nowMs < LAB_DISK_TIMEOUT_MS + 3000, `after ${world.scheduler.nowMs} ms`);
 });
 
 t.test("a power cut at any step of a start loses nothing, and the next start succeeds", async (t) => {

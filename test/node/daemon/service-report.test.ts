@@ -53,11 +53,11 @@ const status = (more: Partial<ReportedStatus> = {}): ReportedStatus => ({
   ...more,
 });
 
-function reporting(watchdogMs?: number) {
+function reporting(watchdogMs?: number, diskTimeoutMs = 300_000) {
   const time = new ManualTime();
   const told: string[] = [];
   const manager = { watchdogMs, notify: (assignment: string) => void told.push(assignment) };
-  const report = new ServiceReport({ manager, clock: time, timers: time });
+  const report = new ServiceReport({ manager, diskTimeoutMs, clock: time, timers: time });
   /** The notifications since the last call, without pings. */
   const news = (): readonly string[] => told.splice(0);
   return { time, report, news };
@@ -141,4 +141,13 @@ t.test("a stop is reported, and only watchdog pings follow it", async (t) => {
   now = status({ role: "candidate" });
   time.pass(10_000);
   t.same(news(), ["WATCHDOG=1"]);
+});
+
+t.test("a longer disk.timeout extends the watchdog by as much", async (t) => {
+  const requests = (timeoutMs: number) =>
+    reporting(330_000, timeoutMs)
+      .news()
+      .filter((text) => text.startsWith("WATCHDOG_USEC"));
+  t.same(requests(300_000), []);
+  t.same(requests(600_000), ["WATCHDOG_USEC=630000000"]);
 });

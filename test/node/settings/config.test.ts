@@ -48,6 +48,7 @@ t.test(
       log_level: "KVD_SERVER_LOG_LEVEL",
       log_format: "default",
       "disk.reserve": "default",
+      "disk.timeout": "default",
       "disk.quota": "default",
       trace: "default",
       key_log: "default",

@@ -1,4 +1,4 @@
-import { STORAGE_HANG_MS } from "../../../core/base/limits.ts";
+import { DISK_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import type { Fatal, Timer, Timers } from "../../../core/base/seams.ts";
 import type { Environment } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
@@ -11,13 +11,25 @@ const CHECK_MS = 1000;
  */
 const BUSY_CHECK_MS = 50;
 
+/** The first check can follow a commit's start at once, so this means two to three seconds. */
+const STALLED_MS = 3 * CHECK_MS;
+
+export interface GuardDeps {
+  readonly timers: Timers;
+  readonly fatal: Fatal;
+  /** How long a write may be pending; DISK_TIMEOUT_MS by default. */
+  readonly diskTimeoutMs?: number;
+}
+
 /**
- * Ends the process when commits are under way and none has ended for STORAGE_HANG_MS: such a disk has failed.
+ * Measures how long commits have been under way without any of them ending. After a few seconds the disk counts as
+ * stalled, and the node waits for it. After `disk.timeout` it counts as failed, and the guard ends the process.
  * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a
  * processor is not waiting for the disk, so that time counts for little.
  */
 export class HangGuard {
   readonly #timers: Timers;
+  readonly #timeoutMs: number;
   readonly #onHang: () => never;
   /** One timer serves all commits. It ends when it finds none under way. */
   #timer: Timer | undefined;
@@ -25,9 +37,14 @@ export class HangGuard {
   #waitedMs = 0;
 
   /** `what` names the environment in the message. */
-  constructor(timers: Timers, fatal: Fatal, what: string) {
+  constructor({ timers, fatal, diskTimeoutMs = DISK_TIMEOUT_MS }: GuardDeps, what: string) {
+    this.#timeoutMs = diskTimeoutMs;
     this.#timers = timers;
-    this.#onHang = () => fatal(`${what}: a commit has not ended after ${STORAGE_HANG_MS} ms: the disk hangs`);
+    this.#onHang = () => fatal(`${what}: a commit has not ended after ${diskTimeoutMs} ms: the disk hangs`);
+  }
+
+  get isStalled(): boolean {
+    return this.#waitedMs >= STALLED_MS;
   }
 
   begin(): void {
@@ -51,7 +68,7 @@ export class HangGuard {
     // The first check after a commit does not ask the system. Under steady load, that is every check.
     const isBusy = this.#waitedMs > 0 && this.#timers.isOtherThreadBusy?.() === true;
     this.#waitedMs += isBusy ? BUSY_CHECK_MS : CHECK_MS;
-    if (this.#waitedMs >= STORAGE_HANG_MS) this.#onHang();
+    if (this.#waitedMs >= this.#timeoutMs) this.#onHang();
   }
 }
 
@@ -61,16 +78,16 @@ export class HangGuard {
  */
 export async function commitOrFail(
   { environment }: { readonly environment: Pick<Environment, "commit"> },
-  { fatal, timers }: { readonly fatal: Fatal; readonly timers: Timers },
+  deps: GuardDeps,
   operations: readonly RowOperation[],
   what: "log" | "state" = "log",
 ): Promise<void> {
-  const guard = new HangGuard(timers, fatal, what);
+  const guard = new HangGuard(deps, what);
   guard.begin();
   try {
     await environment.commit(operations);
   } catch (error) {
-    failStop(what, fatal, error);
+    failStop(what, deps.fatal, error);
   } finally {
     guard.stop();
   }

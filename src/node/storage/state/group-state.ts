@@ -100,6 +100,10 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return this.#isFlushing;
   }
 
+  get isStalled(): boolean {
+    return this.#parts.guard.isStalled;
+  }
+
   get flushedPart(): number {
     return this.#flushedPart;
   }

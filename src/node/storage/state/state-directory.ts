@@ -61,7 +61,7 @@ export class StateDirectory {
       environment,
       thread: new LazyThread(environment.options, deps.openStateThread),
       hasReadDisk: deps.watchDiskReads?.(),
-      guard: new HangGuard(deps.timers, deps.fatal, "state"),
+      guard: new HangGuard(deps, "state"),
       damaged,
     };
     this.state = new GroupState(this.#parts, mark);

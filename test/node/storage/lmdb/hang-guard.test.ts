@@ -6,7 +6,7 @@ import { HangGuard } from "../../../../src/node/storage/lmdb/hang-guard.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { fatal } from "../../../contract/storage-fixture.ts";
 
-t.test("a commit older than ten seconds ends the process, a younger one does not", async (t) => {
+t.test("a pending commit is a stall after seconds, and ends the process after five minutes", async (t) => {
   let tick = (): void => undefined;
   let cancelled = false;
   const timers: Timers = {
@@ -18,20 +18,24 @@ t.test("a commit older than ten seconds ends the process, a younger one does not
     },
     soon: () => undefined,
   };
-  const guard = new HangGuard(timers, fatal, "log");
+  const guard = new HangGuard({ timers, fatal }, "log");
   const seconds = (count: number): void => {
     for (let second = 0; second < count; second++) tick();
   };
   seconds(60);
   for (let commit = 0; commit < 5; commit++) {
     guard.begin();
-    seconds(9);
+    seconds(2);
+    t.notOk(guard.isStalled);
+    seconds(297);
+    t.ok(guard.isStalled);
     guard.end();
+    t.notOk(guard.isStalled);
     seconds(9);
     t.ok(cancelled, "no timer runs without a commit");
   }
   guard.begin();
-  seconds(9);
+  seconds(299);
   t.throws(() => tick(), { message: /the disk hangs/ });
   guard.stop();
   t.ok(cancelled);
@@ -51,7 +55,7 @@ t.test(
       tick = action;
       return { cancel: () => undefined };
     };
-    new HangGuard(timers, fatal, "state").begin();
+    new HangGuard({ timers, fatal, diskTimeoutMs: 10_000 }, "state").begin();
     const seconds = (count: number): void => {
       for (let second = 0; second < count; second++) tick();
     };

@@ -1,5 +1,5 @@
 import t from "tap";
-import { STORAGE_HANG_MS } from "../../../../src/core/base/limits.ts";
+import { DISK_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import { commitOrFail } from "../../../../src/node/storage/lmdb/hang-guard.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { TableEnd } from "../../../../src/node/storage/lmdb/table-end.ts";
@@ -61,6 +61,6 @@ t.test("a commit of a start that hangs ends the process", async (t) => {
   const environment = { commit: () => new Promise(() => undefined) };
   void commitOrFail({ environment }, { fatal, timers: { ...stillTimers, every } }, []);
   t.throws(() => {
-    for (let ms = 0; ms < STORAGE_HANG_MS; ms += 1000) tick();
+    for (let ms = 0; ms < DISK_TIMEOUT_MS; ms += 1000) tick();
   }, /log: .* the disk hangs/);
 });

@@ -2,7 +2,7 @@ import { ok } from "node:assert";
 import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { STORAGE_HANG_MS } from "../../../../src/core/base/limits.ts";
+import { DISK_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import { decodeCount } from "../../../../src/core/kv/row-bodies.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import {
@@ -219,7 +219,7 @@ t.test("a checkpoint that hangs or fails is fatal, and none follows it", async (
   const second = rig.log.checkpoint([rowOf("entries", 1, 10)]);
   await nextPass();
   t.throws(() => {
-    for (let ms = 0; ms < STORAGE_HANG_MS; ms += 1000) for (const tick of rig.ticks) tick();
+    for (let ms = 0; ms < DISK_TIMEOUT_MS; ms += 1000) for (const tick of rig.ticks) tick();
   }, /the disk hangs/);
   rig.commit?.reject(new Error("EIO"));
   rig.commit = undefined;
