@@ -1,4 +1,5 @@
 import type { Ballot, NodeId, Slot } from "../base/ids.ts";
+import type { Fitness } from "./fitness.ts";
 import type { LogEntry } from "./log/log-reader.ts";
 import type { ChangeRefusal } from "./membership/change-refusal.ts";
 import type { MemberRole, Membership } from "./membership/membership.ts";
@@ -23,6 +24,8 @@ export type Input =
   | { readonly kind: "state-durable"; readonly watermark: Slot }
   /** There is no state, and the log does not reach back far enough to rebuild it. */
   | { readonly kind: "state-lost" }
+  /** The condition of this node's disk has changed. Unless it `storesEntries`, the node fetches no missing slots. */
+  | { readonly kind: "fitness"; readonly fitness: Fitness; readonly storesEntries: boolean }
   /**
    * A state was built from a snapshot that this node needs (`view.needed`). It replaces the present state, in
    * a single write.
@@ -129,6 +132,13 @@ export type Notice =
       readonly target: NodeId;
       /** Age of this node's outstanding write. */
       readonly writeAgeMs: number;
+    }
+  /** This leader is unfit, so it hands over to `target`. */
+  | {
+      readonly kind: "steps-aside";
+      readonly ballot: Ballot;
+      readonly target: NodeId;
+      readonly fitness: Fitness;
     }
   | { readonly kind: "following"; readonly leader: NodeId; readonly ballot: Ballot }
   /** The caller should send the leader a packet, to find out whether its port refuses. Not for the log. */

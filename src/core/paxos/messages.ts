@@ -1,4 +1,5 @@
 import type { Ballot, Slot } from "../base/ids.ts";
+import type { Fitness } from "./fitness.ts";
 import type { Value } from "./value.ts";
 
 /** Phase 1a. The same message requests each further page of the answer. `from` is the first slot wanted. */
@@ -77,6 +78,8 @@ export interface Progress {
   readonly epoch: number;
   /** The sender votes, but cannot lead until it has fetched a state. Releases before 0.6.0 do not say so. */
   readonly lacksState?: true;
+  /** Absent if the sender is fit. Releases before 0.7.0 do not report it. */
+  readonly fitness?: Fitness;
 }
 
 /**

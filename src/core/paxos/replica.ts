@@ -15,12 +15,14 @@ import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
 import type { Effects, Input, ReplicaView } from "./effects.ts";
+import { type Fitness, isUnfit } from "./fitness.ts";
 import { Election } from "./leader/election.ts";
 import { TakeOver } from "./leader/hand-over.ts";
 import { LeaseGrants } from "./leader/lease.ts";
 import { Proposer } from "./leader/proposer.ts";
 import { RemoteRead } from "./leader/remote-read.ts";
 import { SlowDisk } from "./leader/slow-disk.ts";
+import { SteppingAside } from "./leader/stepping-aside.ts";
 import { WriteAge } from "./leader/write-age.ts";
 import { CatchUp } from "./log/catch-up.ts";
 import { Learner } from "./log/learner.ts";
@@ -81,6 +83,7 @@ export class Replica {
   private readonly _outbox = new Outbox();
   private readonly _writeAge = new WriteAge();
   private readonly _slowDisk = new SlowDisk();
+  private readonly _steppingAside = new SteppingAside();
   private readonly _grants: LeaseGrants;
   private readonly _configuration: Configuration;
   private readonly _log: Log;
@@ -96,6 +99,7 @@ export class Replica {
   private readonly _proposer: Proposer;
   /** A node without a state votes, accepts and learns, but does not lead. */
   private _hasState = true;
+  private _fitness: Fitness = "fit";
   private _nowMs: number;
   private _entriesLearned: number;
 
@@ -177,6 +181,16 @@ export class Replica {
     return this._proposer.leadership?.canPropose(bytes) ?? false;
   }
 
+  /** Whether this node leads, and knows that `voter` would have to give up the lead to a fitter one. */
+  mustStepAside(voter = this._self): boolean {
+    return this._proposer.leadership?.mustStepAside(voter, this._fitness) ?? false;
+  }
+
+  /** Whether this node leads, and too few followers have space for more data. */
+  get isQuorumFull(): boolean {
+    return this._proposer.leadership?.isQuorumFull ?? false;
+  }
+
   /** The membership that governs from the learned watermark on. */
   get membership(): Membership {
     return this._configuration.membership;
@@ -252,6 +266,11 @@ export class Replica {
       case "state-lost":
         this._hasState = false;
         return;
+      case "fitness":
+        this._fitness = input.fitness;
+        this._election.isUnfit = isUnfit(input.fitness);
+        this._catchUp.isPaused = !input.storesEntries;
+        return;
       case "install":
         return this._onInstall(input);
       case "keep-log":
@@ -315,6 +334,7 @@ export class Replica {
   private _onTick(): void {
     const leader = this._election.leader(this._nowMs);
     this._proposer.onTick(this._nowMs);
+    this._steppingAside.onTick(this._proposer.leadership, this._fitness, this._outbox, this._nowMs);
     this._learner.onTick();
     this._catchUp.onTick(leader, this._nowMs);
     this._dropUnrepairable();
@@ -593,6 +613,7 @@ export class Replica {
       writeAgeMs: this._writeAge.latelyMs(this._nowMs),
       epoch: this._configuration.durableEpoch(this._log.durableSequence),
       ...(!this._hasState && { lacksState: true }),
+      ...(this._fitness !== "fit" && { fitness: this._fitness }),
     };
   }
 }

@@ -75,6 +75,8 @@ export class StepText {
         return `on disk: write ${field("writeSequence")}`;
       case "read":
         return `read r${field("id")}`;
+      case "fitness":
+        return `the disk is ${field("fitness")}`;
       case "state-lost":
         return "no state";
       case "install":
@@ -131,6 +133,8 @@ export class StepText {
         return `★ steps down ${ballot}: ${fieldText(notice, "reason")}`;
       case "following":
         return `★ follows ${this.#nameOf(fieldText(notice, "leader"))} ${ballot}`;
+      case "steps-aside":
+        return `★ ${fieldText(notice, "fitness")} disk ${ballot}, hands over to ${this.#nameOf(fieldText(notice, "target"))}`;
       case "slow-disk":
         return `★ slow disk ${ballot}, hands over to ${this.#nameOf(fieldText(notice, "target"))}`;
       case "probe":

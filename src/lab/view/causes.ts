@@ -126,7 +126,7 @@ export class Causes {
   #ofTick(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const { who } = entry;
     const { heard, rose, started, steppedDown, fault } = this.#memory(who);
-    if (hasNotice(step, "slow-disk")) return this.#cause(fault, "likely: its last fault");
+    if (yieldsForDisk(step)) return this.#cause(fault, "likely: its last fault");
     if (hasNotice(step, "stepped-down")) return this.#faults(who, undefined, entry);
     if (step.view["role"] !== "follower") return this.#cause(rose, `made it ${fieldText(step.view, "role")}`);
     if (step.view["leader"] !== 0) return this.#cause(heard?.entry, "last heard from its leader");
@@ -146,7 +146,7 @@ export class Causes {
   #handOver(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const memory = this.#memory(entry.who);
     if (hasNotice(step, "became-leader")) memory.yielded = undefined;
-    if (step.input["kind"] === "hand-over" || hasNotice(step, "slow-disk")) memory.yielded = entry;
+    if (step.input["kind"] === "hand-over" || yieldsForDisk(step)) memory.yielded = entry;
     const isSent = entry.departures.some(({ message }) => message["kind"] === "hand-over");
     return isSent && memory.yielded !== entry ? this.#cause(memory.yielded, "began the hand-over") : [];
   }
@@ -263,4 +263,8 @@ function votesIn(message: JsonObject): readonly string[] {
   const subject = `${kind} ${fieldText(message, "ballot")}`;
   if (kind === "accepted") return texts(message, "slots").map((slot) => `${subject} ${slot}`);
   return kind === "promise" || (kind === "pre-vote-reply" && message["granted"] === true) ? [subject] : [];
+}
+
+function yieldsForDisk(step: StepLine): boolean {
+  return hasNotice(step, "slow-disk") || hasNotice(step, "steps-aside");
 }

@@ -105,6 +105,8 @@ function inputText(input: Input): string {
       return `the port of n${input.member} refuses`;
     case "stand":
       return "stand";
+    case "fitness":
+      return `the disk is ${input.fitness}`;
     case "state-lost":
       return "the state is lost";
     case "install":

@@ -53,6 +53,8 @@ export class Election {
   private _leaderBallot: Ballot = BALLOT_ZERO;
   private _preVote: PreVote | undefined;
   private _gaveWayMs: number | undefined;
+  /** An unfit node waits one more time-out before it stands, so that a fit one comes first. */
+  isUnfit = false;
 
   constructor(
     configuration: Pick<Configuration, "quorum">,
@@ -83,7 +85,7 @@ export class Election {
   /** When the leader is to be probed, or this node is to stand. Without a leader, it keeps the pace of heartbeats. */
   dueMs(mayStand: boolean, nowMs: number): number {
     const beatMs = this._detector.overdueMs(this.leader(nowMs)) ?? nowMs + HEARTBEAT_MS;
-    return mayStand && !this.isGivingWay(nowMs) ? Math.min(beatMs, this._deadlineMs) : beatMs;
+    return mayStand && !this.isGivingWay(nowMs) ? Math.min(beatMs, this._standMs()) : beatMs;
   }
 
   /** Whether the leader is to be probed now. */
@@ -92,7 +94,7 @@ export class Election {
   }
 
   isDue(nowMs: number): boolean {
-    return nowMs >= this._deadlineMs;
+    return nowMs >= this._standMs();
   }
 
   /** Call when a voter that is far ahead has been heard. True: this node must give up its ballot, if it has one. */
@@ -193,6 +195,11 @@ export class Election {
   onPreVoteGranted(voter: NodeId, ballot: Ballot): void {
     if (this._preVote?.ballot !== ballot) return;
     this._preVote.grantedBy |= this._configuration.quorum.bitOf(voter);
+  }
+
+  private _standMs(): number {
+    const isLate = this.isUnfit && this._configuration.quorum.voters.length > 1;
+    return this._deadlineMs + (isLate ? this._detector.timeoutMs : 0);
   }
 
   private _hasProof(nowMs: number): boolean {

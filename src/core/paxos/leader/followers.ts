@@ -1,4 +1,5 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
+import { type Fitness, isClearlyFitter, isWorse } from "../fitness.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { Progress } from "../messages.ts";
 import { FailureDetector } from "./failure-detector.ts";
@@ -21,7 +22,12 @@ export class Followers {
     this._detector.onHeard(from, nowMs);
     const known = this._progress.get(from);
     // Acknowledgements may overtake each other, but a member's watermarks only rise.
-    if (known !== undefined && known.learned > progress.learned) return;
+    if (known !== undefined && known.learned > progress.learned) {
+      // A member that has restarted on a full disk may stay below its old watermark.
+      if (known.fitness !== progress.fitness)
+        this._progress.set(from, { ...known, fitness: progress.fitness ?? "fit" });
+      return;
+    }
     const isOlder = known !== undefined && known.epoch > progress.epoch;
     this._progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
@@ -81,18 +87,57 @@ export class Followers {
     return this._progress.get(node)?.lacksState === true;
   }
 
-  /** The most advanced of `voters` that was heard of lately and has a state, except this node. */
+  fitness(node: NodeId): Fitness {
+    return this._progress.get(node)?.fitness ?? "fit";
+  }
+
+  /** The fittest of the other `voters` that were heard of lately and have a state. Among equals, the most advanced. */
   best(voters: readonly NodeId[], nowMs: number): NodeId | undefined {
     let best: NodeId | undefined;
-    let bestLearned = -1;
     for (const voter of voters) {
-      const learned = this._progress.get(voter)?.learned ?? -1;
-      const isHeard = this._detector.isResponsive(voter, nowMs);
-      if (voter === this._self || !isHeard || this.lacksState(voter) || learned <= bestLearned) continue;
-      best = voter;
-      bestLearned = learned;
+      if (voter === this._self || !this._detector.isResponsive(voter, nowMs) || this.lacksState(voter))
+        continue;
+      if (best === undefined || this._isBetter(voter, best)) best = voter;
     }
     return best;
+  }
+
+  /** The other voters that could lead, and are clearly fitter than this. */
+  fitterThan(fitness: Fitness, quorum: QuorumSystem, nowMs: number): readonly NodeId[] {
+    const mayLead = (voter: NodeId): boolean =>
+      voter !== this._self && this._mayBeUp(voter, nowMs) && !this.lacksState(voter);
+    return quorum.voters.filter((voter) => mayLead(voter) && isClearlyFitter(this.fitness(voter), fitness));
+  }
+
+  /** Whether a quorum could store a new leader's first entry. If not, a hand-over would end the reads too. */
+  canElect(quorum: QuorumSystem, own: Fitness, nowMs: number): boolean {
+    return this._hasQuorumAbove("exhausted", own, quorum, nowMs);
+  }
+
+  /** Whether every quorum needs a follower that has only enough space left for deletes, or none. */
+  isQuorumFull(quorum: QuorumSystem, nowMs: number): boolean {
+    for (const voter of quorum.voters) {
+      const fitness = this.fitness(voter);
+      if ((fitness === "critical" || fitness === "exhausted") && this._mayBeUp(voter, nowMs))
+        return !this._hasQuorumAbove("critical", "fit", quorum, nowMs);
+    }
+    return false;
+  }
+
+  private _hasQuorumAbove(level: Fitness, own: Fitness, quorum: QuorumSystem, nowMs: number): boolean {
+    const isAbove = (voter: NodeId): boolean =>
+      this._mayBeUp(voter, nowMs) && isWorse(level, this.fitness(voter));
+    return quorum.isQuorum(this._votersWhere(quorum, isAbove, isWorse(level, own)));
+  }
+
+  /** A new leader gives each voter one time-out to answer. */
+  private _mayBeUp(voter: NodeId, nowMs: number): boolean {
+    return this._detector.trusts(voter, nowMs) || !this._detector.hasWaited(nowMs);
+  }
+
+  private _isBetter(one: NodeId, other: NodeId): boolean {
+    if (this.fitness(one) === this.fitness(other)) return this.learned(one) > this.learned(other);
+    return isWorse(this.fitness(other), this.fitness(one));
   }
 
   private _votersWhere(quorum: QuorumSystem, holds: (voter: NodeId) => boolean, own = true): VoterSet {

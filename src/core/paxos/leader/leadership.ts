@@ -1,5 +1,6 @@
 import type { Ballot, NodeId, Slot } from "../../base/ids.ts";
 import { HEARTBEAT_MS, IN_FLIGHT_SLOTS_MAX, TICK_MS } from "../../base/limits.ts";
+import { type Fitness, isClearlyFitter, isUnfit } from "../fitness.ts";
 import type { Truncation } from "../log/truncation.ts";
 import type { ChangeRefusal } from "../membership/change-refusal.ts";
 import type { Configuration } from "../membership/configuration.ts";
@@ -152,6 +153,23 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.inFlight === 0 && this._phaseTwo.next === this.chosen;
   }
 
+  /** See `Followers.isQuorumFull`. */
+  get isQuorumFull(): boolean {
+    return this._followers.isQuorumFull(this._deps.quorum, this._nowMs);
+  }
+
+  /** Whether `voter` would have to give up the lead to a fitter one. `own` is this leader's fitness. */
+  mustStepAside(voter: NodeId, own: Fitness): boolean {
+    const fitness = voter === this._deps.self ? own : this._followers.fitness(voter);
+    return isUnfit(fitness) && (isClearlyFitter(own, fitness) || this._fitterThan(fitness, own).length > 0);
+  }
+
+  /** A clearly fitter voter that can take over at once. */
+  successorFor(own: Fitness): NodeId | undefined {
+    const ready = this._fitterThan(own, own).filter((voter) => this._canHandOverTo(voter));
+    return this._followers.best(ready, this._nowMs);
+  }
+
   proposeMembership(entry: MembershipEntry): void {
     this._phaseTwo.propose({ kind: "membership", bytes: this._deps.codec.encode(entry) }, this._nowMs);
   }
@@ -240,7 +258,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /**
-   * Begins to hand over to `target`, or without one to the most advanced voter heard of lately. Does nothing
+   * Begins to hand over to `target`, or without one to the best voter heard of lately. Does nothing
    * when that is not possible.
    */
   beginHandOver(target: NodeId | undefined): void {
@@ -352,13 +370,26 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     }
   }
 
+  private _fitterThan(fitness: Fitness, own: Fitness): readonly NodeId[] {
+    const { quorum } = this._deps;
+    const canElect = this._followers.canElect(quorum, own, this._nowMs);
+    return canElect ? this._followers.fitterThan(fitness, quorum, this._nowMs) : [];
+  }
+
+  private _canHandOverTo(voter: NodeId): boolean {
+    if (!this.isServing || this._handOver.isUnderWay || this._change.isUnderWay) return false;
+    return (
+      !this._followers.lacksState(voter) &&
+      this._followers.learned(voter) + IN_FLIGHT_SLOTS_MAX >= this.chosen
+    );
+  }
+
   /** Hands over to a voter whose disk keeps up when this node's does not. */
-  private _compareDisks(voter: NodeId, { learned, writeAgeMs, lacksState }: Progress): void {
+  private _compareDisks(voter: NodeId, { writeAgeMs, fitness }: Progress): void {
     const { writeAge, slowDisk, outbox } = this._deps;
     const ownMs = writeAge.ageMs(this._nowMs);
     if (!slowDisk.isWorse(ownMs, writeAgeMs, this._nowMs)) return;
-    const isCaughtUp = !lacksState && learned + IN_FLIGHT_SLOTS_MAX >= this.chosen;
-    if (!isCaughtUp || !this.isServing || this._handOver.isUnderWay || this._change.isUnderWay) return;
+    if (isUnfit(fitness) || !this._canHandOverTo(voter)) return;
     outbox.notice({ kind: "slow-disk", ballot: this.ballot, target: voter, writeAgeMs: ownMs });
     this.beginHandOver(voter);
   }

@@ -72,6 +72,9 @@ export class CatchUp {
   /** Missing slots that, as far as this node can tell, no member's log holds any more. */
   private _unavailable: readonly Slot[] = [];
 
+  /** Set while this node can store no entries. It then asks only for empty pages, which tell it whether it needs a snapshot. */
+  isPaused = false;
+
   constructor(deps: CatchUpDeps) {
     this._deps = deps;
   }
@@ -98,7 +101,8 @@ export class CatchUp {
     const isStalled = this._stalledAt === log.learned;
     this._stalledAt = log.learned;
     if (this._state.kind === "streaming") {
-      if (!this._state.window.isLate(nowMs)) return this._stream(this._state, leader, nowMs);
+      if (!this.isPaused && !this._state.window.isLate(nowMs))
+        return this._stream(this._state, leader, nowMs);
       this._avoid = this._state.peer;
       this._state = IDLE;
     }
@@ -111,7 +115,7 @@ export class CatchUp {
       if (nowMs - this._state.sentMs < ANSWER_MS) return;
       this._avoid = this._state.peer;
       this._unserved = this._state.wanted;
-      this._unanswered++;
+      if (!this.isPaused) this._unanswered++;
       if (this._unanswered >= UNANSWERED_MAX) this._noteUnavailable(this._state.wanted);
       this._state = IDLE;
     }
@@ -130,6 +134,7 @@ export class CatchUp {
   onChosen(from: NodeId, message: ChosenMessage, leader: NodeId, nowMs: number): void {
     const { log, peers } = this._deps;
     peers.note(from, message.learned, message.firstKept);
+    if (this.isPaused) return;
     const isHelpful = this._take(message);
     const state = this._state;
     if (state.kind === "idle" || state.peer !== from) return;
@@ -182,7 +187,11 @@ export class CatchUp {
         continue;
       }
       this._state = { kind: "asking", peer, wanted, sentMs: nowMs };
-      outbox.send(peer, { kind: "fetch", from: wanted });
+      outbox.send(peer, {
+        kind: "fetch",
+        from: wanted,
+        ...(this.isPaused && { range: { start: wanted, end: wanted } }),
+      });
       return;
     }
   }

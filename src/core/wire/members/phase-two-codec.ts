@@ -1,6 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import type { GroupId, Slot } from "../../base/ids.ts";
 import { PAGE_SLOTS_MAX } from "../../base/limits.ts";
+import { FITNESS_LEVELS } from "../../paxos/fitness.ts";
 import type {
   AcceptedMessage,
   AcceptMessage,
@@ -45,7 +46,7 @@ function decodeAccept(reader: protobuf.Reader): Received {
 
 function encodeAccepted(group: GroupId, message: AcceptedMessage): Uint8Array {
   const { ballot, progress } = message;
-  const body = { group, ballot, slots: message.slots as Slot[], ...progress };
+  const body = { group, ballot, slots: message.slots as Slot[], ...progress, fitness: fitnessBody(progress) };
   return encodePayload(MESSAGE_TYPE.accepted, kvd.Accepted, body);
 }
 
@@ -127,6 +128,7 @@ function encodeHeartbeatAck(
     writeAgeMs,
     epoch,
     lacksState,
+    fitness: fitnessBody(progress),
     stateAt,
     stateHash,
     rests,
@@ -166,6 +168,10 @@ function slotsField(slots: number[]): readonly Slot[] {
   return slots as Slot[];
 }
 
+function fitnessBody({ fitness }: Progress): number | null {
+  return fitness === undefined ? null : FITNESS_LEVELS.indexOf(fitness);
+}
+
 function progressField(body: Pick<kvd.Accepted, keyof Progress>): Progress {
   return {
     learned: slotField(body.learned, "learned"),
@@ -173,5 +179,7 @@ function progressField(body: Pick<kvd.Accepted, keyof Progress>): Progress {
     writeAgeMs: amountField(body.writeAgeMs, "write age"),
     epoch: positiveField(body.epoch, "epoch"),
     ...(body.lacksState && { lacksState: true }),
+    // A level that a later release adds counts as the worst.
+    ...(body.fitness > 0 && { fitness: FITNESS_LEVELS[body.fitness] ?? "stalled" }),
   };
 }

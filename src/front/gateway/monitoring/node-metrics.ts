@@ -262,6 +262,7 @@ const EVENTS = [
   "serving",
   "slow_disk",
   "stepped_down",
+  "steps_aside",
 ];
 
 /** A node's figures in the text format of Prometheus. Durations are seconds, sizes bytes. */

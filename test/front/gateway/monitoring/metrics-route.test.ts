@@ -86,6 +86,7 @@ t.test("events are counted from zero on", async (t) => {
     serving: 0,
     "slow-disk": 0,
     "stepped-down": 0,
+    "steps-aside": 0,
   };
   const text = await nodeMetrics({ ...STATUS, counters: new Map() });
   for (const event of Object.keys(events))

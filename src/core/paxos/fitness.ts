@@ -1,0 +1,37 @@
+/**
+ * Fitness says how well a member's disk can take writes. Each node measures its own, and reports it to the leader with
+ * every acknowledgement. There is one rule: a member does not lead while a clearly fitter voter could.
+ *
+ * The leader enforces it by a hand-over (`leader/stepping-aside.ts`), so it holds however a member has come to lead.
+ * Elections and other hand-overs also avoid an unfit member, which saves that detour. Fitness affects only liveness.
+ */
+
+/** From best to worst. The wire carries the index. */
+export const FITNESS_LEVELS = [
+  "fit",
+  // It takes writes, but is so near its limit that it would soon have to pass the lead on.
+  "tight",
+  // It has reached its reserve or its quota. As a leader it refuses writes that need space.
+  "full",
+  // Half of its reserve is gone. It needs the rest for deletes.
+  "critical",
+  // It stores no more entries.
+  "exhausted",
+  // A write has been pending for seconds.
+  "stalled",
+] as const;
+
+export type Fitness = (typeof FITNESS_LEVELS)[number];
+
+export function isWorse(one: Fitness, other: Fitness): boolean {
+  return FITNESS_LEVELS.indexOf(one) > FITNESS_LEVELS.indexOf(other);
+}
+
+export function isUnfit(fitness: Fitness = "fit"): boolean {
+  return isWorse(fitness, "tight");
+}
+
+/** One level is not enough, or the lead would wander among members whose disks fill at the same pace. */
+export function isClearlyFitter(one: Fitness, other: Fitness): boolean {
+  return FITNESS_LEVELS.indexOf(one) + 2 <= FITNESS_LEVELS.indexOf(other);
+}
