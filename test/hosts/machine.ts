@@ -20,14 +20,20 @@ import { onlyChildOf } from "./only-child.ts";
 
 /** Mounts a root of its own over the common one, and boots it in the host's network and a control group of its own. */
 const BOOT = `set -e
-base=$1 own=$2 name=$3
+base=$1 own=$2 name=$3 groups=$4
+shift 4
 mount -t overlay overlay -o "lowerdir=$base,upperdir=$own/upper,workdir=$own/work" "$own/root"
-for tree in /sys/fs/cgroup/systemd /sys/fs/cgroup/unified /sys/fs/cgroup; do
-  [ -e "$tree/cgroup.procs" ] || continue
-  mkdir -p "$tree/$4" && echo $$ > "$tree/$4/cgroup.procs"
+for group in $groups; do
+  mkdir -p "$group"
+  case $group in
+    */cpuset/*) for file in cpuset.cpus cpuset.mems; do cat "$group/../$file" > "$group/$file"; done ;;
+    # By default, all processes of the machine together would get the time of one process of the host.
+    */cpu[/,]*) echo 4096 > "$group/cpu.shares" ;;
+  esac
+  echo $$ > "$group/cgroup.procs"
 done
 exec systemd-nspawn --quiet --register=no --keep-unit --boot --console=pipe --network-namespace-path="/run/netns/$name" \\
-  --hostname="$name" --machine="$name" --bind-ro="$own/hosts:/etc/hosts" -D "$own/root"`;
+  --hostname="$name" --machine="$name" --bind-ro="$own/hosts:/etc/hosts" -D "$own/root" "$@"`;
 
 const ENVIRONMENT = {
   PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
@@ -41,6 +47,10 @@ interface MachineOptions {
   readonly base: string;
   /** Holds the files that this machine changes. It is kept while the machine is off. */
   readonly directory: string;
+  /** Further options of systemd-nspawn. */
+  readonly flags?: readonly string[];
+  /** Lets it change the settings of its own network, and gives it a group in every controller of cgroup v1. */
+  readonly runsContainers?: boolean;
 }
 
 /** A host with a systemd of its own. */
@@ -66,12 +76,14 @@ export class Machine {
 
   /** Resolves when services can be started. */
   async boot(): Promise<void> {
-    const { base, directory } = this.#options;
-    const group = `kvd-hosts-${process.pid}-${this.name}`;
-    const words = ["sh", "-c", BOOT, "boot", base, directory, this.name, group];
+    const { base, directory, flags = [], runsContainers } = this.#options;
+    const parents = [...systemdTrees(), ...(runsContainers ? ownControllerGroups() : [])];
+    const groups = parents.map((parent) => join(parent, `kvd-hosts-${process.pid}-${this.name}`));
+    const words = ["sh", "-c", BOOT, "boot", base, directory, this.name, groups.join(" "), ...flags];
     const [program = "", ...args] = this.#network.at("bridge", words);
+    const env = { ...process.env, ...(runsContainers && { SYSTEMD_NSPAWN_API_VFS_WRITABLE: "network" }) };
     const console = openSync(join(directory, "console"), "a");
-    this.#nspawn = spawn(program, args, { stdio: ["ignore", console, console] });
+    this.#nspawn = spawn(program, args, { env, stdio: ["ignore", console, console] });
     closeSync(console);
     await until(`${this.name} has booted`, async () => {
       if (this.#nspawn?.exitCode !== null) throw new Error(readFileSync(join(directory, "console"), "utf8"));
@@ -97,9 +109,23 @@ export class Machine {
   }
 
   /** Shuts the machine down cleanly, and keeps its files. */
-  async powerOff(): Promise<void> {
+  powerOff(): Promise<void> {
+    return this.#end(() => this.run("systemctl", "--no-block", "poweroff"));
+  }
+
+  /** Ends all its processes at once, and keeps its files. */
+  kill(): Promise<void> {
+    return this.#end(async () => process.kill(present(this.#systemd(), `${this.name} is on`), "SIGKILL"));
+  }
+
+  /** The command that opens a shell on the machine. */
+  shellLine(): string {
+    return `nsenter --target ${this.#systemd()} --all env -i HOME=/root TERM=xterm bash -l`;
+  }
+
+  async #end(cause: () => Promise<unknown>): Promise<void> {
     const ended = once(present(this.#nspawn, `${this.name} is on`), "exit");
-    await this.run("systemctl", "--no-block", "poweroff");
+    await cause();
     await ended;
     const [program = "", ...args] = this.#network.at("bridge", [
       "umount",
@@ -124,11 +150,22 @@ export class Machine {
 
 /** Control groups remain after their processes have exited. This removes those of the machines that this process has booted. */
 export function removeControlGroups(): void {
-  for (const tree of ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"]) {
+  for (const tree of [...systemdTrees(), ...ownControllerGroups()]) {
     const groups = existsSync(tree) ? readdirSync(tree) : [];
     for (const group of groups.filter((name) => name.startsWith(`kvd-hosts-${process.pid}-`)))
       removeGroups(join(tree, group));
   }
+}
+
+function systemdTrees(): readonly string[] {
+  const trees = ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"];
+  return trees.filter((tree) => existsSync(join(tree, "cgroup.procs")));
+}
+
+/** This process's groups in the controllers of cgroup v1. Machines go below them, and so stay within their limits. */
+function ownControllerGroups(): readonly string[] {
+  const lines = readFileSync("/proc/self/cgroup", "utf8").matchAll(/^\d+:([\w,]+):(.*)$/gm);
+  return [...lines].map(([, controller = "", path = ""]) => join("/sys/fs/cgroup", controller, path));
 }
 
 function removeGroups(directory: string): void {

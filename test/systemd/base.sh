@@ -1,9 +1,10 @@
 #!/bin/sh
 # Prints the path of a minimal Debian system with systemd. The first call makes it, as root, in a minute or two.
 #
-#   base.sh bookworm     Debian 12, without Node
-#   base.sh trixie-bare  Debian 13, without Node
-#   base.sh trixie       Debian 13, with Debian's own Node
+#   base.sh bookworm           Debian 12, without Node
+#   base.sh trixie-bare        Debian 13, without Node
+#   base.sh trixie             Debian 13, with Debian's own Node
+#   base.sh trixie-containerd  Debian 13, with what a node of Kubernetes needs
 #
 #   KVD_SYSTEMD_ROOTS  where the roots are kept; by default ~/.cache/kvd-systemd
 set -eu
@@ -20,14 +21,17 @@ complain() {
 case $SUITE in
   trixie) packages=systemd,systemd-sysv,dbus,procps,nodejs ;;
   bookworm | trixie-bare) packages=systemd,systemd-sysv,dbus,procps ;;
-  *) complain "there are bookworm, trixie-bare and trixie, not '$SUITE'" ;;
+  trixie-containerd)
+    packages=systemd,systemd-sysv,dbus,procps,curl,openssl,iproute2,iptables,nftables
+    packages=$packages,containerd,runc,containernetworking-plugins,busybox-static ;;
+  *) complain "there are bookworm, trixie-bare, trixie and trixie-containerd, not '$SUITE'" ;;
 esac
 if [ ! -d "$BASE" ]; then
   command -v debootstrap > /dev/null || complain "debootstrap is missing: apt-get install debootstrap"
   mkdir -p "$ROOTS"
   echo "making $BASE" >&2
   rm -rf "$BASE.part"
-  debootstrap --variant=minbase --include="$packages" "${SUITE%-bare}" "$BASE.part" > "$BASE.log" 2>&1 ||
+  debootstrap --variant=minbase --include="$packages" "${SUITE%-*}" "$BASE.part" > "$BASE.log" 2>&1 ||
     complain "debootstrap failed: see $BASE.log"
   rm -f "$BASE.log" "$BASE.part"/var/cache/apt/archives/*.deb
   mv "$BASE.part" "$BASE"
