@@ -21,7 +21,9 @@ export const moveCommand: Command = {
     members: { type: "string", array: true, describe: "NAME=HOST:PORT of each member that moved" },
   },
   options: { "data-dir": { type: "string", describe: "the node's directory; or KVD_SERVER_DATA_DIR" } },
-  examples: [["$0 move n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd", "then start the node"]],
+  examples: [
+    ["$0 move n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd/main", "then start the node"],
+  ],
   run: move,
 };
 

@@ -17,7 +17,7 @@ export const nodeKeyCommand: Command = {
       positionals: { file: { type: "string", describe: "for kvd init --node-key" } },
       examples: [
         ["$0 key new n1.private", "pass the public key to kvadm cluster new n1=HOST=PUBLIC-KEY"],
-        ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd", "then, on the same machine"],
+        ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd/main", "then, on the same machine"],
       ],
       run: create,
     },

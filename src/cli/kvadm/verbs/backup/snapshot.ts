@@ -79,12 +79,12 @@ const restoreSnapshot: Command = {
   },
   examples: [
     [
-      "$0 snapshot restore kvd.snap --cluster cluster.yaml --node n1 --data-dir /var/lib/kvd",
+      "$0 snapshot restore kvd.snap --cluster cluster.yaml --node n1 --data-dir /var/lib/kvd/main",
       "one node of several; restore the others from the same file",
     ],
-    ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd", "the same, encrypted"],
+    ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd/main", "the same, encrypted"],
     [
-      "$0 snapshot restore etcd.db --node-file n1.node --data-dir /var/lib/kvd",
+      "$0 snapshot restore etcd.db --node-file n1.node --data-dir /var/lib/kvd/main",
       "continue an etcd, with its revisions, leases and users",
     ],
     [

@@ -62,8 +62,8 @@ export const inspectCommand: Command = {
     ...GROUP_OPTION,
   },
   examples: [
-    ["$0 inspect /var/lib/kvd", "identity, members, promise, watermarks, state, snapshots, files"],
-    ["$0 inspect /var/lib/kvd --log --limit 100", "recent proposals: slot, ballot, size, operations"],
+    ["$0 inspect /var/lib/kvd/main", "identity, members, promise, watermarks, state, snapshots, files"],
+    ["$0 inspect /var/lib/kvd/main --log --limit 100", "recent proposals: slot, ballot, size, operations"],
     ["$0 inspect copy/ -o json", "for scripts"],
   ],
   run: inspect,

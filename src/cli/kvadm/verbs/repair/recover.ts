@@ -48,7 +48,7 @@ export const recoverCommand: Command = {
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 recover /var/lib/kvd --dry-run", "what the directory holds, and what may be lost"],
+    ["$0 recover /var/lib/kvd/main --dry-run", "what the directory holds, and what may be lost"],
     ["$0 recover n1/ n2/ --out left.snap --unsafe", "several directories may recover more than one"],
     ["$0 snapshot restore left.snap --single --data-dir new/", "then create a new cluster from the snapshot"],
   ],
