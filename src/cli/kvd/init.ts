@@ -1,16 +1,24 @@
 import { resolve } from "node:path";
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
+import { isLoopback } from "../../core/base/text/endpoint-text.ts";
+import { readNodeKeys } from "../../node/settings/directory-security.ts";
 import { writeInherited } from "../../node/settings/inherited.ts";
+import { formatMoved } from "../../node/settings/moved-text.ts";
 import { isForExisting } from "../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
 import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
 import { checkDataDirectory } from "../../node/storage/directory/directory-contents.ts";
-import { replaceFile, secretsPath, writeSecretsOffline } from "../../node/storage/directory/text-files.ts";
+import {
+  replaceFile,
+  secretsPath,
+  writeMovedMembers,
+  writeSecretsOffline,
+} from "../../node/storage/directory/text-files.ts";
 import { CERTIFICATE_FILE } from "../../node/storage/format/schema.ts";
-import { readIdentity } from "../../node/storage/offline/offline-log.ts";
+import { readIdentity, readLogOffline } from "../../node/storage/offline/offline-log.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
@@ -43,12 +51,12 @@ export const initCommand: Command = {
     },
     "if-missing": {
       type: "boolean",
-      describe: "succeed without changes if the directory is not empty",
+      describe: "succeed without changes if the directory is not empty, or has these keys already",
     },
   },
   examples: [
-    ["$0 init n1.node --data-dir /var/lib/kvd", "a node of a new encrypted cluster"],
-    ["$0 init n4.node --data-dir /var/lib/kvd", "a node that joins a running cluster"],
+    ["$0 init n1.node --data-dir /var/lib/kvd/main", "a node of a new encrypted cluster"],
+    ["$0 init n4.node --data-dir /var/lib/kvd/main", "a node that joins a running cluster"],
     ["$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1", "a node of a plain cluster on one host"],
     ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
     ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
@@ -124,17 +132,32 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   const { directory, name, keys, tls } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
   await refuseOther(node);
-  if (secretsPath(directory) !== undefined) {
+  const [path, text] = [secretsPath(directory), formatNodeKeys(keys)];
+  const isRepeat =
+    path !== undefined && run.args.flag("if-missing") && formatNodeKeys(readNodeKeys(path)) === text;
+  if (path !== undefined && !isRepeat) {
     const message = `${directory} has keys already: they were left as they are`;
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
   try {
-    await writeSecretsOffline(resolve(directory), formatNodeKeys(keys));
+    await writeSecretsOffline(resolve(directory), text);
+    await takeAddress(node);
     if (tls !== undefined) replaceFile(directory, CERTIFICATE_FILE, tls);
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
   return resultOf(node, "keys_added", `node ${name} has keys, and is encrypted from its next start on`);
+}
+
+/** The file of `kvadm cluster secure --address` takes a single node off loopback. Once it leads, it logs that change. */
+async function takeAddress({ directory, identity }: NewNode): Promise<void> {
+  const [planned, ...others] = identity.joined?.members ?? [];
+  if (planned === undefined || others.length > 0 || isLoopback(planned.address)) return;
+  const log = await readLogOffline(directory, new SystemCrypto());
+  await log.close();
+  const own = log.recovered.membership.membership.members.filter(({ id }) => id === planned.id);
+  const moved = own.map(({ name, address }) => ({ name, from: address, to: planned.address }));
+  await writeMovedMembers(resolve(directory), formatMoved(moved));
 }
 
 /** Throws if the directory belongs to a different node than the file. */

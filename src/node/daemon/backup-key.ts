@@ -1,11 +1,14 @@
 import { basename, dirname } from "node:path";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import type { Operation } from "../../core/kv/command.ts";
 import { readKeyFileAgain } from "../../system/io/key-file.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import type { Log } from "../runtime/log.ts";
+import { ownMember } from "../runtime/members/roster.ts";
 import type { KvdNode } from "../runtime/node.ts";
-import { backupPrincipalOf } from "../settings/backup-key.ts";
+import { backupPrincipalOf, isBackupPrincipal } from "../settings/backup-key.ts";
 import type { Config } from "../settings/config.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 import type { Identity } from "../storage/storage.ts";
@@ -23,11 +26,15 @@ export async function provideBackupKey(
   { node, log }: { readonly node: KvdNode; readonly log: Log },
 ): Promise<void> {
   if (path === undefined) return;
-  const id = backupPrincipalOf(identity);
-  if (readKeyFileAgain(path)?.id === id) return;
+  const { clusterId, incarnation, joined } = identity;
+  // 0.6.0 used this name for members that joined, too.
+  const ofDisk = backupPrincipalOf({ id: identity.node, incarnation }, clusterId);
+  const id = joined === undefined ? ofDisk : backupPrincipalOf(ownMember(identity), clusterId);
+  if ([id, ofDisk].includes(readKeyFileAgain(path)?.id ?? "")) return;
   const token = newToken(id);
   try {
     await register(node, id, verifierOf(token));
+    await revokeOrphans(node, clusterId);
     replaceFile(dirname(path), basename(path), `${formatToken(token)}\n`);
     log("info", "backup_key_written", { file: path, principal: id });
   } catch (error) {
@@ -41,14 +48,32 @@ export async function provideBackupKey(
 /** The principal may exist, from an earlier start or from an attempt whose answer was lost. */
 async function register(node: KvdNode, id: string, verifier: Uint8Array): Promise<void> {
   const create = { kind: "principal-create", id, role: "backup", prefix: EMPTY_BYTES, verifier } as const;
+  let failure = await settle(node, create);
+  if (failure?.code === "principal_exists")
+    failure = await settle(node, { kind: "principal-rotate", id, verifier, graceMs: 0 });
+  if (failure !== undefined) throw new Error(failure.message);
+}
+
+/** A restored cluster still has the backup principals of the lost machines, and their keys can read everything. */
+async function revokeOrphans(node: KvdNode, clusterId: Uint8Array): Promise<void> {
+  const { members } = node.forDoor();
+  // A member whose disk is not in the membership may own any of them.
+  if (members.some(({ incarnation }) => incarnation.length === 0)) return;
+  const owned = members.map((member) => backupPrincipalOf(member, clusterId));
+  const ids = node.groups.flatMap(({ state }) => state.machine.principals.entries().map(([id]) => id));
+  // Every node does this, so another one may have been faster.
+  for (const id of ids.filter((one) => isBackupPrincipal(one) && !owned.includes(one)))
+    await settle(node, { kind: "principal-revoke", id });
+}
+
+/** Repeats the operation until the cluster applies it, or refuses it for good. */
+async function settle(node: KvdNode, operation: Operation): Promise<Failure | undefined> {
   for (;;) {
-    let reply = await node.execute(create, ATTEMPT_MS);
-    if (reply.kind === "failure" && reply.failure.code === "principal_exists")
-      reply = await node.execute({ kind: "principal-rotate", id, verifier, graceMs: 0 }, ATTEMPT_MS);
-    if (reply.kind !== "failure") return;
-    const { retryable, outcome, code, message } = reply.failure;
+    const reply = await node.execute(operation, ATTEMPT_MS);
+    if (reply.kind !== "failure") return undefined;
+    const { retryable, outcome, code } = reply.failure;
     // A node that has just started may not know the cluster's time yet, so its deadline may have passed.
-    if (!retryable && outcome !== "unknown" && code !== "expired") throw new Error(message);
+    if (!retryable && outcome !== "unknown" && code !== "expired") return reply.failure;
     await pause(RETRY_MS);
   }
 }

@@ -33,6 +33,7 @@ import { type MovedMember, ownMember, placeOf } from "../runtime/members/roster.
 import { KvdNode } from "../runtime/node.ts";
 import type { NodeDeps, Retire } from "../runtime/node-deps.ts";
 import type { Config } from "../settings/config.ts";
+import { writeContact } from "../settings/contact.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
 import { doorUrlOf, etcdOf, withOwnHost } from "../settings/etcd-config.ts";
 import { httpOf } from "../settings/http-config.ts";
@@ -112,6 +113,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const member = memberNow(storage, moved);
   const network = await bind(config, { storage, member, keys, log });
+  leaveContact(config.data_dir, member, { storage, network, log });
   const localPrincipal = newLocalPrincipal(random);
   const ofNode = { node: member.name, address: reachable(network.local), dataDirectory: config.data_dir };
   const front = await openFront(
@@ -235,6 +237,19 @@ function warnOfDamage(log: Log, storage: Storage): void {
     const [first] = damaged;
     if (first !== undefined) log("warning", "log_damaged", { group, slots: damaged.length, first, advice });
   }
+}
+
+function leaveContact(
+  directory: string,
+  { name }: Member,
+  { storage, network, log }: Pick<NodeDeps, "storage" | "log"> & { readonly network: UdpNetwork },
+): void {
+  const [endpoint, clusterId] = [formatEndpoint(reachable(network.local)), toHex(storage.identity.clusterId)];
+  survivable(writeContact, undefined, { log, event: "contact_not_written" })(directory, {
+    name,
+    endpoint,
+    clusterId,
+  });
 }
 
 function tellStart(log: Log, { name: node }: Member, local: Address): void {

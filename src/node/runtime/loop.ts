@@ -276,6 +276,7 @@ export class Loop {
     const hasAsked = this.#mover.run();
     this.#parts.members.peers.followRoster();
     this.#parts.members.handshakes.followRoster();
+    this.#context.keyring?.followRoster();
     this.#send();
     this.#iterations.onEnded();
     if (hasMore || hasAsked || router.admission.isReady) this.#iterations.schedule();

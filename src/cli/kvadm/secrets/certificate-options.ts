@@ -7,11 +7,15 @@ import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "../../../syst
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
+import { ADMIN_DIRECTORY } from "../../shared/session/local-node.ts";
 
 const HOST_NAME = /^(?:\*\.)?[\w-]{1,63}(?:\.[\w-]{1,63})*$/;
 
 export const CA_OPTION = {
-  ca: { type: "string", describe: "the directory of ca.crt and ca.key [that of your key file]" },
+  ca: {
+    type: "string",
+    describe: "the directory of ca.crt and ca.key [that of your key file, or /etc/kvd/admin]",
+  },
 } as const;
 
 export const HOST_OPTION = {
@@ -25,8 +29,9 @@ export const HOST_OPTION = {
 export async function authorityDirectoryOf(run: Run): Promise<string> {
   const named = run.args.optionalPath("ca");
   if (named !== undefined) return named;
-  const { keyFile } = await accessOf(run);
+  const { keyFile, local } = await accessOf(run);
   if (keyFile !== undefined) return dirname(keyFile[1]);
+  if (local !== undefined) return ADMIN_DIRECTORY;
   throw usageError("name the authority's directory with --ca, or the admin's key beside it with --key-file");
 }
 

@@ -4,6 +4,8 @@ import { isRegularFile } from "../../../system/io/private-file.ts";
 import type { Run } from "../program/command.ts";
 import type { Context } from "../settings/context-file.ts";
 import { contextNamed, readContexts } from "../settings/contexts.ts";
+import { type LocalNode, localNodeOf } from "./local-node.ts";
+import type { AccessOptions } from "./shared-clients.ts";
 
 /** A value and the name of its source, for messages. */
 type Sourced = readonly [origin: string, value: string];
@@ -12,13 +14,22 @@ type Sourced = readonly [origin: string, value: string];
 interface ClusterAccess {
   readonly endpoints: Sourced | undefined;
   readonly keyFile: Sourced | undefined;
+  /** The node of this machine, if the command addresses it because nothing names a cluster. */
+  readonly local?: LocalNode;
+}
+
+/** The cluster that the user has named, or else the node of this machine. */
+export async function accessOf(run: Run): Promise<ClusterAccess> {
+  const named = await namedAccessOf(run);
+  const local = named.endpoints === undefined ? await localNodeOf(run.terminal) : undefined;
+  return local === undefined ? named : { ...named, endpoints: ["the local node", local.endpoint], local };
 }
 
 /**
  * Flags override the environment, and both override the current context. A context's key is used with other
  * endpoints only if `--context` names that context.
  */
-export async function accessOf(run: Run): Promise<ClusterAccess> {
+async function namedAccessOf(run: Run): Promise<ClusterAccess> {
   const { args, terminal } = run;
   const { KVD_ENDPOINTS: endpoints, KVD_KEY_FILE: keyFile } = terminal.environment;
   const isNamed = args.has("context");
@@ -48,16 +59,18 @@ export async function accessOf(run: Run): Promise<ClusterAccess> {
   };
 }
 
-/** The token to authenticate with, or undefined for a plain cluster. Rejects if the key file is unusable. */
-export async function tokenOf(run: Run): Promise<string | undefined> {
-  const { keyFile } = await accessOf(run);
-  return keyFile && formatToken(readKeyFile(keyFile[1]));
+/** A command that has credentials is talking to an encrypted cluster. */
+export async function isEncrypted(run: Run): Promise<boolean> {
+  const { keyFile, local } = await accessOf(run);
+  return keyFile !== undefined || local?.keysPath !== undefined;
 }
 
 /** Gives the client the path of the key file, so that it notices a rotation. For a pipe, which can be read only once, gives the token. */
-export async function keyOptionsOf(run: Run): Promise<{ readonly key?: string; readonly keyFile?: string }> {
-  const [, path] = (await accessOf(run)).keyFile ?? [];
-  if (path === undefined) return {};
+export async function keyOptionsOf(run: Run): Promise<Pick<AccessOptions, "key" | "keyFile" | "root">> {
+  const { keyFile, local } = await accessOf(run);
+  if (keyFile === undefined)
+    return local?.keysPath === undefined ? {} : { root: { name: local.name, keysPath: local.keysPath } };
+  const [, path] = keyFile;
   const key = formatToken(readKeyFile(path));
   return isRegularFile(path) ? { keyFile: path } : { key };
 }

@@ -10,7 +10,7 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
   },
   "key-file": {
     type: "string",
-    describe: "your key file for an encrypted cluster; or KVD_KEY_FILE",
+    describe: "your key file for an encrypted cluster; or KVD_KEY_FILE [on a node, root needs none]",
   },
   context: {
     type: "string",

@@ -1,8 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
-import { openClient } from "../../../client/open.ts";
-import type { ClientOptions, RequestOptions } from "../../../client/options.ts";
+import type { RequestOptions } from "../../../client/options.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
@@ -13,6 +12,7 @@ import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";
 import { checkAges, hasAges } from "../syntax/moment-option.ts";
 import { accessOf, keyOptionsOf } from "./cluster-access.ts";
+import { type AccessOptions, openAccess } from "./shared-clients.ts";
 
 const TIMEOUT_MS = 5_000;
 const LEADER_MS = 1_000;
@@ -36,7 +36,7 @@ export async function withClient<T>(run: Run, use: (client: Client) => Promise<T
     return use(client);
   };
   if (run.session !== undefined) return withShared(run.session, options, checked);
-  const client = await openClient(options);
+  const client = await openAccess(options);
   try {
     return await checked(client);
   } finally {
@@ -55,7 +55,7 @@ async function compareClocks(run: Run, client: Client): Promise<void> {
 
 async function withShared<T>(
   { clients, interrupt }: Session,
-  options: ClientOptions,
+  options: AccessOptions,
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
   try {

@@ -1,6 +1,16 @@
 import type { Client } from "../../../client/client.ts";
 import { openClient } from "../../../client/open.ts";
 import type { ClientOptions } from "../../../client/options.ts";
+import type { Root } from "./root-client.ts";
+
+/** With `root`, a member's keys take the place of an access key. */
+export type AccessOptions = ClientOptions & { readonly root?: Root };
+
+export async function openAccess({ root, ...options }: AccessOptions): Promise<Client> {
+  if (root === undefined) return openClient(options);
+  // Loaded lazily, because it brings the parser of a node's keys.
+  return (await import("./root-client.ts")).openRootClient(options, root);
+}
 
 /**
  * The clients shared by the commands of a session: one for each set of options, opened on first use. The owner
@@ -9,11 +19,11 @@ import type { ClientOptions } from "../../../client/options.ts";
 export class SharedClients {
   readonly #clients = new Map<string, Promise<Client>>();
 
-  async open(options: ClientOptions): Promise<Client> {
+  async open(options: AccessOptions): Promise<Client> {
     const key = JSON.stringify(options);
     const known = this.#clients.get(key);
     if (known !== undefined) return known;
-    const opening = openClient(options);
+    const opening = openAccess(options);
     this.#clients.set(key, opening);
     // If opening fails, the next command tries again.
     opening.catch(() => this.#clients.delete(key));

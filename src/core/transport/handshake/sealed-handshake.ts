@@ -20,6 +20,7 @@ import {
 } from "./handshake.ts";
 import type { Credentials, Keyring, Remote } from "./keyring.ts";
 import { isSameSecret } from "./keyring.ts";
+import { rootVerifierOf } from "./member-root.ts";
 import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
 
 /**
@@ -157,8 +158,7 @@ export function readSealed(
   const isMember = id === "" && key !== undefined;
   // Every backup contains the verifier, so knowing it is not enough: the peer's public key must be the one that the
   // verifier names.
-  if (!isMember && key !== undefined && !isSameSecret(verifierOfKey(key, sealing.crypto), psk))
-    return secretFault(psk);
+  if (!isMember && key !== undefined && !isNamedBy(psk, key, sealing)) return secretFault(psk);
   return {
     greeting,
     remote: isMember ? { kind: "node", key, clusterKey: psk } : { kind: "principal", id, secret: psk },
@@ -175,6 +175,12 @@ export function readSealed(
       return { datagram: reply, protection };
     },
   };
+}
+
+function isNamedBy(verifier: Uint8Array, key: Uint8Array, { crypto, keyring }: HandshakeCrypto): boolean {
+  if (isSameSecret(verifierOfKey(key, crypto), verifier)) return true;
+  const clusterKeys = keyring?.clusterKeys ?? [];
+  return clusterKeys.some((clusterKey) => isSameSecret(rootVerifierOf(key, clusterKey, crypto), verifier));
 }
 
 /** The result of a handshake at one of its ends. */

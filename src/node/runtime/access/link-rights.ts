@@ -32,13 +32,13 @@ export class LinkRights {
   readonly #peers: Peers;
   readonly #principals: Pick<KnownPrincipals, "get" | "keysOf">;
   /** Undefined when links are plain: then everyone may do everything. */
-  readonly #keyring: Pick<NodeKeyring, "pairs" | "localPrincipal"> | undefined;
+  readonly #keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys"> | undefined;
 
   constructor(
     transport: Pick<TransportService, "remoteOf">,
     peers: Peers,
     principals: Pick<KnownPrincipals, "get" | "keysOf">,
-    keyring: Pick<NodeKeyring, "pairs" | "localPrincipal"> | undefined,
+    keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys"> | undefined,
   ) {
     this.#transport = transport;
     this.#peers = peers;
@@ -53,6 +53,8 @@ export class LinkRights {
     if (remote?.kind === "principal") {
       // Other parts of this process may do everything, because they check the rights of their own callers.
       if (remote.id === this.#keyring.localPrincipal?.id) return undefined;
+      if (this.#keyring.rootKeys(remote.id)?.some((key) => equalBytes(key, remote.secret)))
+        return trustedRights(remote.id);
       // The link may be older than a rotation of the secret.
       const isKnown = this.#principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
       return isKnown ? this.#current(remote.id) : rightsOf(remote.id);

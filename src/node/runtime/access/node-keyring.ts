@@ -1,6 +1,7 @@
 import { assert, unreachable } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { KeyPair, Keyring } from "../../../core/transport/handshake/keyring.ts";
+import { rootIdOf, rootVerifierOf } from "../../../core/transport/handshake/member-root.ts";
 import type { KeyChange } from "../../../core/wire/request-messages.ts";
 import type { Roster } from "../members/roster.ts";
 import type { NodeDeps } from "../node-deps.ts";
@@ -13,11 +14,20 @@ type Host = Pick<NodeDeps, "storage" | "crypto" | "random" | "saveKeys" | "local
 export class NodeKeyring implements Keyring {
   readonly #deps: Host;
   /** Has the key by which the other members know this node. */
-  readonly #roster: Pick<Roster, "keyOf">;
+  readonly #roster: Pick<Roster, "keyOf" | "members">;
   readonly #principals: KnownPrincipals;
   #keys: NodeKeys;
+  /** The verifiers of the members' roots by id, and the members for which they were derived. */
+  #roots:
+    | { readonly members: Roster["members"]; readonly byId: Map<string, readonly Uint8Array[]> }
+    | undefined;
 
-  constructor(keys: NodeKeys, deps: Host, roster: Pick<Roster, "keyOf">, principals: KnownPrincipals) {
+  constructor(
+    keys: NodeKeys,
+    deps: Host,
+    roster: Pick<Roster, "keyOf" | "members">,
+    principals: KnownPrincipals,
+  ) {
     this.#deps = deps;
     this.#roster = roster;
     this.#principals = principals;
@@ -33,7 +43,19 @@ export class NodeKeyring implements Keyring {
     const keys = changedKeys(this.#keys, change, { known, newPair });
     saveKeys?.(keys);
     this.#keys = keys;
+    this.#roots = undefined;
     return (keys.pairs.at(-1) ?? known).publicKey;
+  }
+
+  /** Once the membership has a new pair of this node, puts it first in the file, where root's programs look for it. */
+  followRoster(): void {
+    if (this.#keys.pairs.length === 1 || this.pairs[0] === this.#keys.pairs[0]) return;
+    this.#keys = { ...this.#keys, pairs: this.pairs };
+    try {
+      this.#deps.saveKeys?.(this.#keys);
+    } catch {
+      // A full disk must not stop the node, which does not depend on the order. The next start tries again.
+    }
   }
 
   /** The pair that the other members know comes first: they accept no other. */
@@ -68,7 +90,24 @@ export class NodeKeyring implements Keyring {
 
   principalKeys(id: string): readonly Uint8Array[] | undefined {
     const { localPrincipal } = this.#deps;
-    return localPrincipal?.id === id ? [localPrincipal.verifier] : this.#principals.keysOf(id);
+    if (localPrincipal?.id === id) return [localPrincipal.verifier];
+    const [ofPrincipal, ofRoot] = [this.#principals.keysOf(id), this.rootKeys(id)];
+    // A principal may have the same id as a member's root. Each proves itself with its own key.
+    return ofRoot === undefined ? ofPrincipal : [...(ofPrincipal ?? []), ...ofRoot];
+  }
+
+  /** The verifiers of a member's root, one for each valid cluster key. Undefined for any other id. */
+  rootKeys(id: string): readonly Uint8Array[] | undefined {
+    const { members } = this.#roster;
+    if (this.#roots?.members !== members) this.#roots = { members, byId: new Map() };
+    const { byId } = this.#roots;
+    if (byId.size > 0) return byId.get(id);
+    for (const { id: node, name, key = this.memberKeys?.get(node) } of members) {
+      if (key === undefined) continue;
+      const verifiers = this.clusterKeys.map((shared) => rootVerifierOf(key, shared, this.#deps.crypto));
+      byId.set(rootIdOf(name), verifiers);
+    }
+    return byId.get(id);
   }
 }
 

@@ -6,7 +6,7 @@ import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../../system/processes/process-identity.ts";
 import { startDaemon } from "../../dev/programs.ts";
 
-/** As in the package's script first-start. */
+/** As in the package's script schedule-backup. */
 export const BACKUP_OPTIONS = "--follow --every 1m --keep 7d --keep-size 20%";
 const BACKUP_VARIABLES = "/etc/kvd/backup.env";
 const FOLLOW_SCRIPT = "/etc/kvd/follow.sh";

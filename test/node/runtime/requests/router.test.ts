@@ -127,7 +127,7 @@ class Bench {
         get: (id) => this.principals.get(id),
         keysOf: (id) => (this.principals.has(id) ? [VERIFIER] : []),
       },
-      { pairs: [], localPrincipal: { id: ".http" } },
+      { pairs: [], localPrincipal: { id: ".http" }, rootKeys: () => undefined },
     );
     const { rights } = this;
     const context = fakeContext({

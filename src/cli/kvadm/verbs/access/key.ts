@@ -19,7 +19,7 @@ import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { accessOf } from "../../../shared/session/cluster-access.ts";
+import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
 import { authorityOf, CA_OPTION } from "../../secrets/certificate-options.ts";
@@ -259,7 +259,7 @@ async function newestFormat(client: Client): Promise<KeyFormat> {
 async function revoke(run: Run): Promise<Result> {
   const id = run.args.text("id");
   const { servedBy } = await withClient(run, async (client) => {
-    if ((await accessOf(run)).keyFile !== undefined) await refuseLastAdmin(client, id);
+    if (await isEncrypted(run)) await refuseLastAdmin(client, id);
     return client.revokePrincipal(id);
   });
   return { kind: "key", json: { id, revoked: true, served_by: servedBy }, text: `${id}  revoked\n` };

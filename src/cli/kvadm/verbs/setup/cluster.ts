@@ -21,6 +21,7 @@ import {
 } from "../../../../node/settings/cluster-secrets.ts";
 import { formatNodeFile, plannedMember } from "../../../../node/settings/node-file.ts";
 import { keyOf } from "../../../../node/settings/node-keys-text.ts";
+import { replaceFile } from "../../../../node/storage/directory/text-files.ts";
 import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
 import { parseToken, type Token, verifierOf } from "../../../../system/io/principal-token.ts";
 import { readPrivateFile } from "../../../../system/io/private-file.ts";
@@ -29,8 +30,11 @@ import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { withoutLocalhost } from "../../../../system/text/listen-address.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { isEncrypted } from "../../../shared/session/cluster-access.ts";
+import { ADMIN_DIRECTORY, SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
+import { type Growth, growthOf } from "../../members/growth.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { cannotWrite } from "../../secrets/token-file.ts";
@@ -82,15 +86,22 @@ const newCommand: Command = {
 
 const secureCommand: Command = {
   usage: "secure",
-  describe: "create keys for a running plain cluster; they take effect once each node has its own",
+  describe: "encrypt a running plain cluster, so that it can grow; its nodes take their keys at a restart",
   options: {
+    address: {
+      type: "string",
+      describe: "for a single node: HOST[:PORT] at which other machines will reach it",
+    },
     out: {
       type: "string",
-      describe: "a new directory for the node files, the first admin's key and a certificate authority",
+      describe: `a new directory for the node files, the first admin's key and a certificate authority [${ADMIN_DIRECTORY}, for the package's node with --address]`,
     },
     ...CERTIFICATE_OPTIONS,
   },
-  examples: [["$0 cluster secure --out prod", "and then on each machine: kvd init n1.node --add-keys"]],
+  examples: [
+    ["$0 cluster secure --address 10.0.0.1", "as root on the package's node; then systemctl restart kvd"],
+    ["$0 cluster secure --out prod", "and then for each node: kvd init n1.node --add-keys"],
+  ],
   run: secure,
 };
 
@@ -235,32 +246,55 @@ function secure(run: Run): Promise<Result> {
 }
 
 async function secureWith(run: Run, client: Client): Promise<Result> {
-  const directory = run.args.text("out");
-  const { clusterId, genesis, membership: joined } = await client.operator.members();
-  const { members } = joined;
-  if (members.some(({ key }) => key !== undefined)) {
+  const { clusterId, genesis, membership } = await client.operator.members();
+  if (await isEncrypted(run)) {
     const message = "the members of this cluster have keys already: it is encrypted";
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
+  const growth = await growthOf(run, membership);
+  const packaged = growth?.packagedFile;
+  const directory = run.args.optionalPath("out") ?? (packaged && ADMIN_DIRECTORY);
+  if (directory === undefined)
+    throw usageError(
+      "--out is missing: name a new directory for the keys. Root on the package's node needs only --address HOST",
+    );
+  const members = growth === undefined ? membership.members : [growth.member];
+  const joined = { ...membership, members };
   const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
   const taken = (await client.principals()).principals.map(({ id }) => id);
   const secrets = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
   const { founder } = secrets;
-  await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  const files = await withCertificates(run, secrets);
+  const isPackaged = ([name]: readonly string[]): boolean => name === basename(packaged ?? "");
+  await writeSecretDirectory(directory, new Map([...files].filter((file) => !isPackaged(file))));
   // The cluster already exists, so its first admin must be added through the log.
   await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
-  const told = members.map((member) => ({ node: member.name, file: join(directory, nodeFileName(member)) }));
+  for (const [name, text] of [...files].filter(isPackaged)) replaceFile(SETTINGS_DIRECTORY, name, text);
+  const told = members.map((member) => ({
+    node: member.name,
+    file: packaged ?? join(directory, nodeFileName(member)),
+  }));
   const keyFile = join(directory, ADMIN_KEY_FILE);
   return {
     kind: "cluster_secured",
     json: { dir: directory, key_file: keyFile, ca_file: join(directory, AUTHORITY_CERT_FILE), members: told },
-    text: [
-      `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-      "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, for each:\n",
-      told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
-      "take 'security: plain' out of their settings, start them, and use --key-file\n",
-    ],
+    text: growth?.packagedFile
+      ? restartAdvice(growth, directory)
+      : [
+          `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
+          "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, for each:\n",
+          told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
+          "take 'security: plain' out of their settings, start them, and use --key-file\n",
+        ],
   };
+}
+
+function restartAdvice({ member }: Growth, directory: string): readonly string[] {
+  return [
+    `${member.name} will be encrypted, at ${formatEndpoint(member.address)}, after: systemctl restart kvd\n`,
+    "then every client but root needs an access key: see kvadm key create --help\n",
+    `${directory} has the admin's key and the authority: keep a copy elsewhere\n`,
+  ];
 }
 
 /** Each of three steps completes on all members before the next, so any two members always accept each other's key. */

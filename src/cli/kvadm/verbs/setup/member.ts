@@ -21,7 +21,7 @@ import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { accessOf, tokenOf } from "../../../shared/session/cluster-access.ts";
+import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
@@ -29,6 +29,7 @@ import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { inheritanceOf, PAIR_OPTIONS } from "../../members/inheritance.ts";
 import { type MemberResult, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
+import { refusePlainMove, refuseUnreachable } from "../../members/reachability.ts";
 import { confirmHalfDone } from "../../members/replacement.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 
@@ -73,6 +74,10 @@ const addCommand: Command = {
     "dry-run": DRY_RUN,
   },
   examples: [
+    [
+      "$0 member add n2 10.0.0.2",
+      "writes n2.node; copy it to /etc/kvd/ on that machine, and start kvd there",
+    ],
     [
       "$0 member add n4 127.0.0.1:7404",
       "writes n4.join; then, on n4: kvd init --join n4.join --data-dir DIR",
@@ -262,13 +267,12 @@ async function addAndWriteFile(
   const dryRun = run.args.flag("dry-run");
   if (run.args.has("out") && run.args.has("file"))
     throw usageError("--out and --file are the same; name one");
-  // A client with a token is talking to an encrypted cluster.
-  const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
+  const pair = (await isEncrypted(run)) ? newKeyPair(new SystemRandom()) : undefined;
   const key = pair && { key: pair.publicKey };
   // An unusable authority must stop the command before the membership changes.
   const { note, ...given } = await inheritanceOf(run, client, step, pair !== undefined);
+  await refuseUnreachable(step, (await client.operator.members()).membership.members, pair !== undefined);
   const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
-  warnOfUnreachable(run, view.membership.members);
   const member = memberOfView(view, step.name);
   if (member.role === "voter") {
     const message = `${step.name} is already a voter, so its directory cannot be created again; replace it if its disk is lost`;
@@ -306,6 +310,7 @@ async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined)
     text: [
       `${member.name} is a member without a vote, ${becomes(member)}\n`,
       `next, on its machine: ${init} --data-dir DIR, then kvd start\n`,
+      isSecret ? "or, with the package: copy the file to /etc/kvd/ there, then systemctl restart kvd\n" : "",
       note === undefined ? "" : { note: `kvadm: ${note}\n` },
     ],
   });
@@ -318,7 +323,9 @@ function becomes({ role }: Member): string {
 /** Makes a membership change that needs no follow-up. */
 async function step(run: Run, wanted: MemberStep): Promise<Result> {
   const dryRun = run.args.flag("dry-run");
-  return withClient(run, (client) => {
+  return withClient(run, async (client) => {
+    if (wanted.kind === "update" && wanted.address !== undefined && !(await isEncrypted(run)))
+      refusePlainMove(memberNamed((await client.operator.members()).membership, wanted.name), wanted.address);
     const change = async (): Promise<MemberResult> => {
       const view = await changeMembers(client.operator, { step: wanted, dryRun });
       if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
@@ -335,10 +342,12 @@ async function removing(
   name: string,
   remove: () => Promise<MemberResult>,
 ): Promise<Result> {
-  const member = (await client.operator.members()).membership.members.find((one) => one.name === name);
+  await refuseOwnRoot(run, name);
+  const { membership, clusterId } = await client.operator.members();
+  const member = membership.members.find((one) => one.name === name);
   const result = await withGroupsOf(run, client, name, remove);
   if (member === undefined || run.args.flag("dry-run")) return result;
-  const id = backupPrincipalOf(member);
+  const id = backupPrincipalOf(member, clusterId);
   try {
     if ((await client.principals()).principals.some((one) => one.id === id)) await client.revokePrincipal(id);
   } catch (error) {
@@ -346,6 +355,14 @@ async function removing(
     print(run, { note: `warning: the key of its backup may be left: kvadm key revoke ${id}\n` });
   }
   return result;
+}
+
+/** The rights of a member's root end in the middle of that member's removal, so it could not finish the command. */
+async function refuseOwnRoot(run: Run, name: string): Promise<void> {
+  if ((await keyOptionsOf(run)).root?.name !== name) return;
+  throw usageError(
+    `root's rights on this machine end when ${name} is removed: run this on another member, or with an admin's --key-file`,
+  );
 }
 
 function resultOf(
@@ -381,6 +398,7 @@ async function replace(run: Run): Promise<Result | ExitCode> {
   const { args } = run;
   const [old, fresh] = [args.text("old"), args.text("new")];
   if (old === fresh) throw usageError(`the new node needs a name of its own, not ${old}`);
+  await refuseOwnRoot(run, old);
   return withClient(run, async (client) => {
     const view = await client.operator.members();
     const { members } = view.membership;
@@ -422,5 +440,5 @@ async function finishReplacing(
 }
 
 async function addressOf(run: Run, text: string): Promise<Address> {
-  return memberAddress(typedAddress(text), (await accessOf(run)).keyFile !== undefined);
+  return memberAddress(typedAddress(text), await isEncrypted(run));
 }

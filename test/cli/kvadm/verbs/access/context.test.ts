@@ -5,8 +5,9 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { Arguments } from "../../../../../src/cli/shared/program/command.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { accessOf, tokenOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
+import { accessOf, keyOptionsOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
 import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
+import { readKeyFile } from "../../../../../src/system/io/key-file.ts";
 import { formatToken, newToken } from "../../../../../src/system/io/principal-token.ts";
 import { FakeTerminal } from "../../../fake-terminal.ts";
 
@@ -64,7 +65,12 @@ t.test("flags win over the environment, and both over the context in use", async
   t.same(await access({ context: "prod", endpoints: "f" }), ["f", KEY]);
   t.same(await access({ "key-file": "g" }, { KVD_KEY_FILE: "k" }), [PROD, "g"]);
   await t.rejects(access({ context: "none" }), /no context is called 'none'/);
-  t.equal(await tokenOf({ args: new Arguments({}), terminal: new FakeTerminal(HOME), argv: [] }), TOKEN);
+  const { keyFile = "" } = await keyOptionsOf({
+    args: new Arguments({}),
+    terminal: new FakeTerminal(HOME),
+    argv: [],
+  });
+  t.equal(formatToken(readKeyFile(keyFile)), TOKEN);
 });
 
 t.test("a context that is forgotten is not in use any more", async (t) => {

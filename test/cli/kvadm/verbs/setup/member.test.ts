@@ -84,6 +84,8 @@ t.test("an impossible change is refused with its reason", async (t) => {
     [["add", "3", "127.0.0.1:2"], 2, /not a valid node name/],
     [["add", "n3", "127.0.0.1:x"], 2, /is not HOST:PORT/],
     [["add", "n3", "127.0.0.1:2", "--learner", "--wait"], 2, /--learner/],
+    [["add", "n3", "192.0.2.3", "--dry-run"], 2, /cannot reach n1 .* kvadm cluster secure --address/],
+    [["update", "n1", "192.0.2.1", "--dry-run"], 2, /only on loopback.* kvadm cluster secure --address/],
     [["add", "n3", "::1"], 2, /brackets/],
     [["rotate-key", "n9"], 2, /no member is called 'n9'; the members are n1, n2/],
     [["promote", "n9"], 2, /'n9'; the members are n1, n2/],

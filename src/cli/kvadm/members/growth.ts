@@ -1,0 +1,77 @@
+import { existsSync } from "node:fs";
+import { isIP } from "node:net";
+import { networkInterfaces } from "node:os";
+import { join } from "node:path";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Address } from "../../../core/base/seams.ts";
+import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
+import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
+import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
+import { withoutLocalhost } from "../../../system/text/listen-address.ts";
+import { Arguments, type Run } from "../../shared/program/command.ts";
+import { print } from "../../shared/program/output.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
+import { configOf } from "../../shared/settings/config-options.ts";
+import { typedAddress, unreachableReason } from "../../shared/syntax/member-address.ts";
+import { certifiedHost } from "../secrets/certificate-options.ts";
+
+/** The script of the package that hands a node file to the node when it starts. */
+const FIRST_START = "/usr/lib/kvd/first-start";
+
+/** How a single plain node leaves loopback when it is encrypted, so that other machines can join it. */
+export interface Growth {
+  /** With its new address. */
+  readonly member: Member;
+  /** Where the next start looks for its node file. Undefined unless root addresses the package's node. */
+  readonly packagedFile: string | undefined;
+}
+
+/** What `--address` asks for, if it is given. Rejects with a ProgramError if the node could not serve there. */
+export async function growthOf(run: Run, { members }: Membership): Promise<Growth | undefined> {
+  const text = run.args.optionalText("address");
+  if (text === undefined) return undefined;
+  const [only, ...others] = members;
+  if (only === undefined || others.length > 0) {
+    throw usageError(
+      `--address is for a single node, and this cluster has ${members.length} members: remove the others first; ` +
+        "or encrypt all of them without --address, and give them new addresses with kvd move",
+    );
+  }
+  const member = { ...only, address: withoutLocalhost(typedAddress(text, `--address: '${text}'`)) };
+  if (isLoopback(member.address) || unreachableReason([member]) !== undefined)
+    throw usageError(
+      `--address: other machines cannot reach ${text}: name this machine's host name or IP address`,
+    );
+  const packagedFile = (await isPackaged(run)) ? join(SETTINGS_DIRECTORY, nodeFileName(member)) : undefined;
+  if (packagedFile !== undefined) await refuseObstacles(run, packagedFile);
+  warnOfForeign(run, member.address);
+  return { member, packagedFile };
+}
+
+async function isPackaged(run: Run): Promise<boolean> {
+  const { KVD_SERVER_DATA_DIR: directory, KVD_CONFIG: settings = PACKAGED_SETTINGS } =
+    run.terminal.environment;
+  const isDefault = !directory && settings === PACKAGED_SETTINGS && (await accessOf(run)).local !== undefined;
+  return isDefault && process.getuid?.() === 0 && existsSync(FIRST_START);
+}
+
+async function refuseObstacles(run: Run, file: string): Promise<void> {
+  if (existsSync(file)) {
+    const message = `${file} already waits for the next start: run systemctl restart kvd, or delete that file`;
+    throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
+  }
+  const { config } = await configOf({ ...run, args: new Arguments({ config: PACKAGED_SETTINGS }) });
+  if (config.security === "plain")
+    throw usageError(`${PACKAGED_SETTINGS} says 'security: plain': change that to 'security: auto' first`);
+  if (config.listen !== undefined && isLoopback(config.listen))
+    throw usageError(`${PACKAGED_SETTINGS} keeps the node on loopback: remove the setting 'listen' first`);
+}
+
+/** Only a warning, because a NAT may forward that address. */
+function warnOfForeign(run: Run, { host }: Address): void {
+  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  if (isIP(host) === 0 || own.some(({ address }) => address === certifiedHost(host))) return;
+  const note = `warning: this machine does not have the address ${host}; if it is wrong, run kvadm member update after the restart\n`;
+  print(run, { note });
+}

@@ -1,0 +1,40 @@
+import { existsSync, readFileSync } from "node:fs";
+import type { Terminal } from "../terminal/terminal.ts";
+
+export const SETTINGS_DIRECTORY = "/etc/kvd";
+export const PACKAGED_SETTINGS = `${SETTINGS_DIRECTORY}/kvd.yaml`;
+/** Where `kvadm cluster secure` keeps the first admin's key and the authority, unless it is told otherwise. */
+export const ADMIN_DIRECTORY = `${SETTINGS_DIRECTORY}/admin`;
+const PACKAGED_DIRECTORY = "/var/lib/kvd/main";
+
+/** The node of this machine, for a user who can read its data directory. */
+export interface LocalNode {
+  readonly name: string;
+  readonly endpoint: string;
+  /** The file with its secrets; undefined for a plain node. */
+  readonly keysPath: string | undefined;
+}
+
+/** Looks for the data directory as the daemon does, and else where the package has it. */
+export async function localNodeOf({ environment }: Terminal): Promise<LocalNode | undefined> {
+  const { KVD_SERVER_DATA_DIR: named, KVD_CONFIG: settings } = environment;
+  const directory = named || (await directoryIn(settings || PACKAGED_SETTINGS)) || PACKAGED_DIRECTORY;
+  if (!existsSync(directory)) return undefined;
+  // These parts are loaded late, so that commands on other machines start faster.
+  const { readContact } = await import("../../../node/settings/contact.ts");
+  const { secretsPath } = await import("../../../node/storage/directory/text-files.ts");
+  const contact = readContact(directory);
+  return contact && { ...contact, keysPath: secretsPath(directory) };
+}
+
+async function directoryIn(settings: string): Promise<string | undefined> {
+  try {
+    const text = readFileSync(settings, "utf8");
+    const { readYaml } = await import("../../../system/files/yaml-file.ts");
+    const directory = readYaml(text).document.get("data_dir");
+    return typeof directory === "string" ? directory : undefined;
+  } catch {
+    // Most users may not read the settings, and most machines have none.
+    return undefined;
+  }
+}

@@ -1,0 +1,36 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { replaceFile } from "../storage/directory/text-files.ts";
+
+const CONTACT_FILE = "contact";
+
+/**
+ * What a node tells the programs on its own machine. It writes this into its data directory at each start, as one line
+ * of three words. The package's script schedule-backup reads that line too.
+ */
+export interface Contact {
+  readonly name: string;
+  /** HOST:PORT, as this machine reaches the node. */
+  readonly endpoint: string;
+  /** In hexadecimal digits. */
+  readonly clusterId: string;
+}
+
+export function writeContact(directory: string, { name, endpoint, clusterId }: Contact): void {
+  const text = `${name} ${endpoint} ${clusterId}\n`;
+  if (textIn(directory) !== text) replaceFile(directory, CONTACT_FILE, text);
+}
+
+/** Undefined if no node has started from this directory, or if this user may not read it. */
+export function readContact(directory: string): Contact | undefined {
+  const [name, endpoint, clusterId] = textIn(directory).trim().split(" ");
+  return name && endpoint && clusterId ? { name, endpoint, clusterId } : undefined;
+}
+
+function textIn(directory: string): string {
+  try {
+    return readFileSync(join(directory, CONTACT_FILE), "utf8");
+  } catch {
+    return "";
+  }
+}
