@@ -69,6 +69,11 @@ export class Machine {
     this.learnNames();
   }
 
+  /** The id of the machine's first process, as this host sees it. */
+  get pid(): number {
+    return present(this.#systemd(), `${this.name} is on`);
+  }
+
   /** Updates the hosts file, which running programs read at each look-up. */
   learnNames(): void {
     writeFileSync(join(this.#options.directory, "hosts"), this.#network.names());
@@ -135,8 +140,7 @@ export class Machine {
   }
 
   #spawn(words: readonly string[]): Promise<Ended> {
-    const systemd = present(this.#systemd(), `${this.name} is on`);
-    const entering = ["--target", `${systemd}`, "--all", "--", ...words];
+    const entering = ["--target", `${this.pid}`, "--all", "--", ...words];
     return endOf(
       spawn("nsenter", entering, { cwd: "/", env: ENVIRONMENT, stdio: ["ignore", "pipe", "pipe"] }),
     );
