@@ -47,6 +47,7 @@ import type {
   ChangesOptions,
   ClaimOptions,
   ClientOptions,
+  CompactOptions,
   CountOptions,
   CreatePrincipalOptions,
   DeleteRangeOptions,
@@ -296,10 +297,14 @@ export class Client {
     return this.#caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
   }
 
-  /** Permanently discards the history up to and including `revision`. */
-  async compact(revision: number, options: ChangeOptions = {}): Promise<CompactReply> {
+  /** Permanently discards the history up to and including `revision`. What a live backup has not saved yet goes later. */
+  async compact(revision: number, options: CompactOptions = {}): Promise<CompactReply> {
     return this.#caller.change(
-      () => ({ kind: "compact", revision: wholeNumber(revision, "revision") }),
+      () => ({
+        kind: "compact",
+        revision: wholeNumber(revision, "revision"),
+        ...(options.force && { force: true }),
+      }),
       options,
     );
   }

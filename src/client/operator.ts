@@ -4,8 +4,10 @@ import type { Address } from "../core/base/seams.ts";
 import { pause } from "../core/calls/pause.ts";
 import type { AnswerTo, Question } from "../core/calls/question.ts";
 import { type PulledSnapshot, pullSnapshot, type SnapshotAge } from "../core/calls/snapshot-pull.ts";
+import type { BackupProgress } from "../core/kv/backup-holds.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
 import { shrinkOf } from "../core/wire/disk-figures.ts";
+import type { HistoryReport } from "../core/wire/history-report.ts";
 import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
 import type { ChangeKeysRequest, KeyChange } from "../core/wire/request-messages.ts";
@@ -14,7 +16,7 @@ import { type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import { LEADER, nodeAt, type Target } from "./calls/target.ts";
-import type { ChangeOptions, RequestOptions } from "./options.ts";
+import type { ChangeOptions, CompactOptions, RequestOptions } from "./options.ts";
 import {
   type AuditOptions,
   type AuditPage,
@@ -117,9 +119,16 @@ export class Operator {
     }
   }
 
-  /** Forgets the group's changes up to a revision. Returns the greatest revision that is forgotten. */
-  async compact(revision: number, options: ChangeOptions = {}): Promise<number> {
-    return (await this.#caller.change(() => ({ kind: "compact", revision }), options)).compacted;
+  /** Like `Client.compact`, for this operator's group. Returns the greatest revision that is discarded now. */
+  async compact(revision: number, options: CompactOptions = {}): Promise<number> {
+    const make = () =>
+      ({ kind: "compact", revision, ...(options.force && { force: options.force }) }) as const;
+    return (await this.#caller.change(make, options)).compacted;
+  }
+
+  /** The size of the group's history at a node, and what keeps it. Undefined if the node runs a release before 0.7.0. */
+  async historyReport(address: Address, options: RequestOptions = {}): Promise<HistoryReport | undefined> {
+    return (await this.#ask(nodeAt(address), { kind: "age", ageMs: 0 }, options)).history;
   }
 
   /**
@@ -166,6 +175,12 @@ export class Operator {
   /** Adds an entry to the side log, which from then on records the changes that a watch does not show. */
   async markSideLog(options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "note-backup", untilMs: 0 }), options);
+  }
+
+  /** Like `markSideLog`, and tells the cluster which history a backup still needs. Returns the group's revision. */
+  async holdHistory(progress: BackupProgress, options: ChangeOptions = {}): Promise<number> {
+    return (await this.#caller.change(() => ({ ...progress, kind: "note-backup", untilMs: 0 }), options))
+      .revision;
   }
 
   /** The entries of the side log from an id on; with 0, only the newest. */

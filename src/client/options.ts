@@ -326,3 +326,8 @@ export interface RestoreOptions extends CompareOptions {
   /** The time to live of the keys that are brought back. The history has none, so by default they never expire. */
   readonly ttlMs?: number;
 }
+
+export interface CompactOptions extends ChangeOptions {
+  /** Also discards the changes that a live backup has not saved yet. That backup then has a gap. */
+  readonly force?: boolean;
+}

@@ -12,6 +12,7 @@ import { formatToken, newToken, verifierOf } from "../../src/system/io/principal
 import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { WatchLog } from "../front/etcd/compare/watch-log.ts";
 import { promtoolProblems } from "../front/etcd/metrics/prometheus.ts";
 import { ownDoors } from "../front/etcd/shared-door.ts";
 import { until } from "../until.ts";
@@ -45,7 +46,7 @@ t.test("a defragmentation returns the space of what was deleted and compacted", 
   await etcd.call("KV.Put", { key: bytes("kept"), value: bytes("v") });
   for (let at = 0; at < 6; at++)
     await etcd.call("KV.Put", { key: bytes(`large/${at}`), value: Buffer.alloc(1_000_000) });
-  await until("the values are in the state", async () => (await sizes()).used > 11_000_000);
+  await until("the values are in the state", async () => (await sizes()).all > 11_000_000);
   t.match(
     await runProgram("kvadm", [
       "snapshot",
@@ -62,7 +63,16 @@ t.test("a defragmentation returns the space of what was deleted and compacted", 
   });
   const { header } = await etcd.call("KV.DeleteRange", { key: bytes("large/"), rangeEnd: bytes("large0") });
   await etcd.call("KV.Compact", { revision: header?.revision ?? 0 });
-  await etcd.call("Maintenance.Defragment", {});
+  await until("the waste does not count as in use", async () => (await sizes()).used < 2_000_000);
+  t.match(await etcd.call("Maintenance.Defragment", {}), { header: { revision: header?.revision } });
+  const watch = new WatchLog(etcd, {
+    key: bytes("large/0"),
+    startRevision: header?.revision ?? 0,
+    prevKv: true,
+  });
+  await watch.reach(header?.revision ?? 0);
+  t.notOk(watch.isOver, "the delete can still be watched");
+  watch.close();
   await until("both sizes are small", async () => (await sizes()).all < 2_000_000);
   t.match((await etcd.call("KV.Range", { key: bytes("kept") })).kvs, [{ value: bytes("v") }]);
 });

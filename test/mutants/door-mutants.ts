@@ -6,6 +6,7 @@ import { RecentChanges } from "../../src/front/etcd/services/watch/recent-change
 import { NodePort } from "../../src/front/port/node-port.ts";
 import { FrontCall } from "../../src/node/runtime/requests/front-port.ts";
 import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
+import * as retention from "../../src/node/runtime/requests/writes/retention.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
@@ -107,8 +108,13 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
   {
     name: "door-history-ages",
     breaks: "age discards the revision at which a quiet watch would resume",
-    ...UPKEEP,
-    apply: () => overrideGetter(EtcdUpkeep.prototype, "keptFrom", () => Number.POSITIVE_INFINITY),
+    invariants: [],
+    detectors: [testFile("node/runtime/requests/writes/retention")],
+    apply: () =>
+      override(retention, "needsOf", (needsOf) => (context) => ({
+        ...needsOf(context),
+        etcd: Number.POSITIVE_INFINITY,
+      })),
   },
   {
     name: "door-revision-stays-compacted",

@@ -214,8 +214,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     apply() {
       override(
         Compaction.prototype,
-        "due",
-        (due) => (nowMs, store, compacted) => due(nowMs, store, compacted) && store.revision,
+        "lastBefore",
+        (lastBefore) => () => lastBefore(Number.POSITIVE_INFINITY),
       );
     },
   },

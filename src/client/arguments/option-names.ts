@@ -6,6 +6,7 @@ import type {
   ChosenIdentity,
   ClaimOptions,
   ClientOptions,
+  CompactOptions,
   CompareOptions,
   CountOptions,
   CreatePrincipalOptions,
@@ -58,6 +59,7 @@ const INTERVAL: Names<IntervalOptions> = { prefix: true, start: true, end: true 
 const GRANT: Names<GrantOptions> = { ...CHANGE, ttlMs: true, leaseId: true, wideLeaseId: true };
 export const MODIFY_NAMES: Names<ModifyOptions> = { ...FENCED, previous: "flag", value: "flag", ttlMs: true };
 const CREATE: Names<CreatePrincipalOptions> = { ...CHANGE, role: true, prefix: true, verifier: true };
+const COMPACT: Names<CompactOptions> = { ...CHANGE, force: "flag" };
 const ROTATE: Names<RotatePrincipalOptions> = { ...CHANGE, verifier: true, graceMs: "wait" };
 
 const READ: Names<ReadOptions> = {
@@ -180,6 +182,7 @@ export const CHANGE_NAMES: { readonly [Kind in Operation["kind"]]?: Readonly<Rec
   put: PUT,
   delete: WRITE,
   modify: MODIFY_NAMES,
+  compact: COMPACT,
   "lease-grant": GRANT,
   "principal-create": CREATE,
   "principal-rotate": ROTATE,

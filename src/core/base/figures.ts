@@ -47,6 +47,8 @@ const FIGURES = {
   /** The size of the data directory, and the part of it that a shrink would return. */
   disk_files_bytes: "bytes",
   disk_unused_bytes: "bytes",
+  /** An estimate of what a defragmentation returns besides the unused bytes: the log, and the history below the floor. */
+  disk_expendable_bytes: "bytes",
   /** These six are the fields of `ShrinkProgress`. */
   shrink_phase: "code",
   shrink_copied_bytes: "bytes",

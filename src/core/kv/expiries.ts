@@ -189,6 +189,12 @@ export class Expiries {
     return undefined;
   }
 
+  /** The ids of the leases that end after one time and by another, in no order. An id may come twice. */
+  *leasesDue(afterMs: number, byMs: number): Iterable<number> {
+    for (const due of this.#due.lowest(({ atMs }) => atMs <= byMs))
+      if (due.kind === "lease" && due.atMs > afterMs && this.#counts(due)) yield due.id;
+  }
+
   /** Takes the first entry out of the queue until `resume`. */
   suspendFirst(): void {
     const due = this.#due.pop();

@@ -16,6 +16,17 @@ export class Heap<Item> {
     return this.#items[0];
   }
 
+  /** Yields the items that pass a test, in no order. If an item passes, all lower ones must pass too. */
+  *lowest(passes: (item: Item) => boolean): Iterable<Item> {
+    const pending = [0];
+    for (let index = pending.pop(); index !== undefined; index = pending.pop()) {
+      const item = this.#items[index];
+      if (item === undefined || !passes(item)) continue;
+      yield item;
+      pending.push(2 * index + 2, 2 * index + 1);
+    }
+  }
+
   push(item: Item): void {
     const items = this.#items;
     let index = items.length;

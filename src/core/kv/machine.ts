@@ -117,7 +117,7 @@ export class Machine {
     this.#expiries = new Expiries(recovered);
     this.#principals = new Principals(recovered.principals());
     this.#audit = new AuditTrail(recovered.audit());
-    this.#sideLog = new SideLog(recovered.side());
+    this.#sideLog = new SideLog(recovered.side(), recovered.meta.compacted);
     this.#timeMs = recovered.meta.timeMs;
     this.#stampBallot = recovered.meta.stampBallot;
     this.#revision = recovered.meta.revision;
@@ -220,7 +220,7 @@ export class Machine {
   /** The leases and the expiries of keys after the last applied slot. */
   get expiries(): Pick<
     Expiries,
-    "of" | "lease" | "leasesFrom" | "holdsAny" | "keysHeld" | "keysOf" | "size"
+    "of" | "first" | "leasesDue" | "lease" | "leasesFrom" | "holdsAny" | "keysHeld" | "keysOf" | "size"
   > {
     return this.#expiries;
   }
@@ -236,7 +236,7 @@ export class Machine {
   }
 
   /** Outside of home it has only the TTLs of keys. */
-  get sideLog(): Pick<SideLog, "page" | "backupUntilMs"> {
+  get sideLog(): Pick<SideLog, "page" | "backupUntilMs" | "holds"> {
     return this.#sideLog;
   }
 

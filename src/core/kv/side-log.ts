@@ -3,6 +3,7 @@ import { copyBytes } from "../base/bytes.ts";
 import { FieldReader } from "../base/layout.ts";
 import { BYTES, encodeShape, listOf, optional, struct, TEXT, variants, WHOLE } from "../base/shape.ts";
 import type { AuditRow } from "./audit/trail.ts";
+import { BackupHolds } from "./backup-holds.ts";
 import {
   decodeCount,
   decodeExpiry,
@@ -77,6 +78,7 @@ const PAGE_BYTES = 128 * 1024;
  * the audit trail. Backups read it. It stays empty until the first backup sets a mark, and is compacted with the history.
  */
 export class SideLog {
+  readonly holds: BackupHolds;
   /** Their ids are consecutive. The newest is never dropped, so its id survives a restart. */
   readonly #entries = new Map<number, { readonly revision: number; readonly body: Uint8Array }>();
   #newest = 0;
@@ -85,12 +87,19 @@ export class SideLog {
   #rows: SideRow[] = [];
 
   /** `recovered` ascends by id. */
-  constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
+  constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>, compacted: number) {
+    const marks: SlotEnd[] = [];
     for (const { id, body } of recovered) {
-      if (id === BACKUP_ID) this.#backupUntilMs = decodeCount(body);
-      else this.#entries.set(id, { revision: entryOf(body).revision, body: copyBytes(body) });
       this.#newest = id;
+      if (id === BACKUP_ID) {
+        this.#backupUntilMs = decodeCount(body);
+        continue;
+      }
+      const entry = entryOf(body);
+      this.#entries.set(id, { revision: entry.revision, body: copyBytes(body) });
+      if (entry.change.kind === "mark") marks.push(entry);
     }
+    this.holds = new BackupHolds(marks, compacted);
   }
 
   /** The wall-clock time up to which the last backup has all changes. */

@@ -1,4 +1,4 @@
-import { allFigures, type Figure } from "../base/figures.ts";
+import { allFigures, type Figure, figureOf } from "../base/figures.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
 // What the figures of a status say about the node's files and their copies. Nodes before 0.6.0 have none of them.
@@ -70,7 +70,7 @@ export function diskUseOf({ measures }: NodeStatus): DiskUse | undefined {
 export interface DatabaseSizes {
   /** On disk. */
   readonly dbSize: number;
-  /** The most that a defragmentation leaves. */
+  /** An estimate of what a defragmentation leaves. */
   readonly dbSizeInUse: number;
   /** etcd's alerts compare it with `dbSize`. So it includes the snapshots and unused pages, which `disk.quota` does not count. */
   readonly dbSizeQuota: number | undefined;
@@ -81,7 +81,10 @@ export function databaseSizes(status: NodeStatus): DatabaseSizes {
   const quota = allFigures(status.measures, { used: "disk_used_bytes", usable: "disk_usable_bytes" });
   return {
     dbSize: filesBytes,
-    dbSizeInUse: filesBytes - unusedBytes,
+    dbSizeInUse: Math.max(
+      0,
+      filesBytes - unusedBytes - (figureOf(status.measures, "disk_expendable_bytes") ?? 0),
+    ),
     dbSizeQuota: quota && filesBytes + Math.max(0, quota.usable - quota.used),
   };
 }

@@ -25,12 +25,14 @@ import {
   each,
   FLAG,
   optional,
+  shaped,
   sized,
   slot,
   text,
   unchecked,
 } from "./declared-message.ts";
 import { bytesField, limitFields } from "./fields.ts";
+import { HISTORY_REPORT } from "./history-report.ts";
 import { CHUNK_CONTENT } from "./members/snapshot-codec.ts";
 import { type Body, encodePayload, MESSAGE_TYPE, type PayloadReader } from "./payload.ts";
 import type { AnswerOf, Freshness, Reply, ReplyBody } from "./reply-messages.ts";
@@ -187,7 +189,11 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
     kind: () => "shortening",
     below: slot("below"),
   }),
-  age: declared(TYPE.ageReply, kvd.AgeReply, { kind: () => "age", last: count("last") }),
+  age: declared(TYPE.ageReply, kvd.AgeReply, {
+    kind: () => "age",
+    last: count("last"),
+    history: optional(shaped(HISTORY_REPORT)),
+  }),
   "keys-changed": declared(TYPE.keysChangedReply, kvd.KeysChangedReply, {
     kind: () => "keys-changed",
     publicKey: sized("public key", KEY_BYTES),

@@ -9,6 +9,7 @@ import type { ChangeRecord } from "../kv/history/change-record.ts";
 import type { UsageStep } from "../kv/history/usage.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { ValueKind } from "../paxos/value.ts";
+import type { HistoryReport } from "./history-report.ts";
 import type { MembersView } from "./member-messages.ts";
 import type { ReadLevel } from "./request-messages.ts";
 import type { LeaderHint, NodeStatus } from "./status-messages.ts";
@@ -155,7 +156,7 @@ export type ReplyBody =
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }
   /** The newest revision known to be at least as old as the request asks, or 0 if no revision is. */
-  | { readonly kind: "age"; readonly last: number }
+  | { readonly kind: "age"; readonly last: number; readonly history?: HistoryReport }
   | ({ readonly kind: "log" } & LogPage)
   | ({ readonly kind: "state-hash" } & HashAnswer)
   /** `offered` is undefined while the snapshot is being made; the client asks again. */

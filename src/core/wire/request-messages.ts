@@ -186,6 +186,8 @@ type Question =
       readonly timeoutMs: number;
       readonly keep: number;
       readonly shrink?: true;
+      /** Also frees the values that the changes at the floor have replaced, which no client of etcd can read. */
+      readonly defragment?: true;
     }
   /** Asks for the last revision that is older than `ageMs` of cluster time. */
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }

@@ -163,8 +163,8 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     ...timed("load"),
     question: shaped(LOAD_QUESTION),
   }),
-  measure: declared(TYPE.measureRequest, kvd.MeasureRequest, adminRefusal, untimed("measure")),
-  members: declared(TYPE.membersRequest, kvd.MembersRequest, adminRefusal, timed("members")),
+  measure: declared(TYPE.measureRequest, kvd.MeasureRequest, backupRefusal, untimed("measure")),
+  members: declared(TYPE.membersRequest, kvd.MembersRequest, backupRefusal, timed("members")),
   "change-members": declared(TYPE.changeMembersRequest, kvd.ChangeMembersRequest, adminRefusal, {
     ...timed("change-members"),
     epoch: count("epoch"),
@@ -180,6 +180,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     ...timed("shorten-log"),
     keep: count("keep"),
     shrink: FLAG,
+    defragment: FLAG,
   }),
   age: declared(TYPE.ageRequest, kvd.AgeRequest, adminRefusal, { ...timed("age"), ageMs: amount("age") }),
   log: declared(TYPE.logRequest, kvd.LogRequest, adminRefusal, {

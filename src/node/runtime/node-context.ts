@@ -1,5 +1,6 @@
 import type { ClusterVersion } from "../../core/base/cluster-version.ts";
 import type { GroupId, NodeId } from "../../core/base/ids.ts";
+import type { Machine } from "../../core/kv/machine.ts";
 import type { ReplicaView } from "../../core/paxos/effects.ts";
 import type { LinkId, TransportService } from "../../core/transport/service.ts";
 import type { Identity } from "../storage/storage.ts";
@@ -44,6 +45,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly load: Load;
   readonly sources: LinkSources;
   readonly auditNotes: AuditNotes;
+  readonly homeState: { readonly machine: Pick<Machine, "sideLog" | "compacted"> };
 }
 
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */

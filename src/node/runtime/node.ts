@@ -91,6 +91,7 @@ export class KvdNode {
       keyring,
       commits: new CommitQueue(clock),
       auditNotes: new AuditNotes({ ...deps, ...health }, home),
+      homeState: state,
       quiescence: new HomeQuiescence(consensus.clock, roster, log),
     };
     const members = new Members(base, home);

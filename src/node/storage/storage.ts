@@ -2,7 +2,7 @@ import type { GroupId, NodeId, Slot } from "../../core/base/ids.ts";
 import type { Principal } from "../../core/kv/access/principal.ts";
 import type { FlushBatch } from "../../core/kv/memtable/flush-batch.ts";
 import type { ExecutedRecord } from "../../core/kv/slot-effects.ts";
-import type { AppliedState, ExpiryRows, MachineMeta } from "../../core/kv/state.ts";
+import type { AppliedState, ExpiryRows, MachineMeta, ReplacedRow } from "../../core/kv/state.ts";
 import type { Write } from "../../core/paxos/effects.ts";
 import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
@@ -53,6 +53,8 @@ export type LogWrite =
 
 /** A flush batch, with the further fields that the state's mark needs. */
 export interface MarkedBatch extends FlushBatch {
+  /** Removals from the table of replaced records, which the storage adds itself. */
+  readonly dropped?: readonly ReplacedRow[];
   /** The chain digest at the watermark. */
   readonly digest: number;
   /** The hash of the state at the watermark. */
@@ -96,6 +98,11 @@ export interface StateSpace {
   readonly rewrittenBytes: number;
   /** Whether compacted changes stay, because the disk has no space for the values that keys still have in them. */
   readonly isTrimWaiting?: boolean;
+  /** Whether `dropReplaced` has work that it can do now. */
+  readonly isDroppingReplaced?: boolean;
+  /** The size of the changes on disk, which also hold many current values, and of the records that they have replaced. */
+  readonly changeBytes?: number;
+  readonly replacedBytes?: number;
 }
 
 /** Measures each commit of a state. A large flush takes several, with pauses between them. */
@@ -128,6 +135,8 @@ export interface StateStorage extends AppliedState {
    * False, and `done` never runs, when none are left, or while the disk has no space for that.
    */
   trim?(done: () => void): boolean;
+  /** Once all earlier changes are compacted, flushes and trims remove the records that this revision has replaced. */
+  dropReplaced?(revision: number): void;
   /** Trims must leave so much of the disk to the log and to flushes. */
   keepFree?(bytes: number): void;
   /** How much of the present flush is on disk, from 0 to 1, if the storage can tell. */

@@ -50,7 +50,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     expiries: new Expiries(state.recovered()),
     principals: new Principals([]),
     audit: new AuditTrail([]),
-    sideLog: new SideLog([]),
+    sideLog: new SideLog([], 0),
   });
   return { state, draft };
 }

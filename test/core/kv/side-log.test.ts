@@ -6,7 +6,7 @@ const ROW: UnversionedRow = { table: "leases", id: 1, lease: undefined };
 const at = (revision: number) => ({ revision, wallMs: 1, timeMs: 1 });
 
 t.test("the log begins with a mark, and keeps an entry until the next one is compacted", async (t) => {
-  const log = new SideLog([]);
+  const log = new SideLog([], 0);
   t.same(log.closeSlot([ROW], at(1), 0), []);
   log.mark();
   log.closeSlot([], at(2), 0);
@@ -17,7 +17,7 @@ t.test("the log begins with a mark, and keeps an entry until the next one is com
 });
 
 t.test("the log and its pages are bounded", async (t) => {
-  const log = new SideLog([]);
+  const log = new SideLog([], 0);
   log.mark();
   log.closeSlot([], at(1), 0);
   log.closeSlot(Array(SIDE_ENTRIES_MAX).fill(ROW), at(1), 0);

@@ -96,6 +96,7 @@ const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Typ
   ...STORED,
   mark: fc.constant(true),
   bytes: fc.oneof(shortBytes, bytes({ maxLength: 1300 })),
+  positiveIfAny: fc.integer({ min: 1 }),
   wideLeaseId: fc.constantFrom("-1", `${2n ** 62n}`),
   principalId: name,
   owner: fc.constantFrom("ada", "zoe"),

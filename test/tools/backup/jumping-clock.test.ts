@@ -182,7 +182,15 @@ class ClockTrial {
     const { client, ended } = this.#world;
     const writer = await BackupWriter.open(PATH, new TrialDisk(this.#volume));
     const settings = { recipients: [], fullEveryMs: this.#random.pick([1, DAY_MS, DAY_MS]), keep: KEEP };
-    const context = { client, timeoutMs: 10_000, clock: this.#tool, job: this.#job, writer, settings };
+    const context = {
+      client,
+      timeoutMs: 10_000,
+      clock: this.#tool,
+      job: this.#job,
+      writer,
+      backupId: 1,
+      settings,
+    };
     // A run that follows lives through the jumps.
     if (this.#rounds === undefined || this.#random.isLucky(0.5)) this.#rounds = new Rounds(context);
     const { removed, thinned, last } = await ended(this.#rounds.next());

@@ -37,7 +37,15 @@ async function filled(keys: number, timeoutMs = 10_000) {
   host.start(() => undefined);
   const endpoints = cluster.members.map(({ address }) => address);
   const hasty = new Client({ endpoints, timeoutMs }, cluster.seams(host));
-  const context = { client: hasty, timeoutMs: 10_000, clock: node(1).host, job, writer, settings: SETTINGS };
+  const context = {
+    client: hasty,
+    timeoutMs: 10_000,
+    clock: node(1).host,
+    job,
+    writer,
+    backupId: 1,
+    settings: SETTINGS,
+  };
   const isDeleting = () => leader().groups.some(({ state }) => state.machine.clearings.length > 0);
   /** Resolves once the delete has taken effect, and its steps have begun. */
   const beginDelete = async () => {

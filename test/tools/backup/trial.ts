@@ -229,6 +229,7 @@ export class BackupTrial {
       job: this.#job,
       writer,
       settings,
+      backupId: 1,
     }).next();
   }
 

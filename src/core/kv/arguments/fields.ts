@@ -35,6 +35,8 @@ export interface FieldTypes {
   readonly count: number;
   /** A safe integer from 1 on. */
   readonly positive: number;
+  /** Like `positive`, for an option. */
+  readonly positiveIfAny: number;
   readonly principalId: string;
   /** Absent when it is empty. */
   readonly owner: string;

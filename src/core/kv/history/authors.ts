@@ -15,6 +15,8 @@ export type Author =
 export const ANONYMOUS: Author = { kind: "anonymous" };
 export const EXPIRY: Author = { kind: "expiry" };
 export const LEASE: Author = { kind: "lease" };
+/** A leader revokes expired leases in this name, and readers see the author `lease` for it. */
+export const LEASE_SENDER = "kvd-expired-lease";
 
 /** The number of each is its index. The order is part of the data format. */
 const NAMELESS: readonly Author[] = [ANONYMOUS, EXPIRY, LEASE];
@@ -67,6 +69,7 @@ export class Authors {
   /** Undefined for a name that the table has dropped. */
   named(number: number): Author | undefined {
     const id = this.#ids[number - this.#first];
+    if (id === LEASE_SENDER) return LEASE;
     return id === undefined ? NAMELESS[number] : { kind: "principal", id };
   }
 

@@ -1,4 +1,4 @@
-import { count } from "../arguments/fields.ts";
+import { count, field } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
 /** Compacts the changes at `revision` and earlier. Keys stay as they are, so it takes no revision. */
@@ -8,6 +8,9 @@ export const compact = operation({
   resultType: 14,
   // A future revision counts as the current one.
   fields: { revision: count(1, "revision") },
+  // These only guide the leader, so releases that ignore them reach the same state. The leader lowers `revision` to what
+  // the live backups have saved, unless `force` is set. `wanted` is then the revision that was asked for.
+  options: { force: field("mark", 2, "flag"), wanted: field("positiveIfAny", 3, "revision") },
   // The greatest revision whose changes are compacted.
   result: { compacted: count(23, "revision") },
   access: () => "admin",
@@ -17,6 +20,7 @@ export const compact = operation({
   apply(operation, draft) {
     draft.compact(Math.min(operation.revision, draft.revision, draft.ownedShards.pinned));
     const { revision, compacted } = draft;
+    draft.sideLog.holds.defer(Math.min(operation.wanted ?? 0, revision));
     return { kind: "result", result: { kind: "compact", revision, compacted } };
   },
 });

@@ -84,6 +84,11 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     (value) => [value],
     ([value], title) => positiveField(value, title),
   ),
+  positiveIfAny: codec(
+    [DOUBLE],
+    (value) => [value],
+    ([value], title) => countField(value, title) || undefined,
+  ),
   principalId: codec(
     [TEXT],
     (value) => [value],

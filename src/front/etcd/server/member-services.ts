@@ -99,16 +99,27 @@ export function maintenanceService(
   };
 }
 
-/** kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. */
+/**
+ * kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. The floor's own changes
+ * stay, because a watch may begin there.
+ */
 async function discardHidden(call: DoorCall): Promise<void> {
   const { floor, compacted } = await readable(call);
-  if (floor > Math.max(1, compacted)) await call.port.execute({ kind: "compact", revision: floor });
+  const wanted = floor - 1;
+  if (wanted <= compacted) return;
+  // The leader keeps what a backup needs, but not if it still runs 0.6.0.
+  const { history } = await call.port.read({ kind: "age", ageMs: 0 });
+  await call.port.execute({
+    kind: "compact",
+    revision: Math.min(wanted, history?.heldAbove ?? wanted),
+    wanted,
+  });
 }
 
 /** Makes the node return the unused space of its files. Resolves with its status when it has ended. */
 async function shrink(call: DoorCall, timers: Timers): Promise<NodeStatus> {
   const port = call.port.with({ signal: call.signal });
-  await port.read({ kind: "shorten-log", keep: 0, shrink: true });
+  await port.read({ kind: "shorten-log", keep: 0, shrink: true, defragment: true });
   for (;;) {
     const { status } = await port.read({ kind: "status" });
     if (shrinkOf(status).phase === "idle") return status;

@@ -101,8 +101,11 @@ export class HostedGroup {
 
   /** Looks after a quiescent group. Returns the cluster time at which that is needed again. */
   lookAfter(timeMs: number): number {
-    const { state, queries, consensus, reclaimer, isLeading } = this.group;
-    const dueMs = Math.min(state.machine.dueMs, this.#compactionMs());
+    const { state, queries, consensus, reclaimer, writes, isLeading } = this.group;
+    const dueMs = Math.min(
+      state.machine.dueMs,
+      isLeading ? writes.compactor.dueMs : Number.POSITIVE_INFINITY,
+    );
     const hasChores = state.durable < state.applied || queries.isWaiting || reclaimer.isTrimming;
     const owesHandOver =
       isLeading && this.preferredLeader !== NOBODY && this.preferredLeader !== consensus.view.leader;
@@ -113,14 +116,6 @@ export class HostedGroup {
     if (timeMs >= wakeMs) this.wake();
     else if (hasChores) this.group.keepHouse();
     return hasChores ? timeMs : wakeMs;
-  }
-
-  /** The cluster time at which this node should compact the history. Only the leader does, and not past a move's changes. */
-  #compactionMs(): number {
-    const { state, context, isLeading } = this.group;
-    const { compacted, ownedShards } = state.machine;
-    const mayCompact = isLeading && compacted < ownedShards.pinned;
-    return mayCompact ? context.compaction.agedAtMs(compacted) : Number.POSITIVE_INFINITY;
   }
 
   #wakeHere(): void {

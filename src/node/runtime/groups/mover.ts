@@ -3,6 +3,7 @@ import type { GroupId } from "../../../core/base/ids.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
+import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { groupOf, isInUse, isLost, misplacedCount } from "../../../core/kv/shards/map.ts";
@@ -30,6 +31,8 @@ const RETRY_MS = 20;
 const LOOK_MS = 1_000;
 /** An empty group that is retired stays this long, so that watches can read its last changes. */
 const RETIRED_MS = 30_000;
+/** It stays up to this long for a live backup that has not saved these changes yet. */
+const RETIRED_MS_MAX = HOLD_MS / 2;
 /** Placement waits until the members have been the same this long: a replacement is an addition and a removal. */
 const STEADY_MS = 10_000;
 /** A move that gets no answer for this long raises an alarm. */
@@ -44,8 +47,8 @@ export class Mover {
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #commands: OwnRequests;
-  /** When each retired group was first seen empty. */
-  readonly #emptySince = new Map<GroupId, number>();
+  /** When each retired group was first seen empty, and the epoch of the map then. */
+  readonly #emptySince = new Map<GroupId, { readonly sinceMs: number; readonly epoch: number }>();
   #progress: MoveProgress | undefined;
   #awaited: Errand | undefined;
   #attemptMs = ATTEMPT_MS;
@@ -115,10 +118,23 @@ export class Mover {
     for (const id of this.#emptySince.keys())
       if (groupOf(map, id)?.isRetired !== true || isInUse(map, id)) this.#emptySince.delete(id);
     for (const { id, isRetired } of map.groups)
-      if (isRetired && !this.#emptySince.has(id) && !isInUse(map, id)) this.#emptySince.set(id, nowMs);
+      if (isRetired && !this.#emptySince.has(id) && !isInUse(map, id))
+        this.#emptySince.set(id, { sinceMs: nowMs, epoch: map.epoch });
     return [...this.#emptySince]
-      .filter(([id, sinceMs]) => isLost(map, id) || nowMs - sinceMs >= RETIRED_MS)
+      .filter(([id, { sinceMs, epoch }]) => isLost(map, id) || nowMs - sinceMs >= this.#stayMs(id, epoch))
       .map(([id]) => ({ kind: "drop-group", id }));
+  }
+
+  /** How long a group stays that has been empty since this epoch. Without a majority it is of no use to a backup. */
+  #stayMs(id: GroupId, epoch: number): number {
+    const { map, home, answering } = this.#groups;
+    const members = groupOf(map, id)?.members ?? [];
+    const hasMajority = 2 * members.filter((member) => answering.includes(member)).length > members.length;
+    const { machine } = home.state;
+    const isNeeded = [...machine.sideLog.holds.live(machine).values()].some(
+      ({ mapEpoch }) => mapEpoch < epoch,
+    );
+    return isNeeded && hasMajority ? RETIRED_MS_MAX : RETIRED_MS;
   }
 
   #placement(map: ShardMap, nowMs: number): readonly MapChange[] {

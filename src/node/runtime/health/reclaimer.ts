@@ -1,4 +1,5 @@
 import type { GroupContext } from "../group-context.ts";
+import { discardable, needsOf, warnOfOverride } from "../requests/writes/retention.ts";
 import { FREED_BYTES_MIN } from "./space.ts";
 
 /** Lets the node measure what one compaction has freed before it proposes the next. */
@@ -21,7 +22,10 @@ export class Reclaimer {
 
   /** Whether expendable or compacted history still takes space. */
   get canFree(): boolean {
-    return this.#lastExpendable() > this.#context.state.machine.compacted || this.isTrimming;
+    return (
+      discardable({ kind: "last-resort" }, needsOf(this.#context)) > this.#context.state.machine.compacted ||
+      this.isTrimming
+    );
   }
 
   /** Whether compacted history still takes space. */
@@ -34,10 +38,12 @@ export class Reclaimer {
     const { space, state, time, clock } = this.#context;
     if (!space.isShort || !time.isLeading) return undefined;
     const { compacted } = state.machine;
-    const last = this.#lastExpendable();
     const pauseMs = space.isAtLimit ? PAUSE_AT_LIMIT_MS : PAUSE_MS;
-    if (last <= compacted || clock.nowMs() - this.#busyMs < pauseMs) return undefined;
+    if (clock.nowMs() - this.#busyMs < pauseMs) return undefined;
     this.#busyMs = clock.nowMs();
+    const last = this.#lastExpendable();
+    if (last <= compacted) return undefined;
+    warnOfOverride(this.#context, last, "the disk or its quota is full");
     return space.isAtLimit ? last : Math.ceil((compacted + last) / 2);
   }
 
@@ -60,6 +66,7 @@ export class Reclaimer {
 
   /** Whether the changes up to this compacted revision have left the disk, but for those that share a row with later ones. */
   isTrimmedTo(compacted: number): boolean {
+    if (this.#context.state.space.isDroppingReplaced) return false;
     if (this.#trimmed >= compacted) return true;
     const [oldest] = this.#context.state.reader.eventRows(0);
     if (oldest !== undefined && oldest.revision <= compacted) return false;
@@ -67,12 +74,13 @@ export class Reclaimer {
     return true;
   }
 
+  /** A backup loses changes only when all other expendable history has left the disk, and that was not enough. */
   #lastExpendable(): number {
-    const { space, state, compaction, time, options } = this.#context;
-    const { floor, ownedShards } = state.machine;
-    // Clients may still watch from the floor, so its changes go last. But they must go: a delete keeps all that it deleted.
-    const hidden = space.isAtLimit ? floor : floor - 1;
-    const aged = compaction.lastBefore(time.timeMs - options.history.ageMs);
-    return Math.min(Math.max(hidden, aged), ownedShards.pinned);
+    const { space, state } = this.#context;
+    const needs = needsOf(this.#context);
+    if (!space.isAtLimit) return discardable({ kind: "short-space" }, needs);
+    const harmless = discardable({ kind: "no-space" }, needs);
+    const isFreeing = harmless > state.machine.compacted || (this.isTrimming && !state.space.isTrimWaiting);
+    return isFreeing ? harmless : discardable({ kind: "last-resort" }, needs);
   }
 }

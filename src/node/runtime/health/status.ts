@@ -9,11 +9,13 @@ import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
+import { HiddenHistory } from "./history-size.ts";
 
 /** Builds the status of a node: its disk, its groups and its links. */
 export class Status {
   readonly #context: NodeContext;
   readonly #groups: Groups;
+  readonly #hidden = new HiddenHistory();
 
   constructor(context: NodeContext, groups: Groups) {
     this.#context = context;
@@ -96,11 +98,20 @@ export class Status {
       backup_until_ms: Math.max(sideLog.backupUntilMs ?? 0, reportedBackupMs) || undefined,
       finish_pending: this.#hasUnappliedFinish() ? 1 : undefined,
       disk_unused_bytes: shrinker.unusedBytes,
+      disk_expendable_bytes: this.#expendableBytes(),
       disk_available_bytes: usage && space.availableBytes,
       disk_used_bytes: usage?.usedBytes,
       disk_usable_bytes: usage?.usableBytes,
     });
     return [...own, ...shrinkFigures(shrinker.progress), ...this.#copies()];
+  }
+
+  /** A defragmentation also renews the snapshot, if the node keeps one. That is then about as large as the state. */
+  #expendableBytes(): number {
+    const { context, state, snapshots } = this.#groups.home;
+    const hiddenBytes = this.#hidden.bytes(context);
+    const snapshotBytes = snapshots.usage.usedBytes - (snapshots.isKept ? state.bytes - hiddenBytes : 0);
+    return Math.max(0, Math.round(context.storage.logBytes() + hiddenBytes + snapshotBytes));
   }
 
   /** A later leader may still choose a finish that was proposed without a quorum, and a node that went back would stop at it. */

@@ -263,6 +263,11 @@ export class State {
     if (!this.#isReplaced && !this.#isHeld) flusher.trimWith((done) => disk.trim?.(done) ?? false);
   }
 
+  /** See `StateStorage.dropReplaced`. */
+  dropReplaced(revision: number): void {
+    this.#loaded.disk.dropReplaced?.(revision);
+  }
+
   /** See `StateStorage.keepFree`. */
   keepFree(bytes: number): void {
     this.#loaded.disk.keepFree?.(bytes);

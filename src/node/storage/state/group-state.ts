@@ -26,6 +26,7 @@ import { trimsMoreThan } from "./history-trim.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { packBatch, withOwnBlocks } from "./packed-batch.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
+import { ReplacedDrop } from "./replaced-drop.ts";
 import { type FlushEnd, StateDamage } from "./state-jobs.ts";
 import { StateScrub } from "./state-scrub.ts";
 
@@ -57,7 +58,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #parts: GroupStateParts;
   readonly #pace: DiskPace;
   /** As of the last whole flush. */
-  #size: { readonly bytes: number; readonly fileBytes: number; readonly rewrittenBytes: number };
+  #size: Readonly<Record<"bytes" | "fileBytes" | "rewrittenBytes" | "changeBytes" | "replacedBytes", number>>;
+  #drop: ReplacedDrop | undefined;
   #isFlushing = false;
   #flushedPart = 0;
   /** That of the last flush. It also measures the trims that follow. */
@@ -113,8 +115,19 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   get space(): StateSpace {
-    const { rewrittenBytes } = this.#size;
-    return { spareBytes: this.#spareBytes(), rewrittenBytes, isTrimWaiting: this.#isTrimWaiting() };
+    const { rewrittenBytes, changeBytes, replacedBytes } = this.#size;
+    return {
+      spareBytes: this.#spareBytes(),
+      rewrittenBytes,
+      changeBytes,
+      replacedBytes,
+      isTrimWaiting: this.#isTrimWaiting(),
+      isDroppingReplaced: this.#isDropDue(),
+    };
+  }
+
+  dropReplaced(revision: number): void {
+    this.#drop = new ReplacedDrop(revision);
   }
 
   keepFree(bytes: number): void {
@@ -137,16 +150,16 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     assert(batch.from === watermark, `I14: a flush from ${batch.from} cannot follow ${watermark}`);
     assert(batch.watermark > batch.from, "I14: a flush holds at least one slot");
     this.#timer = timer;
-    this.#write(batch, done, isBehind);
+    this.#write(this.#withDropped(batch), done, isBehind);
   }
 
   trim(done: () => void): boolean {
     const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
     this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
-    if (this.#isTrimmed || this.#isTrimWaiting()) return false;
+    if ((this.#isTrimmed && !this.#isDropDue()) || this.#isTrimWaiting()) return false;
     this.#parts.onPath?.("trim-between-slices");
     const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
-    this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
+    this.#write(this.#withDropped({ ...nothing, meta, digest, stateHash, membership }), done, () => false);
     return true;
   }
 
@@ -169,6 +182,19 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#uselessBytes = 0;
     this.advance(this.mark, parts.environment);
     this.#size = this.#measure();
+  }
+
+  #isDropDue(): boolean {
+    const { compacted, revision } = this.mark.machine;
+    return this.#drop?.revision === compacted + 1 && revision > compacted;
+  }
+
+  /** A trim moves records into the table of replaced ones, so the drop waits until nothing is left to trim. */
+  #withDropped(batch: MarkedBatch): MarkedBatch {
+    const { compacted } = batch.meta;
+    if (this.#drop?.revision !== compacted + 1 || !this.#isDropDue() || trimsMoreThan(this, compacted, 0))
+      return batch;
+    return { ...batch, dropped: this.#drop.step(this) };
   }
 
   #write(batch: MarkedBatch, done: () => void, isBehind: () => boolean): void {
@@ -290,6 +316,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   #onCommitted({ mark, paths, neededBytes }: Omit<FlushEnd, "redo" | "blocks">, done: () => void): void {
     this.#neededBytes = neededBytes;
+    if (this.#drop?.isDone) this.#drop = undefined;
     for (const path of paths) this.#parts.onPath?.(path);
     if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
     const before = this.#size;
@@ -330,8 +357,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { environment } = this.#parts;
     const scattered = ROW_TABLES.filter((table) => !QUEUES.has(table));
     const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
+    const sizeOf = (table: string): number =>
+      Object.values(environment.tableBytes(table)).reduce((sum, bytes) => sum + bytes, 0);
     return {
       bytes: super.bytes(),
+      changeBytes: sizeOf("events") + sizeOf("tombstones"),
+      replacedBytes: sizeOf("replaced"),
       fileBytes: environment.fileBytes(),
       rewrittenBytes: Math.min(leaves, FLUSH_ROWS_MAX * PAGE_BYTES),
     };

@@ -2,7 +2,6 @@ import { copyBytes } from "../../../core/base/bytes.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { BLOCK_BYTES_MAX, type ChangeBlocks } from "../../../core/kv/memtable/packed-rows.ts";
 import { takeBlock } from "../../../core/kv/memtable/spare-blocks.ts";
-import type { Row } from "../../../core/kv/slot-effects.ts";
 import type { RowOperation } from "../format/record.ts";
 import { streamOf } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
@@ -23,7 +22,7 @@ export interface PackedBatch {
 
 export function* packBatch(batch: MarkedBatch): Incremental<PackedBatch> {
   const { watermark, meta: machine, digest, stateHash, membership, changes } = batch;
-  const rows = yield* mapIncrementally(unsealedOperations(batch.rows), streamOf);
+  const rows = yield* mapIncrementally(unsealedOperations(batch), streamOf);
   return { mark: { watermark, machine, digest, stateHash, membership }, rows, changes };
 }
 
@@ -52,6 +51,7 @@ function copyBlock(block: Uint8Array): Uint8Array {
   return copy;
 }
 
-function* unsealedOperations(rows: readonly Row[]): Generator<RowOperation> {
+function* unsealedOperations({ rows, dropped = [] }: MarkedBatch): Generator<RowOperation> {
+  for (const row of dropped) yield unsealedOperation(HOME_GROUP, row);
   for (const row of rows) yield unsealedOperation(HOME_GROUP, row);
 }

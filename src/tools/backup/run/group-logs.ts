@@ -35,7 +35,7 @@ export async function areGroupsQuiet(logs: GroupLogs, map: ShardMap, reader: Rea
 export async function copyGroupLogs(
   logs: GroupLogs,
   map: ShardMap,
-  feed: Feed,
+  feed: Feed & Reader,
 ): Promise<GroupLogs | undefined> {
   const at: Record<string, string> = {};
   let isWhole = logs.next === map.nextGroup;

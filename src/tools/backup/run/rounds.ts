@@ -30,6 +30,7 @@ import {
 import { believedMs, RoundTimes } from "./clocks.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
+import { HistoryHolds } from "./history-holds.ts";
 import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
 import { type KeepRule, keepRuleOf, keptRecords, withCopies } from "./thinning.ts";
 
@@ -57,6 +58,8 @@ export interface BackupSettings {
 }
 
 export interface BackupContext extends Source {
+  /** A positive number that is the same for all runs on this directory. */
+  readonly backupId: number;
   readonly job: Job;
   readonly clock: Clock;
   readonly writer: BackupWriter;
@@ -94,7 +97,8 @@ type Facts = Pick<
 
 /** Brings a directory up to date with a cluster, round by round. */
 export class Rounds {
-  readonly #context: BackupContext;
+  #holds: HistoryHolds;
+  #context: BackupContext;
   /** The directory's last readable record when the run began. */
   readonly #found: BackupRecord | undefined;
   readonly #keep: KeepRule;
@@ -121,6 +125,7 @@ export class Rounds {
   constructor(context: BackupContext) {
     const { writer, settings } = context;
     this.#context = context;
+    this.#holds = new HistoryHolds(context);
     this.#found = writer.read().newestRecord(() => undefined);
     this.#clusterId = this.#found?.cluster_id;
     this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
@@ -153,6 +158,26 @@ export class Rounds {
     const { last } = this.#chain;
     await this.#report(last.until_ms);
     return { full, last, changes, lacksKeepRule, ...removals };
+  }
+
+  /**
+   * The last round of a run that was stopped. It has a job of its own, since that of the run is aborted. It begins no full
+   * copy, so it returns undefined if there is no chain to continue.
+   */
+  async finish(job: Job): Promise<Round | undefined> {
+    this.#context = { ...this.#context, job };
+    this.#holds = new HistoryHolds(this.#context);
+    await this.#context.writer.removeUnfinished();
+    const changes = await this.#catchUp(true);
+    if ("cause" in this.#chain) return undefined;
+    const { last } = this.#chain;
+    await this.#report(last.until_ms);
+    return { full: undefined, last, changes, lacksKeepRule: false, removed: [], thinned: [] };
+  }
+
+  /** Tells the cluster that this backup is alive. Call it every HOLD_RENEWAL_MS, also during a round. Never rejects. */
+  async renewHolds(): Promise<void> {
+    if (this.#hasSideLog) await this.#holds.renew();
   }
 
   /** Every later moment needs all files of the newest folder, so a run builds only on files that it has checked. */
@@ -265,8 +290,10 @@ export class Rounds {
       const hasChanged =
         (await this.#hasChangedSince(last)) || facts.principals.join() !== last.principals.join();
       if (!hasChanged && !needsRecord && facts.until_ms - last.until_ms < IDLE_MS) return 0;
+      const start = this.#hasSideLog && (await this.#holds.begin(this.#map));
       const record = await this.#addChanges(last, facts, leader);
       this.#chain = { full, last: record };
+      if (start) await this.#holds.release(start);
       return record.folder_changes - last.folder_changes;
     } catch (error) {
       if (!(error instanceof HistoryGap)) throw error;
@@ -292,14 +319,21 @@ export class Rounds {
   }
 
   async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
-    const { client, clock, job, writer } = this.#context;
+    const { client, clock, job, writer, backupId } = this.#context;
     const times = new RoundTimes(last, facts, this.#changesMs, clock);
     await passTime(client, facts.until_ms, job.signal);
     const { target, keys } = await this.#target(leader);
     const { folder, recipients } = last;
     const file = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
     return writer.addChanges(file, async (write) => {
-      const feed = { client, job, write, corrected: times.corrected, onSideEntry: times.onSideEntry };
+      const feed = {
+        client,
+        job,
+        backupId,
+        write,
+        corrected: times.corrected,
+        onSideEntry: times.onSideEntry,
+      };
       const { to, count } = await copyChanges(last.to, target, feed);
       const logs = last.group_logs && this.#map && (await copyGroupLogs(last.group_logs, this.#map, feed));
       const side = last.side && { from: last.side.to, to: await copySideLog(last.side.to, feed) };

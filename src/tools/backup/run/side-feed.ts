@@ -1,6 +1,7 @@
 import type { Operator } from "../../../client/operator.ts";
 import { present } from "../../../core/base/assert.ts";
-import type { GroupId } from "../../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import type { BackupProgress } from "../../../core/kv/backup-holds.ts";
 import type { SideEntry, SidePage } from "../../../core/kv/side-log.ts";
 import { encodeBlock } from "../format/change-file.ts";
 import { type Feed, HistoryGap } from "./change-feed.ts";
@@ -8,19 +9,27 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 // A position in the side log is the id, the revision and both times of the last entry that was read. No other history
 // has the same four numbers.
 
-/** Without a group, it reads home's side log. */
-export type Reader = Pick<Feed, "client" | "job"> & { readonly group?: GroupId };
+/** Without a group, it reads home's side log. `backupId` tells this backup's marks from those of others. */
+export type Reader = Pick<Feed, "client" | "job"> & { readonly backupId: number; readonly group?: GroupId };
 
 type SideFeed = Feed & Reader & { readonly onSideEntry?: (entry: SideEntry) => void };
 
-function operatorOf({ client, group }: Reader): Operator {
-  return group === undefined ? client.operator : client.shards.operator(group);
+function operatorOf({ client, group = HOME_GROUP }: Reader): Operator {
+  return group === HOME_GROUP ? client.operator : client.shards.operator(group);
+}
+
+/** Sets a mark, and returns the group's revision there. */
+export function markSideLog(reader: Reader, progress: BackupProgress = {}): Promise<number> {
+  return operatorOf(reader).holdHistory(
+    { ...progress, backup: reader.backupId },
+    { signal: reader.job.signal },
+  );
 }
 
 /** Turns the side log on, and returns a position after every change that is acknowledged by now. */
 export async function presentSidePosition(reader: Reader): Promise<string> {
   const [operator, { signal }] = [operatorOf(reader), reader.job];
-  await operator.markSideLog({ signal });
+  await markSideLog(reader);
   return endOf(await operator.sideLog(0, { signal }));
 }
 
@@ -62,8 +71,8 @@ export function isQuiet({ first, newest, entries }: SidePage): boolean {
  * the keys are copied: a cluster that has the returned entry then has all those changes too.
  */
 export async function copySideLog(from: string, feed: SideFeed): Promise<string> {
-  const { job, write, corrected, onSideEntry } = feed;
-  await operatorOf(feed).markSideLog({ signal: job.signal });
+  const { write, corrected, onSideEntry } = feed;
+  await markSideLog(feed);
   let page = await sidePageAt(from, feed);
   for (const { newest } = page; ; page = await sidePageAt(endOf(page), feed)) {
     const side = page.entries

@@ -20,7 +20,15 @@ t.test(
     const disk = new TrialDisk(new Volume());
     const writer = await BackupWriter.open("/backup", disk);
     const settings = { recipients: [], fullEveryMs: HOUR_MS, keep: {} };
-    const rounds = new Rounds({ client, timeoutMs: 10_000, clock: node(1).host, job, writer, settings });
+    const rounds = new Rounds({
+      client,
+      timeoutMs: 10_000,
+      clock: node(1).host,
+      job,
+      writer,
+      backupId: 1,
+      settings,
+    });
     const keys = ["s/a", "s/b", "s/c", "s/d"];
     const touch = (hours: number) =>
       ended(Promise.all(keys.map((key) => client.touch(key, hours * HOUR_MS))));
@@ -56,8 +64,11 @@ t.test(
     await ended(Promise.all(keys.map((key) => client.put(key, "v"))));
     await backUp(0);
     await spread("s/", 2);
+    await ended(Promise.all(keys.map((key) => client.put(key, "new"))));
     await touch(1);
-    await backUp(1);
+    for (const { id } of (await ended(client.shards.view())).map.groups)
+      await ended(client.shards.operator(id).compact(Number.MAX_SAFE_INTEGER));
+    t.has((await backUp(1)).full, { after_gap: false }, "a new group keeps its history for the backup");
     await touch(2);
     const { full, last } = await backUp(2);
     t.equal(full, undefined, "a touch alone is saved as a change");
@@ -67,8 +78,10 @@ t.test(
     await check(2, last.until_ms);
     await touch(4);
     await spread("s/", 0);
-    await backUp(4);
+    await cluster.runFor(45_000);
+    t.not((await backUp(4)).full?.after_gap, true, "an empty group stays until the backup has its changes");
     await cluster.runFor(5_000);
+    t.same((await ended(client.shards.view())).map.groups, []);
     await touch(5);
     await backUp(5);
   },

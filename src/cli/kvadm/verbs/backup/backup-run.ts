@@ -1,10 +1,13 @@
+import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
+import { hostname } from "node:os";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/text/size.ts";
+import { HOLD_RENEWAL_MS } from "../../../../core/kv/backup-holds.ts";
 import { diskSpace } from "../../../../system/io/disk-space.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
+import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { SYSTEM_BACKUP_DISK } from "../../../../tools/backup/disk.ts";
 import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
@@ -31,6 +34,8 @@ const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
 const MEASURE_EVERY_MS = 5 * 60_000;
 const NO_KEEP_RULE =
   "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
+/** A stopped run has this long for its last round, which is well within the time that systemd allows. */
+const LAST_ROUND_MS = 30_000;
 const PERIODS_MAX = 10_000;
 
 export const runBackup: Command = {
@@ -78,21 +83,53 @@ async function backUp(run: Run): Promise<Result> {
       withSource(run, async (source) => {
         // A line of progress would stay between the results of a run that follows.
         const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
-        const context = { ...source, job: shown, clock: new SystemClock(), writer, settings };
+        const context = {
+          ...source,
+          job: shown,
+          clock: new SystemClock(),
+          writer,
+          settings,
+          backupId: idOf(path),
+        };
         const rounds = new Rounds(context);
         const next = limit === undefined ? () => rounds.next() : limited(rounds, context, limit);
-        const round = await next();
-        if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
-        const first = resultOf(path, round);
-        if (!args.flag("follow")) return first;
-        printResult(run, first);
-        return follow(run, next, everyMs, context);
+        const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
+        try {
+          const round = await next();
+          if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
+          const first = resultOf(path, round);
+          if (!args.flag("follow")) return first;
+          printResult(run, first);
+          return await follow(run, next, everyMs, context).finally(() => saveLastRound(run, rounds, context));
+        } finally {
+          renewals.cancel();
+        }
       }),
     );
   } catch (error) {
     throw explained(error);
   } finally {
     writer.close();
+  }
+}
+
+/** Identifies the directory. A copy of it is another backup, so the id cannot come from its files. */
+function idOf(path: string): number {
+  const { ino, birthtimeMs } = statSync(path);
+  return 1 + createHash("sha256").update(`${hostname()} ${ino} ${birthtimeMs}`).digest().readUIntBE(0, 6);
+}
+
+/** After a signal, saves the changes of the last pause, if the cluster answers. */
+async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupContext): Promise<void> {
+  if (!job.signal.aborted) return;
+  const signal = AbortSignal.timeout(LAST_ROUND_MS);
+  try {
+    const round = await rounds.finish({ ...job, signal });
+    if (round !== undefined) printResult(run, resultOf(writer.path, round));
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const why = signal.aborted ? "it took too long" : hintedMessage(error);
+    job.onNote(`the changes since the last round are not saved: ${why}`);
   }
 }
 

@@ -6,6 +6,7 @@ import type { ChangeKeysRequest, Request } from "../../../../core/wire/request-m
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Groups } from "../../groups/groups.ts";
+import { historyReport } from "../../health/history-size.ts";
 import type { Status } from "../../health/status.ts";
 import type { Origin } from "../../replies.ts";
 import { HandOvers } from "./hand-overs.ts";
@@ -92,7 +93,11 @@ export class OperatorRequests {
       case "shorten-log":
         return this.#shortenLog(origin, request);
       case "age":
-        return replies.answer(origin, { kind: "age", last: writes.lastRevisionAt(request.ageMs) });
+        return replies.answer(origin, {
+          kind: "age",
+          last: writes.lastRevisionAt(request.ageMs),
+          history: historyReport(this.#context),
+        });
       case "log":
         return replies.answer(origin, {
           kind: "log",
@@ -137,10 +142,11 @@ export class OperatorRequests {
     this.#context.replies.answer(origin, { kind: "pong" });
   }
 
-  #shortenLog(origin: Origin, { keep, shrink }: Extract<Request, { kind: "shorten-log" }>): void {
+  #shortenLog(origin: Origin, { keep, shrink, defragment }: Extract<Request, { kind: "shorten-log" }>): void {
     const group = this.#group;
     const { chosen, firstKept } = group.consensus.view;
     group.step({ kind: "shorten-log", keep });
+    if (defragment) group.state.dropReplaced(group.state.machine.floor);
     if (shrink) this.#shrinker.request();
     else group.snapshots.onShortening();
     group.replies.answer(origin, { kind: "shortening", below: slot(Math.max(firstKept, chosen - keep)) });

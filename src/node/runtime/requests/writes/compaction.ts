@@ -1,5 +1,3 @@
-import type { Transfer } from "../../../../core/kv/shards/owned-shards.ts";
-
 /** How long changes are kept: until they are older than `ageMs`, or more than `revisions` newer ones exist. */
 export interface HistoryWindow {
   /** In cluster time. */
@@ -12,8 +10,6 @@ export interface HistoryWindow {
 /** Enough for a watcher that was away for a while. */
 export const HISTORY_WINDOW: HistoryWindow = { ageMs: 3_600_000, revisions: 1_000_000 };
 
-/** How often a leader checks whether changes are to be forgotten. */
-const LOOK_MS = 5000;
 /** Changes are forgotten in steps of this part of the window. */
 const MARKS_PER_WINDOW = 128;
 /** An operator may name any age. Its revision is known to this part of the age, but to no less than `FINEST_MS`. */
@@ -28,14 +24,13 @@ export interface StoreTime {
 }
 
 /**
- * Decides when a leader compacts the history, and how far. Every node remembers which revision the store had at which
- * time, so that a new leader can go on. A restart loses that, and older changes are then forgotten later than they might.
+ * Knows the age of the history. Every node remembers which revision the store had at which time, so that a new leader can
+ * go on. A restart loses that, and older changes are then discarded later than they might.
  */
 export class Compaction {
   readonly #window: HistoryWindow;
   /** Ascending. The older they are, the further apart, and at most one is older than the window. */
   #marks: StoreTime[];
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(window: HistoryWindow, { timeMs, revision }: StoreTime) {
     this.#window = window;
@@ -66,33 +61,6 @@ export class Compaction {
       later = mark;
     }
     return kept.reverse();
-  }
-
-  /**
-   * The greatest revision that is to be forgotten now; undefined when it is not time to check, or all up to there is
-   * forgotten (`compacted`). `nowMs` is monotonic, `store` the present store. From `store.keptFrom` on, age is no
-   * reason to forget a change.
-   */
-  due(
-    nowMs: number,
-    store: StoreTime & { readonly keptFrom?: number },
-    compacted: number,
-    transfers: readonly Transfer[] = [],
-  ): number | undefined {
-    if (nowMs - this.#lookedAtMs < LOOK_MS) return undefined;
-    this.#lookedAtMs = nowMs;
-    // The history of a state from etcd is noted here, if no slot follows.
-    this.note(store);
-    let tooMany = store.revision - this.#window.revisions;
-    // Revisions that arriving shards have skipped are no changes.
-    for (const { revision, skipped } of transfers.toReversed()) if (revision > tooMany) tooMany -= skipped;
-    const { timeMs, keptFrom = Number.POSITIVE_INFINITY } = store;
-    const tooOld = Math.min(
-      this.lastBefore(timeMs - this.#window.ageMs),
-      this.#window.compactsForEtcd ? store.revision : keptFrom - 1,
-    );
-    const revision = Math.max(tooMany, tooOld);
-    return revision > compacted ? revision : undefined;
   }
 
   /** Returns the cluster time at which the oldest change above `compacted` leaves the window, or infinity without one. */

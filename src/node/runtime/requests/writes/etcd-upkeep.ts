@@ -1,7 +1,7 @@
 import { CLUSTER_0_4 } from "../../../../core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import type { GroupContext } from "../../group-context.ts";
+import { hasDoors } from "./retention.ts";
 
 /** A client needs no longer than this to find a new leader, so a lease with more time left needs no help. */
 const ENDANGERED_MS = 60_000;
@@ -18,17 +18,9 @@ export class EtcdUpkeep {
     this.#context = context;
   }
 
-  /**
-   * From this revision on, age is no reason to discard a change. etcd's clients resume a watch at its last event, however old
-   * that is, unless one of them has compacted it.
-   */
-  get keptFrom(): number {
-    return this.#hasDoors() ? this.#context.state.machine.floor : Number.POSITIVE_INFINITY;
-  }
-
   /** As in etcd, a new leader restarts the TTL of leases, because their holders could not renew them without a leader. */
   onLeading(): void {
-    if (!this.#hasDoors()) return;
+    if (!hasDoors(this.#context)) return;
     const { timeMs } = this.#context.time;
     this.#endangered = [...this.#context.state.machine.expiries.leasesFrom(0, timeMs)]
       .filter(({ lease }) => lease.expiresMs < timeMs + ENDANGERED_MS)
@@ -46,11 +38,8 @@ export class EtcdUpkeep {
     const { revision, compacted, clusterVersion } = state.machine;
     const isDue =
       compacted > 0 && compacted === revision && clusterVersion >= CLUSTER_0_4 && proposals.isEmpty;
-    return isDue && this.#hasDoors() ? { kind: "advance-revision", to: 0, pastCompacted: true } : undefined;
-  }
-
-  #hasDoors(): boolean {
-    const { group, roster, disks } = this.#context;
-    return group === HOME_GROUP && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
+    return isDue && hasDoors(this.#context)
+      ? { kind: "advance-revision", to: 0, pastCompacted: true }
+      : undefined;
   }
 }

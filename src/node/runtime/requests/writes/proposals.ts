@@ -17,6 +17,8 @@ export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 export interface Admitted extends EncodedCommand {
   /** Undefined: the node itself, which awaits no answer. */
   readonly origin: Origin | undefined;
+  /** The payload as the client sent it, if the leader has changed the operation. A repeat is recognised by this one. */
+  readonly sentPayload?: Uint8Array;
 }
 
 export interface ProposedBatch {
@@ -61,6 +63,11 @@ export class Proposals {
   /** Whether nothing is queued or waits for its slot. */
   get isEmpty(): boolean {
     return this.queued === 0 && this.#bySlot.size === 0;
+  }
+
+  /** Whether a proposed batch is not applied yet. */
+  get isInFlight(): boolean {
+    return this.#bySlot.size > 0;
   }
 
   enqueue(admitted: Admitted): void {

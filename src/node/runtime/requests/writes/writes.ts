@@ -30,19 +30,24 @@ import {
   versionNeeded,
 } from "../../../../core/kv/command.ts";
 import { encodeBindings } from "../../../../core/kv/exactly-once/bindings.ts";
+import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import { encodeBatch } from "../../../../core/wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
+import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
-import type { Compaction } from "./compaction.ts";
+import { Compactor } from "./compactor.ts";
 import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
 import { EtcdUpkeep } from "./etcd-upkeep.ts";
+import { LeaseEnds } from "./lease-ends.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 
 /** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
 const EXECUTED_RECORDS_MAX = 2_000_000;
+
+const NOT_READY = failure("no_leader", "not_applied", "the new leader is still applying its log; try again");
 
 /** The least time between two empty batches. */
 const EMPTY_BATCH_MS = 100;
@@ -52,12 +57,13 @@ const EMPTY_BATCH_MS = 100;
  * during an iteration of the loop is proposed together at its end.
  */
 export class Writes {
+  readonly compactor: Compactor;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
   readonly #emptyBatches = new EmptyBatchPacer();
   /** Whether the last batch had no commands. */
   #wasEmpty = false;
-  readonly #compaction: Compaction;
+  readonly #leaseEnds: LeaseEnds;
   readonly #clockWatch: ClockWatch;
   readonly #etcd: EtcdUpkeep;
   readonly #ownRequests: OwnRequests;
@@ -67,12 +73,15 @@ export class Writes {
   #founding: readonly Admitted[] | undefined;
   /** Cluster time at the first admission of this iteration, which is exact enough for all of them. */
   #iterationTimeMs: number | undefined;
+  /** The stamp that the batches of this iteration share. */
+  #stamp: Stamp | undefined;
   /** The latest wall-clock time that a read waits for. */
   #awaitedMs: number | undefined;
 
   constructor(context: GroupContext) {
     this.#context = context;
-    this.#compaction = context.compaction;
+    this.compactor = new Compactor(context);
+    this.#leaseEnds = new LeaseEnds(context);
     this.#clockWatch = new ClockWatch(context);
     this.#proposals = context.proposals;
     this.#etcd = new EtcdUpkeep(context);
@@ -81,7 +90,7 @@ export class Writes {
 
   /** The last change that is surely this old, in cluster time; 0: none is known to be. */
   lastRevisionAt(ageMs: number): number {
-    return this.#compaction.lastBefore(this.#context.time.timeMs - ageMs);
+    return this.#context.compaction.lastBefore(this.#context.time.timeMs - ageMs);
   }
 
   /** The size of the commands that are admitted and not applied yet. */
@@ -114,6 +123,8 @@ export class Writes {
         clusterVersion: isFinish ? this.#context.disks.commonVersion : this.#usableVersion(),
         noSpace: space.refusal(this.#context.group),
       });
+    // Until it has applied its log, a new leader offers clients its wall clock. A new deadline would be too far again.
+    if (refusal?.code === "deadline_too_far" && !time.isLeading) return replies.refuse(origin, NOT_READY);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
     this.#proposals.enqueue({ origin, bytes, principal, source, command });
@@ -140,8 +151,10 @@ export class Writes {
   prepare(): void {
     this.#becomeReady();
     this.#iterationTimeMs = undefined;
+    this.#stamp = undefined;
     if (!this.#context.time.isLeading) return;
-    this.#compact();
+    const expired = this.compactor.due();
+    if (expired !== undefined) this.compactTo(expired);
     for (let due = this.#etcd.next(); due !== undefined; due = this.#etcd.next())
       this.#proposals.enqueue(this.#ownCommand(due));
   }
@@ -158,9 +171,15 @@ export class Writes {
     const hasCommands = !isClearing && this.#proposals.queued > 0;
     // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
     const isDue = isClearing || hasCommands || this.#isEmptyBatchDue();
+    const stamp = isDue ? this.#iterationStamp() : undefined;
+    const ending = stamp && this.#leaseEnds.before(stamp.stampMs);
+    if (ending === "wait") return undefined;
+    if (ending !== undefined) return this.#batchOf(this.#revocationsOf(ending.leaseIds), ending.stampMs);
     const note = this.#clockWatch.next(isDue);
     if (note !== undefined) return this.#batchOf([this.#ownCommand(note)]);
-    return isDue ? this.#batchOf(hasCommands ? this.#proposals.takeBatch() : []) : undefined;
+    if (!isDue) return undefined;
+    const taken = hasCommands ? this.#proposals.takeBatch() : [];
+    return this.#batchOf(taken.map((admitted) => this.compactor.limited(admitted)));
   }
 
   /** A batch that `next` gave was proposed in this slot. */
@@ -214,21 +233,6 @@ export class Writes {
     return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
   }
 
-  /** Queues a compaction of the changes that are older than the retained window. */
-  #compact(): void {
-    const { clock, state, time } = this.#context;
-    const { revision, compacted, ownedShards } = state.machine;
-    const { timeMs } = time;
-    const { keptFrom } = this.#etcd;
-    const upTo = this.#compaction.due(
-      clock.nowMs(),
-      { timeMs, revision, keptFrom },
-      compacted,
-      ownedShards.transfers,
-    );
-    if (upTo !== undefined) this.compactTo(upTo);
-  }
-
   /** Whether an empty batch is needed: to move cluster time because something is to end, to finish an upgrade, or for a read. */
   #isEmptyBatchDue(): boolean {
     const { clock, state, time } = this.#context;
@@ -267,8 +271,20 @@ export class Writes {
     return untimedReason(this.#context) ?? futureReason(atMs, this.#context.clock.wallMs());
   }
 
-  #batchOf(admitted: readonly Admitted[]): ProposedBatch | undefined {
-    const stamp = this.#context.time.stamp();
+  #revocationsOf(leaseIds: readonly number[]): readonly Admitted[] {
+    return leaseIds.map((leaseId) => ({
+      ...this.#ownCommand({ kind: "lease-revoke", leaseId }),
+      principal: LEASE_SENDER,
+    }));
+  }
+
+  #iterationStamp(): Stamp | undefined {
+    this.#stamp ??= this.#context.time.stamp();
+    return this.#stamp;
+  }
+
+  #batchOf(admitted: readonly Admitted[], earlierMs?: number): ProposedBatch | undefined {
+    const stamp = this.#iterationStamp();
     if (stamp === undefined) return undefined;
     const origins: (Origin | undefined)[] = [];
     const commands: Command[] = [];
@@ -280,7 +296,7 @@ export class Writes {
     }
     const { stampMs, wallMs, stampBallot } = stamp;
     const batch = {
-      stampMs,
+      stampMs: earlierMs ?? stampMs,
       wallMs,
       stampBallot,
       commands,
@@ -296,9 +312,9 @@ export class Writes {
     if (admitted.length === 0) return {};
     const { crypto } = this.#context;
     const bindings = encodeBindings(
-      admitted.map(({ principal = "", command }) => ({
+      admitted.map(({ principal = "", command, sentPayload = command.payload }) => ({
         principal,
-        hash: crypto.sha256Text(command.payload),
+        hash: crypto.sha256Text(sentPayload),
       })),
     );
     return { bindings };

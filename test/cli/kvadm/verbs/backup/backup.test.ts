@@ -470,7 +470,7 @@ t.test("kvcli restores a prefix or a key from a backup, with its lifetime", asyn
   await client.deleteRange({ prefix: "p/" });
   await client.putAll(["p/new", "p/wrong", "q"].map((key) => [key, "new"]));
   await backup("run --to @/part");
-  await client.compact(Number.MAX_SAFE_INTEGER);
+  await client.compact(Number.MAX_SAFE_INTEGER, { force: true });
   const line = `--prefix p/ --from @/part --at ${time} --yes`;
   copy("part", "harmed");
   fs.appendFileSync(join(root, "harmed", filesIn("harmed").at(-2) ?? ""), "x");
@@ -611,7 +611,7 @@ t.test("a gap in the history is told, starts a full copy, and is not restored", 
   await backup("run --to @/gap");
   await client.put("lost", "");
   const time = await mark();
-  await client.compact((await client.put("lost", "found")).revision);
+  await client.compact((await client.put("lost", "found")).revision, { force: true });
   t.match(await backup("run --to @/gap"), {
     status: 0,
     stderr: /has a gap, because .* history/,

@@ -11,7 +11,7 @@ t.test("only changes older than the window are compacted", async (t) => {
   for (let minute = 1; minute <= 180; minute++) {
     made[minute] = minute * 60_000;
     compaction.note(at(minute * 60_000, minute));
-    const forgotten = compaction.due(minute * 60_000, at(minute * 60_000, minute), 0);
+    const forgotten = compaction.lastBefore(minute * 60_000 - HOUR_MS) || undefined;
     const youngest = made[forgotten ?? 0] ?? 0;
     if (forgotten !== undefined) t.ok(youngest <= (minute - 60) * 60_000, `${forgotten} at ${minute}`);
     if (minute > 61)
@@ -19,41 +19,17 @@ t.test("only changes older than the window are compacted", async (t) => {
   }
 });
 
-t.test("old changes wait for a client of etcd to compact them, unless the window does that", async (t) => {
-  for (const compactsForEtcd of [false, true]) {
-    const compaction = new Compaction({ ...window, compactsForEtcd }, at(1, 50));
-    const due = compaction.due(0, { ...at(2 * HOUR_MS, 60), keptFrom: 11 }, 0);
-    t.equal(due, compactsForEtcd ? 50 : 10);
-  }
-});
-
-t.test("however young, no more changes are kept than the window has", async (t) => {
-  const compaction = new Compaction(window, at(0, 0));
-  t.equal(compaction.due(0, at(1, 1000), 0), undefined);
-  t.equal(compaction.due(5000, at(2, 1700), 0), 700);
-  t.equal(compaction.due(10_000, at(3, 1700), 700), undefined, "that is done already");
-});
-
-t.test("a leader does not look all the time", async (t) => {
-  const compaction = new Compaction(window, at(0, 0));
-  t.equal(compaction.due(0, at(0, 5000), 0), 4000);
-  t.equal(compaction.due(4999, at(0, 6000), 0), undefined);
-  t.equal(compaction.due(5000, at(0, 6000), 0), 5000);
-});
-
 t.test("a store that is idle is forgotten whole, in the end", async (t) => {
   const compaction = new Compaction(window, at(0, 0));
   compaction.note(at(60_000, 5));
   compaction.note(at(60_001, 6));
-  t.equal(compaction.due(0, at(HOUR_MS / 2, 6), 0), undefined);
-  t.equal(compaction.due(5000, at(HOUR_MS + 59_999, 6), 0), undefined);
-  t.equal(compaction.due(10_000, at(HOUR_MS + 60_001, 6), 0), 6);
+  t.equal(compaction.lastBefore(59_999), 0);
+  t.equal(compaction.lastBefore(60_001), 6);
 });
 
 t.test("after a restart the age of what is there counts from then", async (t) => {
   const compaction = new Compaction(window, at(10 * HOUR_MS, 500));
-  t.equal(compaction.due(0, at(11 * HOUR_MS - 1, 500), 0), undefined);
-  t.equal(compaction.due(5000, at(11 * HOUR_MS, 500), 0), 500);
+  t.equal(compaction.agedAtMs(0), 11 * HOUR_MS);
 });
 
 t.test("the revision for an age is certainly that old", async (t) => {

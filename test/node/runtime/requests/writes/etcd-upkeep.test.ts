@@ -21,10 +21,6 @@ function newLeader({ hasDoor = true, compacted = 0, leaseEndsMs = [] as number[]
   return upkeep;
 }
 
-t.test("age spares the history that etcd's clients have not compacted", async (t) => {
-  t.equal(newLeader({}).keptFrom, 5);
-});
-
 t.test("the store leaves a revision that cannot be watched", async (t) => {
   t.equal(newLeader({ compacted: 8 }).next(), undefined);
   t.equal(newLeader({ compacted: 9 }).next()?.kind, "advance-revision");
@@ -38,5 +34,5 @@ t.test("a new leader renews the living leases that end soon, the most urgent fir
 
 t.test("a cluster without doors does none of this", async (t) => {
   const upkeep = newLeader({ hasDoor: false, compacted: 9, leaseEndsMs: [2000] });
-  t.same([upkeep.keptFrom, upkeep.next()], [Number.POSITIVE_INFINITY, undefined]);
+  t.equal(upkeep.next(), undefined);
 });

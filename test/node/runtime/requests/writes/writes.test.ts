@@ -1,5 +1,6 @@
 import t from "tap";
 import { txnOperation } from "../../../../../src/client/arguments/txn.ts";
+import { present } from "../../../../../src/core/base/assert.ts";
 import { CLUSTER_0_2, CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts";
 import { failure } from "../../../../../src/core/base/errors.ts";
 import { slot } from "../../../../../src/core/base/ids.ts";
@@ -19,6 +20,7 @@ import {
   EmptyBatchPacer,
   type Load,
 } from "../../../../../src/node/runtime/requests/writes/writes.ts";
+import { virtualCluster } from "../../virtual-cluster.ts";
 
 t.test("the next empty batch waits for the last one, and a tenth of a second", async (t) => {
   const pace = new EmptyBatchPacer();
@@ -119,4 +121,16 @@ t.test("what a member of 0.2.0 does not understand is refused until all are upgr
     do: [{ put: "a", value: old, keepTtl: true }],
   });
   t.equal(admissionRefusal(command(known), before), undefined);
+});
+
+t.test("a write outlasts the time in which a new leader offers a wall clock that is far ahead", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(1);
+  await cluster.runFor(2000);
+  const { time } = present(leader().groups[0], "the leader runs");
+  Object.defineProperty(time, "offeredMs", { value: time.timeMs + 3_600_000, configurable: true });
+  Object.defineProperty(time, "isLeading", { value: false, configurable: true });
+  const put = client.put("key", "v", { timeoutMs: 30_000 }).catch((error: unknown) => error);
+  await cluster.runFor(3000);
+  for (const name of ["offeredMs", "isLeading"]) Reflect.deleteProperty(time, name);
+  t.has(await ended(put), { version: 1 });
 });

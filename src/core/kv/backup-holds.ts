@@ -1,0 +1,104 @@
+// A backup reads the history in rounds, so the changes since its last round must stay. A *hold* says so: it names a
+// revision, keeps the changes above it, and ends by itself unless its backup renews it.
+//
+// Each mark that a backup sets in the side log is a hold. When a round is on disk, the backup reports how far it has saved,
+// and that report replaces its earlier holds. Marks and reports go through the log, so a new leader knows them.
+//
+// Only the marks are stored, and without the ids of their backups. After a restart, a node therefore treats each recent
+// mark as a hold that no report can replace. The marks of backups before 0.7.0 are anonymous in the same way. Nodes may thus
+// know different holds. That is safe because no row and no result depends on them: only the leader's proposals do.
+
+/** A backup that has been silent for this long, in cluster time, counts as dead. */
+export const HOLD_MS = 20 * 60_000;
+/** A running backup renews its holds this often, however long its rounds and pauses are. */
+export const HOLD_RENEWAL_MS = 2 * 60_000;
+/** The marks of one backup within such a step share a hold, which bounds their number. */
+const STEP_MS = 10_000;
+/** Any further backup counts as anonymous. */
+const BACKUPS_MAX = 64;
+const ANONYMOUS = 0;
+
+/** Keeps the changes above `revision` until the cluster time `endMs`. */
+export interface Hold {
+  readonly revision: number;
+  readonly endMs: number;
+}
+
+/** What a backup tells the cluster with a mark. */
+export interface BackupProgress {
+  /** The backup's id, which stays the same from run to run. */
+  readonly backup?: number;
+  /** The first revision that the backup has not saved. */
+  readonly needsFrom?: number;
+  /** The backup has saved all changes from before this epoch of the shard map. */
+  readonly mapEpoch?: number;
+}
+
+interface Store {
+  readonly revision: number;
+  readonly compacted: number;
+  readonly timeMs: number;
+}
+
+interface Backup {
+  readonly holds: readonly Hold[];
+  readonly mapEpoch: number;
+}
+
+/** The holds on one group's history. */
+export class BackupHolds {
+  readonly #backups = new Map<number, Backup>();
+  #deferred = 0;
+
+  /** `marks` are those of the stored side log, oldest first. */
+  constructor(marks: readonly Omit<Store, "compacted">[], compacted: number) {
+    // A slow backup may depend on an old mark, so it gets the time to renew that hold.
+    const renewedMs = (marks.at(-1)?.timeMs ?? 0) + 2 * HOLD_RENEWAL_MS;
+    let holds: readonly Hold[] = [];
+    for (const { revision, timeMs } of marks)
+      if (revision >= compacted)
+        holds = withHold(holds, { revision, endMs: Math.max(timeMs + HOLD_MS, renewedMs) });
+    this.#backups.set(ANONYMOUS, { holds, mapEpoch: 0 });
+  }
+
+  /** A request wanted to compact up to this revision, but a hold was in its way. The leader finishes that later. */
+  get deferred(): number {
+    return this.#deferred;
+  }
+
+  defer(revision: number): void {
+    this.#deferred = Math.max(this.#deferred, revision);
+  }
+
+  onMark({ backup = ANONYMOUS, needsFrom, mapEpoch }: BackupProgress, store: Store): void {
+    const live = this.live(store);
+    for (const id of this.#backups.keys()) if (!live.has(id)) this.#backups.delete(id);
+    const id = live.has(backup) || live.size < BACKUPS_MAX ? backup : ANONYMOUS;
+    const known = live.get(id);
+    // A backup that is new here may need any change, until its first report.
+    const marked = known === undefined && id !== ANONYMOUS ? 0 : store.revision;
+    const revision = Math.max(store.compacted, needsFrom === undefined ? marked : needsFrom - 1);
+    const isReport = needsFrom !== undefined && id !== ANONYMOUS;
+    const kept = isReport ? { holds: [], mapEpoch } : known;
+    const holds = withHold(kept?.holds ?? [], { revision, endMs: store.timeMs + HOLD_MS });
+    this.#backups.set(id, { holds, mapEpoch: kept?.mapEpoch ?? 0 });
+  }
+
+  /** The live backups by their ids. A hold that a compaction has passed protects nothing any more. */
+  live({ compacted, timeMs }: Omit<Store, "revision">): ReadonlyMap<number, Backup> {
+    const live = new Map<number, Backup>();
+    for (const [id, backup] of this.#backups) {
+      const holds = backup.holds.filter(({ revision, endMs }) => revision >= compacted && endMs > timeMs);
+      if (holds.length > 0) live.set(id, { ...backup, holds });
+    }
+    return live;
+  }
+}
+
+function withHold(holds: readonly Hold[], added: Hold): readonly Hold[] {
+  const last = holds.at(-1);
+  if (last === undefined) return [added];
+  const isSameStep = Math.floor(last.endMs / STEP_MS) === Math.floor(added.endMs / STEP_MS);
+  if (!isSameStep && last.revision < added.revision) return [...holds, added];
+  return holds.with(-1, { revision: Math.min(last.revision, added.revision), endMs: added.endMs });
+}

@@ -1,0 +1,100 @@
+// The one rule for discarding history. Four parties need old revisions: undo and watches for `history.age`, etcd's clients
+// until one of them compacts, each live backup until it has saved them, and a move of shards until it ends. Whoever wants to
+// discard history gives its reason, and `discardable` says how far that reason reaches.
+
+import { unreachable } from "../../../../core/base/assert.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import type { Hold } from "../../../../core/kv/backup-holds.ts";
+import type { GroupContext } from "../../group-context.ts";
+
+/** For each party, the last revision that it can spare. Infinity means that it needs none. */
+export interface Needs {
+  /** The changes up to here are older than `history.age`. */
+  readonly undo: number;
+  readonly etcd: number;
+  readonly backups: number;
+  readonly move: number;
+  /** A client of etcd has compacted at this revision. It may still be watched. */
+  readonly floor: number;
+  /** The changes up to here are beyond `history.revisions`. */
+  readonly excess: number;
+  /** A request has asked for the changes up to here, and has had to wait for a backup. */
+  readonly deferred: number;
+}
+
+export type Reason =
+  | { readonly kind: "timer" }
+  /** Space is short; or it is used up; or it is still used up after all else was discarded. */
+  | { readonly kind: "short-space" | "no-space" | "last-resort" }
+  | { readonly kind: "request"; readonly revision: number; readonly isForced: boolean };
+
+/** The last revision that may be discarded for this reason. */
+export function discardable(reason: Reason, needs: Needs): number {
+  const { wanted, enforced = 0 } = demandOf(reason, needs);
+  return Math.min(Math.max(enforced, Math.min(wanted, needs.backups)), needs.move);
+}
+
+/** What is `wanted` waits for the backups. What is `enforced` does not. */
+function demandOf(reason: Reason, needs: Needs): { wanted: number; enforced?: number } {
+  const { undo, etcd, floor, excess, deferred } = needs;
+  switch (reason.kind) {
+    case "timer":
+      return { wanted: Math.max(Math.min(undo, etcd), deferred), enforced: excess };
+    case "short-space":
+      return { wanted: Math.max(undo, floor - 1, deferred) };
+    // The floor's own changes go last. But they must go, because a delete keeps all values that it has deleted.
+    case "no-space":
+      return { wanted: Math.max(undo, floor, deferred) };
+    case "last-resort":
+      return { wanted: 0, enforced: Math.max(undo, floor, deferred) };
+    case "request":
+      return { wanted: reason.revision, enforced: reason.isForced ? reason.revision : 0 };
+    default:
+      return unreachable(reason);
+  }
+}
+
+export function needsOf(context: GroupContext): Needs {
+  const { state, time, compaction, options } = context;
+  const { revision, floor, ownedShards, sideLog } = state.machine;
+  const { ageMs, revisions, compactsForEtcd } = options.history;
+  let excess = revision - revisions;
+  // Revisions that arriving shards have skipped are no changes.
+  for (const { revision, skipped } of ownedShards.transfers.toReversed())
+    if (revision > excess) excess -= skipped;
+  return {
+    undo: compaction.lastBefore(time.timeMs - ageMs),
+    // etcd's clients resume a watch at its last event, however old that is.
+    etcd: hasDoors(context) && !compactsForEtcd ? floor - 1 : Number.POSITIVE_INFINITY,
+    backups: oldestHold(context)?.revision ?? Number.POSITIVE_INFINITY,
+    move: ownedShards.pinned,
+    floor,
+    excess,
+    deferred: sideLog.holds.deferred,
+  };
+}
+
+/** The hold that reaches furthest back. A backup that home knows, but this group does not yet, needs all of its history. */
+export function oldestHold({ state, homeState, time: { timeMs } }: GroupContext): Hold | undefined {
+  const { compacted, sideLog } = state.machine;
+  const own = sideLog.holds.live({ compacted, timeMs });
+  const holds = [...own.values()].flatMap((backup) => backup.holds);
+  const home = homeState.machine;
+  for (const [id, backup] of home.sideLog.holds.live({ compacted: home.compacted, timeMs }))
+    if (!own.has(id)) holds.push(...backup.holds.map(({ endMs }) => ({ revision: compacted, endMs })));
+  return holds.sort((left, right) => left.revision - right.revision || right.endMs - left.endMs)[0];
+}
+
+/** Logs a warning if a compaction up to `revision` discards changes that a live backup may still need. */
+export function warnOfOverride(context: GroupContext, revision: number, because: string): void {
+  const { group, state, log } = context;
+  const hold = oldestHold(context);
+  const to = Math.min(revision, state.machine.revision);
+  if (hold === undefined || to <= hold.revision) return;
+  log("warning", "backup_overridden", { group, from_revision: hold.revision + 1, to_revision: to, because });
+}
+
+/** Whether etcd's clients can reach this group. */
+export function hasDoors({ group, roster, disks }: GroupContext): boolean {
+  return group === HOME_GROUP && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
+}

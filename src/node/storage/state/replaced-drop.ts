@@ -1,0 +1,47 @@
+import { copyBytes } from "../../../core/base/bytes.ts";
+import type { ChangeReader, ReplacedRow } from "../../../core/kv/state.ts";
+
+/** One step looks at about this many changes, and removes about this many bytes, so that it holds nothing up. */
+const CHANGES_PER_STEP = 2000;
+const BYTES_PER_STEP = 32 * 1024 * 1024;
+
+/**
+ * Removes the records that the changes of one revision have replaced, step by step. That revision must be the oldest in
+ * the history. Its changes stay, so a watch can still begin there, but a large delete no longer keeps its values.
+ */
+export class ReplacedDrop {
+  readonly revision: number;
+  /** The row of changes at which the next step begins. Undefined after the last step. */
+  #next: { readonly revision: number; readonly part: number } | undefined;
+
+  constructor(revision: number) {
+    this.revision = revision;
+    this.#next = { revision, part: 0 };
+  }
+
+  get isDone(): boolean {
+    return this.#next === undefined;
+  }
+
+  /** The next removals. The caller must have written those of the step before. */
+  step(stored: Pick<ChangeReader, "eventRows" | "replaced">): readonly ReplacedRow[] {
+    const removals: ReplacedRow[] = [];
+    if (this.#next === undefined) return removals;
+    let [changes, bytes] = [0, 0];
+    for (const { revision, part, events } of stored.eventRows(this.#next.revision, this.#next.part)) {
+      this.#next = { revision, part };
+      if (changes >= CHANGES_PER_STEP) return removals;
+      for (const change of events) {
+        const [record] = change.revision === this.revision ? stored.replaced(change.key) : [];
+        if (record === undefined) continue;
+        removals.push({ table: "replaced", key: copyBytes(change.key), record: undefined });
+        bytes += record.value.length;
+        if (bytes >= BYTES_PER_STEP) return removals;
+      }
+      changes += events.length;
+      if (revision > this.revision) break;
+    }
+    this.#next = undefined;
+    return removals;
+  }
+}

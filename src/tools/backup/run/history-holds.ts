@@ -1,0 +1,56 @@
+import { hasCode } from "../../../core/base/errors.ts";
+import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import type { ShardMap } from "../../../core/kv/shards/map.ts";
+import { markSideLog, type Reader } from "./side-feed.ts";
+
+/** Where each group stood when a round began. The round saves at least the changes up to there. */
+export interface RoundStart {
+  readonly revisions: ReadonlyMap<GroupId, number>;
+  readonly mapEpoch: number;
+}
+
+/** A backup's side of `kv/backup-holds.ts`: it tells each group which of its changes are saved. */
+export class HistoryHolds {
+  readonly #reader: Reader;
+  /** Until its first round is saved, a run holds all history. */
+  #saved: RoundStart = { revisions: new Map([[HOME_GROUP, 0]]), mapEpoch: 0 };
+
+  constructor(reader: Reader) {
+    this.#reader = reader;
+  }
+
+  /** Call before a round chooses where it ends. A node that restarts later finds the hold by these marks. */
+  async begin(map: ShardMap | undefined): Promise<RoundStart> {
+    const groups = [HOME_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
+    const revisions = new Map<GroupId, number>();
+    await Promise.all(
+      groups.map(async (group) => {
+        try {
+          revisions.set(group, await markSideLog({ ...this.#reader, group }));
+        } catch (error) {
+          if (!hasCode(error, "moved")) throw error;
+        }
+      }),
+    );
+    return { revisions, mapEpoch: map?.epoch ?? 0 };
+  }
+
+  /** Call when that round is on disk. */
+  release(saved: RoundStart): Promise<void> {
+    this.#saved = saved;
+    return this.renew();
+  }
+
+  /** Never rejects: a group that misses a report only keeps its history for longer. */
+  async renew(): Promise<void> {
+    const { revisions, mapEpoch } = this.#saved;
+    await Promise.allSettled(
+      [...revisions].map(([group, revision]) =>
+        markSideLog(
+          { ...this.#reader, group },
+          { needsFrom: revision + 1, ...(mapEpoch > 0 && { mapEpoch }) },
+        ),
+      ),
+    );
+  }
+}

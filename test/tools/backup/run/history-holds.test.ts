@@ -1,0 +1,98 @@
+import t from "tap";
+import { Volume } from "../../../../src/lab/disk/volume.ts";
+import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
+import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
+import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
+import { TrialDisk } from "../trial-disk.ts";
+
+const ALL = Number.MAX_SAFE_INTEGER;
+
+function backedUp(members: number) {
+  const world = virtualCluster(members);
+  const { client, ended, cluster } = world;
+  const notes: string[] = [];
+  const job = {
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+    onNote: (note: string) => void notes.push(note),
+  };
+  const clock = cluster.newHost("backup");
+  clock.start(() => undefined);
+  /** Each call of `run` is a process of its own, as under a timer. */
+  async function backup(backupId: number) {
+    const writer = await BackupWriter.open("/backup", new TrialDisk(new Volume()));
+    const settings = { recipients: [], fullEveryMs: 3_600_000, keep: {} };
+    const context = { client, timeoutMs: 10_000, clock, job, writer, settings, backupId };
+    return { context, run: () => ended(new Rounds(context).next()) };
+  }
+  const put = async (key = "key") => (await ended(client.put(key, "v", { timeoutMs: 30_000 }))).revision;
+  return { ...world, notes, backup, put, compactAll: () => ended(client.operator.compact(ALL)) };
+}
+
+t.test("the history stays for the slowest of several backups, also under a new leader", async (t) => {
+  const { client, ended, notes, backup, put, compactAll } = backedUp(3);
+  const [slow, fast] = [await backup(1), await backup(2)];
+  const first = await put();
+  await slow.run();
+  const second = await put();
+  await fast.run();
+  await put();
+  await ended(client.operator.handOver(""));
+  t.equal(await compactAll(), first);
+  t.has(await slow.run(), { changes: 2 });
+  t.equal(await compactAll(), second);
+  t.has(await fast.run(), { changes: 1 });
+  t.same(notes, []);
+});
+
+t.test("a restart keeps the changes that came during the last round", async (t) => {
+  const { cluster, client, node, notes, backup, put, compactAll } = backedUp(1);
+  const { context, run } = await backup(1);
+  await put();
+  await run();
+  await put();
+  const addChanges = context.writer.addChanges.bind(context.writer);
+  context.writer.addChanges = (...given) => client.put("during", "v").then(() => addChanges(...given));
+  await run();
+  const saved = await compactAll();
+  await cluster.runFor(8000);
+  node(1).kill();
+  node(1).start();
+  await put();
+  t.equal(await compactAll(), saved);
+  await run();
+  t.same(notes, []);
+});
+
+t.test("a backup that makes its first copy holds the changes that follow", async (t) => {
+  const { client, backup, put } = backedUp(1);
+  const { context, run } = await backup(1);
+  await put();
+  const addFolder = context.writer.addFolder.bind(context.writer);
+  context.writer.addFolder = async (...given) => {
+    await client.put("during", "v");
+    await client.compact(ALL);
+    return addFolder(...given);
+  };
+  t.has(await run(), { changes: 1 });
+});
+
+t.test("the marks of a backup of 0.6.0 hold the history, whatever other backups report", async (t) => {
+  const { client, ended, backup, put, compactAll } = backedUp(1);
+  const marked = await put();
+  await ended(client.operator.markSideLog());
+  await put();
+  await (await backup(1)).run();
+  t.equal(await compactAll(), marked);
+});
+
+t.test("a stopped run saves the changes of its last pause", async (t) => {
+  const { ended, backup, put } = backedUp(1);
+  const { context } = await backup(1);
+  const stop = new AbortController();
+  const rounds = new Rounds({ ...context, job: { ...context.job, signal: stop.signal } });
+  await ended(rounds.next());
+  await put();
+  stop.abort();
+  t.has(await ended(rounds.finish(context.job)), { changes: 1 });
+});
