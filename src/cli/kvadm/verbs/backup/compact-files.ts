@@ -1,4 +1,5 @@
 import { diskUseOf, SHRINK_LIMITED, shrinkOf } from "../../../../core/wire/disk-figures.ts";
+import type { HistoryReport } from "../../../../core/wire/history-report.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import type { AskedGroup } from "../../../../tools/monitor/group-poll.ts";
@@ -6,16 +7,16 @@ import type { PolledMember } from "../../../../tools/monitor/poll.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
-import { print, printResult, tableText } from "../../../shared/program/output.ts";
+import { print, printForPeople, printResult, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
+import { NOW } from "./compact-history.ts";
+import { type NodeSpace, summaryOf } from "./compact-summary.ts";
 
 /** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
-/** From this size of the state on, the history may be why little was freed. */
-const LARGE_STATE_BYTES = 64 * 1024 * 1024;
 
 /** The log of one group at one node. */
 interface GroupLog {
@@ -34,6 +35,8 @@ interface Shortened extends GroupLog {
 interface Compacted {
   readonly node: string;
   readonly logs: readonly Shortened[];
+  /** Undefined also for a node before 0.7.0. */
+  readonly history: NodeSpace["history"] | undefined;
 }
 
 /** Truncates the logs of these groups, and has each of their nodes return its unused space. The nodes take turns themselves. */
@@ -43,15 +46,22 @@ export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep
   const names = new Set(groups.flatMap(({ members }) => members.map(({ name }) => name)));
   const all = await Promise.all(
     [...names].map(async (node): Promise<Compacted> => {
-      const logs = logsOf(groups, node);
-      if (isDry) return { node, logs: logs.map((log) => wouldShorten(log, keep)) };
-      return { node, logs: await compactNode(run, logs, keep, progress) };
+      const found = logsOf(groups, node);
+      const logs = isDry
+        ? found.map((log) => wouldShorten(log, keep))
+        : await compactNode(run, found, keep, progress);
+      return { node, logs, history: await historyOf(logs) };
     }),
   ).finally(() => progress.clear());
   printResult(run, resultOf(run, all, isDry));
+  const isAllHistory = run.args.optionalText("history") === NOW;
+  const spaces = all.flatMap((one) => spaceOf(one, isDry) ?? []);
+  const summary = summaryOf(spaces, { isDry, isAllHistory });
+  // A pipe gets only the table.
+  printForPeople(run, run.terminal.isOutputTty ? summary : { note: summary });
   const troubles = isDry ? [] : all.flatMap(troublesOf);
   for (const { text } of troubles) run.terminal.err(`kvadm: ${text}\n`);
-  if (!isDry) for (const note of notesOf(run, all)) print(run, { note: `kvadm: ${note}\n` });
+  if (!isDry) for (const note of notesOf(all)) print(run, { note: `kvadm: ${note}\n` });
   if (all.some(({ logs }) => logs.length === 0)) return EXIT_CODES.unhealthy;
   return troubles[0]?.code ?? EXIT_CODES.done;
 }
@@ -63,6 +73,25 @@ function logsOf(groups: readonly AskedGroup[], node: string): readonly GroupLog[
       .map(({ address, status }) => status && { operator, address, before: status }),
   );
   return found.every((log) => log !== undefined) ? found : [];
+}
+
+async function historyOf(logs: readonly GroupLog[]): Promise<Compacted["history"]> {
+  const reports = await Promise.all(logs.map(({ operator, address }) => operator.historyReport(address)));
+  if (reports.length === 0 || !reports.every((one): one is HistoryReport => one !== undefined))
+    return undefined;
+  return {
+    bytes: reports.reduce((sum, { bytes }) => sum + bytes, 0),
+    agedInMs: Math.max(...reports.map(({ agedInMs }) => agedInMs)),
+    waitsForEtcd: reports.some(({ waitsForEtcd }) => waitsForEtcd),
+  };
+}
+
+function spaceOf(compacted: Compacted, isDry: boolean): NodeSpace | undefined {
+  const { node, history } = compacted;
+  const row = nodeRow(compacted, isDry);
+  if (!row.answered || history === undefined) return undefined;
+  const [freedBytes, diskBytes, dataBytes] = [row.bytes ?? 0, row.disk_bytes ?? 0, row.data_bytes ?? 0];
+  return { node, freedBytes, diskBytes, dataBytes, logBytes: row.log_bytes, history };
 }
 
 function wouldShorten(log: GroupLog, keep: number): Shortened {
@@ -146,7 +175,7 @@ function troublesOf({ node, logs: [log] }: Compacted): readonly { text: string; 
   ];
 }
 
-function* notesOf(run: Run, all: readonly Compacted[]): Generator<string> {
+function* notesOf(all: readonly Compacted[]): Generator<string> {
   for (const { node, logs } of all) {
     const kept = logs.reduce((sum, { after, below }) => sum + Math.max(0, below - after.firstKept), 0);
     if (kept > 0)
@@ -154,13 +183,10 @@ function* notesOf(run: Run, all: readonly Compacted[]): Generator<string> {
     if (logs[0] !== undefined && diskUseOf(logs[0].after) === undefined)
       yield `${node} runs ${logs[0].after.version}, whose files never shrink; it reuses their space`;
   }
-  const isLarge = all.some(({ logs }) => logs.some(({ after }) => after.stateBytes >= LARGE_STATE_BYTES));
-  if (isLarge && !run.args.has("history") && run.terminal.isErrorTty)
-    yield "deleted values take space until they leave the history; to discard older ones now, add --history 10m --keep 0";
 }
 
 /** Sums the slots of a node's groups. They share one directory, so each reports the same bytes. */
-function nodeRow({ node, logs }: Compacted, isDry: boolean) {
+function nodeRow({ node, logs, history }: Compacted, isDry: boolean) {
   const [first] = logs;
   if (first === undefined) return { node, answered: false } as const;
   let [slots, kept] = [0, 0];
@@ -173,13 +199,23 @@ function nodeRow({ node, logs }: Compacted, isDry: boolean) {
   const bytes = isDry
     ? (before?.unusedBytes ?? null)
     : Math.max(0, (before?.filesBytes ?? 0) - (after?.filesBytes ?? 0));
-  const sizes = { log_bytes: first.after.logBytes, disk_bytes: after?.filesBytes ?? null };
+  const sizes = {
+    log_bytes: first.after.logBytes,
+    disk_bytes: after?.filesBytes ?? null,
+    data_bytes: history ? Math.max(0, first.after.stateBytes - history.bytes) : null,
+    history_bytes: history?.bytes ?? null,
+    history_aged_in_ms: history?.agedInMs ?? null,
+    history_waits_for_etcd: history?.waitsForEtcd ?? null,
+  };
   return { node, answered: true, slots, bytes, kept, ...sizes } as const;
 }
 
 function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const rows = all.map((one) => nodeRow(one, isDry));
-  const header = ["NODE", isDry ? "WOULD FREE" : "FREED", "BYTES", "KEPT", "LOG", "DISK"];
+  const freed = isDry ? "WOULD FREE" : "FREED";
+  // Scripts may read the piped header, in which the first figure counts slots.
+  const counts = run.terminal.isOutputTty ? ["SLOTS DROPPED", freed, "SLOTS KEPT"] : [freed, "BYTES", "KEPT"];
+  const header = ["NODE", ...counts, "LOG", "DISK"];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
   const cells = rows.map((row) =>
     row.answered
