@@ -1,5 +1,5 @@
-// Builds the tarballs of kvd and of its client, the Debian package and their checksums into build/release:
-// `npm run release -- [TAG]`.
+// `npm run release -- [TAG]` writes these files to build/release: npm's tarballs of kvd and of its client, a Debian
+// package and a tarball that bring this Node, a Debian package for the system's Node, and their checksums.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -30,11 +30,15 @@ if (tag !== undefined) {
 
 rmSync(TARGET, { recursive: true, force: true });
 mkdirSync(TARGET, { recursive: true });
-console.error("building the tarballs");
+console.error("building npm's tarballs");
 for (const folder of [".", "./build/client"])
   outputOf("npm", ["pack", folder, "--loglevel=warn", "--pack-destination", TARGET]);
-console.error("building the Debian package");
-const debian = outputOf(process.execPath, ["scripts/deb/make.mjs"]).trim();
-renameSync(debian, join(TARGET, basename(debian)));
+console.error("building the packages for Linux");
+for (const options of [["--tarball"], ["--node", "system"]]) {
+  const paths = outputOf(process.execPath, ["scripts/deb/make.mjs", ...options])
+    .trim()
+    .split("\n");
+  for (const path of paths) renameSync(path, join(TARGET, basename(path)));
+}
 writeFileSync(join(TARGET, "SHA256SUMS"), outputOf("sha256sum", readdirSync(TARGET), TARGET));
 for (const name of readdirSync(TARGET)) console.log(join(TARGET, name));

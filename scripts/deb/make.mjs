@@ -1,6 +1,5 @@
-// Builds build/kvd_VERSION_ARCHITECTURE.deb from this checkout's build and node_modules: `npm run package:deb`. The
-// same commit, Node modules and dpkg give the same bytes. `--revision N` (default 1) sets the Debian revision.
-// `--compression none` makes a package that is faster to build and to install, for tests.
+// Builds build/kvd_VERSION_ARCHITECTURE.deb from this checkout's build and node_modules: `npm run package:deb`. It
+// prints the path of each file that it writes. The same commit, Node, modules and tools give the same bytes.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -8,16 +7,36 @@ import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
+import { bundledNode, libraryPackages } from "./bundled-node.mjs";
 import { copyModule, productionModules } from "./production-modules.mjs";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const STAGE = join(ROOT, "build", "deb");
+const USAGE = `usage: npm run package:deb -- [OPTION...]
+
+  --node FILE         the Node to bundle; by default KVD_NODE, or the Node that runs this script
+  --node system       bundle none, and depend on Debian's package nodejs
+  --tarball           also write the same files as a tarball, for other distributions
+  --compression none  build and install faster, for tests; by default xz
+  --revision N        the Debian revision; by default 1`;
+process.on("uncaughtException", ({ message }) => {
+  console.error(`package: ${message}`);
+  process.exit(1);
+});
 const { values } = parseArgs({
   options: {
-    revision: { type: "string", default: "1" },
+    node: { type: "string", default: process.env.KVD_NODE || process.execPath },
+    tarball: { type: "boolean" },
     compression: { type: "string", default: "xz" },
+    revision: { type: "string", default: "1" },
+    help: { type: "boolean" },
   },
 });
+if (values.help) {
+  console.log(USAGE);
+  process.exit(0);
+}
+const NODE = values.node === "system" ? undefined : bundledNode(values.node);
 const PACKAGE = JSON.parse(fs.readFileSync(join(ROOT, "package.json"), "utf8"));
 const VERSION = `${PACKAGE.version}-${values.revision}`;
 const ARCHITECTURE = { x64: "amd64", arm64: "arm64" }[process.arch];
@@ -62,6 +81,11 @@ function putPrograms() {
     });
 }
 
+function putNode({ binary, licence }) {
+  put("usr/lib/kvd/node", fs.readFileSync(binary), 0o755);
+  put("usr/lib/kvd/node.LICENSE", fs.readFileSync(licence));
+}
+
 /** Copies the run-time modules, and returns them with their licences. */
 function putModules() {
   const modules = productionModules(ROOT);
@@ -79,7 +103,8 @@ function putService() {
   put("etc/default/kvd-backup", source("scripts/deb/default-backup"));
   put("usr/lib/sysusers.d/kvd.conf", source("systemd/kvd.sysusers"));
   put("usr/lib/tmpfiles.d/kvd.conf", source("systemd/kvd.tmpfiles"));
-  put("usr/lib/kvd/first-start", source("scripts/deb/first-start"), 0o755);
+  for (const script of ["first-start", "schedule-backup"])
+    put(`usr/lib/kvd/${script}`, source(`scripts/deb/${script}`), 0o755);
   put("etc/kvd/kvd.yaml", source("conf/kvd.yaml"));
   put("etc/default/kvd", source("scripts/deb/default"));
   put("usr/share/lintian/overrides/kvd", source("scripts/deb/lintian-overrides"));
@@ -120,6 +145,9 @@ function putCopyright(modules) {
     "/usr/lib/kvd contains these third-party packages, each with the text of its licence:",
     rows.join("\n"),
     "/usr/lib/kvd/build/programs/LICENSES.txt has the licences of the packages inside the programs.",
+    ...(NODE
+      ? [`/usr/lib/kvd/node is Node.js ${NODE.version}; node.LICENSE beside it has its licences.`]
+      : []),
     "The text of the Apache License 2.0 is also in /usr/share/common-licenses/Apache-2.0.",
   ];
   put("usr/share/doc/kvd/copyright", `${notes.join("\n\n")}\n`);
@@ -137,9 +165,10 @@ function entries(at = STAGE) {
 
 /** Checks that every packaged program starts, and that the client library loads. */
 async function tryPrograms() {
+  const node = NODE ? join(STAGE, "usr/lib/kvd/node") : process.execPath;
   for (const program of PROGRAMS) {
     const words = [join(STAGE, "usr/lib/kvd/bin", program), "--version"];
-    const version = execFileSync(process.execPath, words, { encoding: "utf8" });
+    const version = execFileSync(node, words, { encoding: "utf8" });
     if (!version.includes(PACKAGE.version)) throw new Error(`${program} --version says ${version}`);
   }
   await import(join(STAGE, "usr/lib/kvd", PACKAGE.exports["./client"].default));
@@ -159,14 +188,14 @@ function settle() {
 function putControl() {
   const files = entries().filter((path) => fs.lstatSync(path).isFile());
   const kib = files.reduce((sum, path) => sum + Math.ceil(fs.lstatSync(path).size / 1024), 0);
+  const libraries = libraryPackages(files.filter((path) => /[./]node$/.test(path)));
   const fields = {
     Package: "kvd",
     Version: VERSION,
     Architecture: ARCHITECTURE,
     Maintainer: MAINTAINER,
     "Installed-Size": kib,
-    // lmdb's binary needs the symbols of these library versions.
-    Depends: "nodejs (>= 20.19), libc6 (>= 2.34), libstdc++6 (>= 11), systemd (>= 252)",
+    Depends: [...(NODE ? [] : ["nodejs (>= 20.19)"]), ...libraries, "systemd (>= 252)"].join(", "),
     Section: "database",
     Priority: "optional",
     Description:
@@ -183,9 +212,47 @@ function putControl() {
     put(`DEBIAN/${script}`, source(`scripts/deb/${script}`), 0o755);
 }
 
+function writeDebianPackage() {
+  settle();
+  const target = join(ROOT, "build", `${NODE ? "kvd" : "kvd-system-node"}_${VERSION}_${ARCHITECTURE}.deb`);
+  execFileSync("dpkg-deb", ["--root-owner-group", `-Z${values.compression}`, "--build", STAGE, target], {
+    env: { ...process.env, SOURCE_DATE_EPOCH: `${epoch}` },
+    stdio: ["ignore", "ignore", "inherit"],
+  });
+  console.log(relative(process.cwd(), target));
+}
+
+/** Adds an installer and a short path to the programs. */
+function writeTarball() {
+  for (const name of ["control", "conffiles", "md5sums"]) fs.rmSync(join(STAGE, "DEBIAN", name));
+  fs.renameSync(join(STAGE, "DEBIAN"), join(STAGE, "scripts"));
+  put("install", source("scripts/deb/install"), 0o755);
+  fs.symlinkSync("usr/bin", join(STAGE, "bin"));
+  settle();
+  const name = `kvd-${PACKAGE.version}-linux-${ARCHITECTURE}`;
+  const target = join(ROOT, "build", `${name}.tar.gz`);
+  const gzip = values.compression === "none" ? "gzip -n -1" : "gzip -n -9";
+  const alike = ["--sort=name", "--owner=0", "--group=0", "--numeric-owner"];
+  execFileSync("tar", [
+    "-cf",
+    target,
+    "-I",
+    gzip,
+    ...alike,
+    `--transform=s/^[.]/${name}/S`,
+    "-C",
+    STAGE,
+    ".",
+  ]);
+  console.log(relative(process.cwd(), target));
+}
+
+if (values.tarball && !NODE) throw new Error("the tarball brings its own Node: leave out --node system");
 if (ARCHITECTURE === undefined) throw new Error(`there is no package for ${process.arch}`);
+execFileSync(process.execPath, [join(ROOT, "scripts/engine/build.mjs"), "--required"], { stdio: "inherit" });
 fs.rmSync(STAGE, { recursive: true, force: true });
 putPrograms();
+if (NODE) putNode(NODE);
 const modules = putModules();
 putService();
 putHelp();
@@ -194,11 +261,6 @@ putControl();
 await tryPrograms();
 // Bytecode fits one Node only: postinst makes it on the target machine.
 fs.rmSync(join(STAGE, "usr/lib/kvd/build/code-cache"), { recursive: true });
-settle();
-const target = join(ROOT, "build", `kvd_${VERSION}_${ARCHITECTURE}.deb`);
-execFileSync("dpkg-deb", ["--root-owner-group", `-Z${values.compression}`, "--build", STAGE, target], {
-  env: { ...process.env, SOURCE_DATE_EPOCH: `${epoch}` },
-  stdio: ["ignore", "ignore", "inherit"],
-});
+writeDebianPackage();
+if (values.tarball) writeTarball();
 fs.rmSync(STAGE, { recursive: true });
-process.stdout.write(`${relative(process.cwd(), target)}\n`);

@@ -23,7 +23,9 @@ export class PackagedHost {
   static async install(site: Site, name: Host): Promise<PackagedHost> {
     const host = new PackagedHost(site, name);
     const source = (path: string) =>
-      readFileSync(join(REPOSITORY, path), "utf8").replaceAll("/usr/bin/kv", "kv");
+      readFileSync(join(REPOSITORY, path), "utf8")
+        .replaceAll("/usr/bin/kv", "kv")
+        .replaceAll("/run/kvd-", "/etc/kvd-");
     chmodSync(site.directory, 0o755);
     for (const directory of [...OWN_DIRECTORIES, "home"])
       mkdirSync(host.path(directory), { recursive: true });
@@ -38,7 +40,8 @@ export class PackagedHost {
     for (const unit of ["kvd.service", "kvd-backup.service"])
       host.write(`etc/systemd/${unit}`, source(`systemd/${unit}`));
     host.write("etc/kvd/kvd.yaml", source("conf/kvd.yaml"));
-    host.write("etc/kvd/first-start.sh", source("scripts/deb/first-start"));
+    for (const script of ["first-start", "schedule-backup"])
+      host.write(`etc/kvd/${script}.sh`, source(`scripts/deb/${script}`));
     host.write("etc/kvd/first-start", "");
     await host.run("install -d -o kvd -g kvd -m 0700 /var/lib/kvd /var/backups/kvd");
     await host.run("install -d -g kvd -m 0750 /etc/kvd");

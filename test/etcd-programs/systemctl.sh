@@ -27,6 +27,11 @@ start() {
     exec setsid setpriv --reuid "$user" --regid "$user" --clear-groups sh -c "exec $(lines "$1" ExecStart)"
   ) >> "$state/$1.log" 2>&1 < /dev/null &
   echo $! > "$state/$1.pid"
+  if [ "$1" = kvd.service ] && [ -e /etc/kvd/first-start ]; then
+    while runs "$1" && [ ! -e /var/lib/kvd/main/contact ]; do sleep 0.05; done
+    (set -a && . /run/kvd-start.env && sh /etc/kvd/schedule-backup.sh)
+    rm /etc/kvd/first-start
+  fi
 }
 
 stop() {

@@ -39,14 +39,6 @@ property() { systemctl show --property="$2" --value "$1"; }
 has_property() { property "$1" "$2" | grep -q -- "$3" || { property "$1" "$2"; return 1; }; }
 journal_has() { journalctl --no-pager -u "$1" | grep -q -- "$2" || { journalctl --no-pager -n 20 -u "$1"; return 1; }; }
 leader() { kvadm leader -o value; }
-install_package() {
-  # Debian 12 has no Node that is new enough: see OPERATIONS.md.
-  if [ ! -x /opt/node/bin/node ]; then
-    dpkg -i "$1"
-  else
-    dpkg --ignore-depends=nodejs -i "$1" && echo 'KVD_NODE=/opt/node/bin/node' > /etc/default/kvd
-  fi
-}
 # documented HEADING N [PAGE]: the Nth block under that heading of OPERATIONS.md or of PAGE, as it stands there.
 documented() {
   awk -v heading="$1" -v wanted="$2" '
@@ -63,7 +55,7 @@ exposure() {
 
 step "installation"
 systemctl --version | head -1
-check "the package installs" install_package ./kvd.deb
+check "the package installs" dpkg -i ./kvd.deb
 check "nothing is started by it" not systemctl is-active kvd
 check "no data is made by it" not test -e /var/lib/kvd/main
 check "kvd has a version" kvd --version
@@ -154,8 +146,7 @@ check "the node beside them is another cluster" equal "$(KVD_ENDPOINTS=127.0.0.1
 check "kvd@n1.service is closed enough" exposure kvd@n1.service
 systemctl status --no-pager --lines=0 'kvd@*' | grep -E '●|Status:'
 
-NODE=/usr/bin/node
-[ ! -x /opt/node/bin/node ] || NODE=/opt/node/bin/node
+NODE=/usr/lib/kvd/node
 start_client() {
   $NODE /kvd-test/steady-client.mjs > /kvd-test/client 2>&1 &
   client=$!
@@ -220,7 +211,7 @@ echo '# a line of the operator' >> /etc/kvd/kvd.yaml
 version=$(dpkg-query -W -f '${Version}' kvd)
 pids=$(for unit in kvd kvd@n1 kvd@n2 kvd@n3 kvd-backup; do property $unit MainPID; done)
 start_client
-check "the package upgrades" install_package ./kvd-upgrade.deb
+check "the package upgrades" dpkg -i ./kvd-upgrade.deb
 check "it is the new version" equal "$(dpkg-query -W -f '${Version}' kvd)" "$version.1"
 for unit in kvd kvd@n1 kvd@n2 kvd@n3 kvd-backup; do
   check "$unit runs" systemctl is-active $unit
@@ -235,7 +226,7 @@ step "removal and purge"
 check "the package is removed" dpkg -r kvd
 check "nothing runs" not pgrep -u kvd
 check "the data stays" test -e /var/lib/kvd/n1/log/data.mdb
-check "it installs again" install_package ./kvd.deb
+check "it installs again" dpkg -i ./kvd.deb
 for unit in kvd@n1 kvd@n2 kvd@n3 kvd-backup.timer; do
   check "$unit is still enabled" systemctl is-enabled $unit
   check "$unit runs again" systemctl is-active $unit
@@ -248,7 +239,7 @@ check "the data stays still" test -e /var/lib/kvd/n1/log/data.mdb
 check "and so does the backup" test -n "$(ls /var/backups/kvd)"
 check "no unit has failed on the way" equal "$(systemctl list-units --failed --plain --no-legend 'kvd*')" ""
 check "no link to a unit is left" equal "$(find /etc/systemd -name 'kvd*' ! -name kvd-test.service)" ""
-check "it installs again" install_package ./kvd.deb
+check "it installs again" dpkg -i ./kvd.deb
 check "and a purge that is asked for it takes the data" env KVD_PURGE_DATA=yes dpkg -P kvd
 check "which is gone" not test -e /var/lib/kvd
 
@@ -257,7 +248,7 @@ door() { pgrep --parent "$(property kvd MainPID)" --full kvd-etcd-door; }
 door_put() { $NODE door-put.mjs https://127.0.0.1:2379 "$1" prod/ca.crt app.pem; }
 doctor_says() { kvadm doctor | grep -- "$1"; }
 export KVD_ENDPOINTS=127.0.0.1:7400 KVD_KEY_FILE=/kvd-test/prod/admin.key
-check "the package installs" install_package ./kvd.deb
+check "the package installs" dpkg -i ./kvd.deb
 check "it makes certificates" kvadm cluster new n1=127.0.0.1 --out prod
 install -m 0600 prod/n1.node /etc/kvd/
 documented "Open the door" 1 ETCD.md >> /etc/kvd/kvd.yaml
@@ -288,7 +279,7 @@ SETTINGS
 check "a backup starts with a key and another directory" systemctl start kvd-backup
 check "it saves encrypted files" until_true 60 journal_has kvd-backup "/srv/kvd: .* saved"
 check "which are whole" kvadm backup verify /srv/kvd --hashes-only
-check "the package upgrades" install_package ./kvd-upgrade.deb
+check "the package upgrades" dpkg -i ./kvd-upgrade.deb
 check "the door is open again" until_true 60 door_put third
 check "it stops" systemctl stop kvd
 check "a stop is no failure" has_property kvd Result success
@@ -310,7 +301,7 @@ if [ -d /etc/etcd ]; then
     CERT_FILE=/etc/etcd/host.crt KEY_FILE=/etc/etcd/host.key TRUSTED_CA_FILE=/etc/etcd/authority.crt > /etc/default/etcd
   check "etcd starts" systemctl enable --now etcd
   check "and takes a key" etcd_client put store etcd
-  check "the package installs" install_package ./kvd.deb
+  check "the package installs" dpkg -i ./kvd.deb
   check "a plan is made from the unit" kvadm move plan /etc/systemd/system/etcd.service --out moved
   check "the move refuses while etcd is enabled" not kvadm move run moved
   systemctl disable --now etcd
@@ -330,8 +321,22 @@ else
   echo "SKIPPED: it needs etcd, etcdctl and openssl"
 fi
 
+step "other Nodes"
+runs_on() { equal "$(readlink "/proc/$(property kvd MainPID)/exe")" "$1"; }
+check "the package installs" dpkg -i ./kvd.deb
+check "it starts" systemctl start kvd
+check "on its own Node" runs_on /usr/lib/kvd/node
+if [ -x /usr/bin/node ]; then
+  check "the package for the system's Node replaces it" dpkg -i ./kvd-system-node.deb
+  check "and runs on that" runs_on /usr/bin/node
+fi
+echo KVD_NODE=/opt/kvd/node >> /etc/default/kvd
+check "it restarts" systemctl restart kvd
+check "on the Node that KVD_NODE names" runs_on /opt/kvd/node
+check "the package is purged" env KVD_PURGE_DATA=yes dpkg -P kvd
+
 step "a clone"
-[ -x /usr/bin/node ] || ln -s /opt/node/bin/node /usr/local/bin/node
+[ -x /usr/bin/node ] || ln -s /opt/kvd/node /usr/local/bin/node
 cd /opt/kvd || exit 2
 bin/kvadm cluster new n1=127.0.0.1:7400
 documented "Install from a clone" 1 README.md > /kvd-test/clone

@@ -63,7 +63,7 @@ t.test("the unit for one of several nodes is the unit for one, but for its name"
     text
       .split("\n")
       .filter((line) => /^[A-Z]/.test(line) && !/^(?:Description|ExecStartPre|ExecStartPost)=/.test(line))
-      .filter((line) => !line.includes("backup"));
+      .filter((line) => !/backup|kvd-start/.test(line));
   const named = TEXT.replaceAll("kvd/kvd.yaml", "kvd/%i.yaml").replaceAll("kvd/main", "kvd/%i");
   t.strictSame(settings(textOf("kvd@.service")), settings(named));
   t.notMatch(
@@ -79,7 +79,10 @@ t.test("the users and directories that the units need are described", async (t) 
 });
 
 t.test("the first start and a move schedule the same backup", async (t) => {
-  t.match(readFileSync(join(ROOT, "scripts/deb/first-start"), "utf8"), `BACKUP_OPTIONS=${BACKUP_OPTIONS}'`);
+  t.match(
+    readFileSync(join(ROOT, "scripts/deb/schedule-backup"), "utf8"),
+    `BACKUP_OPTIONS=${BACKUP_OPTIONS}'`,
+  );
 });
 
 t.test("the start waits for the node's own word, and the watchdog for its event loop", async (t) => {

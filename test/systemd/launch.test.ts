@@ -16,7 +16,7 @@ function installed(t: { teardown(act: () => void): void }) {
   mkdirSync(join(root, "lib"));
   const launch = join(root, "lib/launch");
   const settings = join(root, "default");
-  writeFileSync(launch, LAUNCH.replaceAll("/etc/default/kvd", settings).replaceAll("/usr/lib/kvd", "LIB"));
+  writeFileSync(launch, LAUNCH.replaceAll("/etc/default/kvd", settings));
   chmodSync(launch, 0o755);
   symlinkSync(launch, join(root, "kvcli"));
   const run = (content: string | Uint8Array) => {
@@ -26,9 +26,9 @@ function installed(t: { teardown(act: () => void): void }) {
       env,
       encoding: "utf8",
     });
-    return { status, stdout, stderr };
+    return { status, stdout: stdout.replace(join(root, "lib"), "LIB"), stderr };
   };
-  return { node, run };
+  return { root, node, run };
 }
 
 t.test("/etc/default/kvd names the Node, whichever editor has saved it", async (t) => {
@@ -40,6 +40,13 @@ t.test("/etc/default/kvd names the Node, whichever editor has saved it", async (
   t.strictSame(run(`\ufeff${text}`), done, "a byte order mark");
   t.strictSame(run(`\ufeffKVD_NODE="${node}"\r\n`), done, "both, in the line that counts");
   t.strictSame(run(`KVD_NODE="${node}"  \t`), done, "blanks and no line end");
+});
+
+t.test("the package's own Node runs the programs, unless KVD_NODE names another", async (t) => {
+  const { root, node, run } = installed(t);
+  writeFileSync(join(root, "lib/node"), "#!/bin/sh\necho bundled\n", { mode: 0o755 });
+  t.equal(run("").stdout, "bundled\n");
+  t.equal(run(`KVD_NODE="${node}"`).stdout, "LIB/bin/kvcli get a b\n");
 });
 
 t.test("a malformed file is named, and nothing is run", async (t) => {

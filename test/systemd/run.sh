@@ -3,7 +3,7 @@
 # kill, upgrade, remove, purge, move from etcd. As root, by `npm run check -- systemd`; seven minutes on two busy cores, a minute more when the root is made.
 #
 #   KVD_SYSTEMD_ROOTS  where the Debian roots are kept between runs; by default ~/.cache/kvd-systemd
-#   KVD_SYSTEMD_SUITE  trixie (the default, with its own Node) or bookworm (systemd 252; this machine's Node)
+#   KVD_SYSTEMD_SUITE  trixie (the default, which also has Debian's Node) or bookworm (systemd 252)
 set -eu
 
 SUITE=${KVD_SYSTEMD_SUITE:-trixie}
@@ -76,10 +76,7 @@ cp "$REPOSITORY/docs/OPERATIONS.md" "$REPOSITORY/docs/ETCD.md" "$REPOSITORY/syst
 make_upgrade "$ROOT/kvd-test/kvd.deb" "$ROOT/kvd-test/kvd-upgrade.deb"
 make_clone "$ROOT/kvd-test/kvd.deb" "$ROOT/opt/kvd"
 if command -v etcd > /dev/null && command -v etcdctl > /dev/null && command -v openssl > /dev/null; then add_etcd; fi
-if [ "$SUITE" = bookworm ]; then
-  mkdir -p "$ROOT/opt/node/bin"
-  cp "$(command -v node)" "$ROOT/opt/node/bin/node"
-fi
+(cd "$REPOSITORY" && mv "$(node scripts/deb/make.mjs --compression none --node system)" "$ROOT/kvd-test/kvd-system-node.deb")
 cat > "$ROOT/etc/systemd/system/kvd-test.service" << 'UNIT'
 [Unit]
 After=multi-user.target
