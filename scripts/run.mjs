@@ -45,6 +45,7 @@ const PROGRAMS = {
       "runs Kubernetes' storage tests on the door",
     ],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
+    "first-hour": ["test/first-hour/command.ts", "follows the README on stock Debian 12 and 13 (as root)"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
     "etcd-sites": ["test/etcd-sites/command.ts", "moves real and drawn sites of etcd, and back (as root)"],
     "etcd-move": [

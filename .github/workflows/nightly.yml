@@ -58,6 +58,18 @@ jobs:
       - run: sudo .ci/install-programs --systems
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run check -- ${{ matrix.check }}
+  first-hour:
+    # What is compiled on a newer system may not run on Debian 12.
+    runs-on: ubuntu-22.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" npm run check -- first-hour
   etcd:
     runs-on: ubuntu-24.04
     # These checks expect Debian's packages of etcd and Patroni.

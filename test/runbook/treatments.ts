@@ -205,18 +205,13 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     as: '"--node-key"',
   },
   "kvadm cluster secure ...": { kind: "seen", by: "test/e2e/secured-cluster.test.ts", as: '"secure"' },
-  "kvd init prod/n1.node --data-dir /var/lib/kvd/main --add-keys": {
-    kind: "seen",
-    by: "test/e2e/secured-cluster.test.ts",
-    as: '"--add-keys"',
-  },
 
   // Install from the package.
   "npm ci && npm run package:deb": { kind: "seen", by: "test/systemd/run.sh", as: "scripts/deb/make.mjs" },
-  "apt install ./build/...": inside('dpkg -i "$1"'),
+  "npm run package:deb -- --tarball": { kind: "seen", by: "test/first-hour/command.ts", as: '"--tarball"' },
+  "npm run package:deb -- --node system": { kind: "seen", by: "test/systemd/run.sh", as: "--node system" },
+  "apt install ./kvd_*.deb": { kind: "seen", by: "test/first-hour/story.ts", as: "apt install ./kvd_*.deb" },
   "systemctl start kvd": inside("systemctl start kvd"),
-  "dpkg --ignore-depends=nodejs ...": inside("dpkg --ignore-depends=nodejs -i"),
-  "echo KVD_NODE=...": inside("KVD_NODE=/opt/node/bin/node"),
   "apt remove kvd": inside("dpkg -r kvd"),
   "apt purge kvd": inside("dpkg -P kvd"),
   "KVD_PURGE_DATA=yes apt purge kvd": inside("KVD_PURGE_DATA=yes dpkg -P kvd"),
@@ -308,7 +303,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm backup restore ...": { kind: "runs", before: backUpAndStop },
   "mv /var/lib/kvd/main /var/lib/kvd/old": RUNS,
   "kvadm snapshot restore kvd.snap --node-file ...": { kind: "runs", after: restoreOthers },
-  "chown -R kvd: ...": { kind: "untried", why: "it needs root, and the user kvd" },
+  "chown -R kvd: ...": { kind: "seen", by: "test/first-hour/story.ts", as: '"A lost cluster"' },
   "kvcli get greeting": {
     kind: "runs",
     before: (host) => ready(host, ...FOUNDERS),
