@@ -1,4 +1,4 @@
-import { type Ballot, formatBallot, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type Ballot, formatBallot, HOME_GROUP, nodeId } from "../../../core/base/ids.ts";
 import type { Notice } from "../../../core/paxos/effects.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
@@ -25,12 +25,17 @@ export class Notices {
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
     if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();
-    if (notice.kind === "alarm") return alarms.raise("ballot_jump", notice.text, notice.text);
+    if (notice.kind === "alarm") return alarms.raise("ballot_jump", this.#named(notice.text), notice.text);
     log(
       notice.kind === "slow-disk" || notice.kind === "snapshot-damaged" ? "warning" : "info",
       event,
       this.#fieldsOf(notice),
     );
+  }
+
+  /** The protocol knows only ids, and writes the member with id 2 as `n2`. An operator knows only names. */
+  #named(text: string): string {
+    return text.replace(/^n(\d+)(?= )/, (_, id) => this.#context.roster.nameOf(nodeId(Number(id))));
   }
 
   #fieldsOf({ kind: _, ...rest }: Notice | FetchNotice): Readonly<Record<string, string | number>> {
@@ -42,6 +47,7 @@ export class Notices {
         fields[name] = roster.nameOf(value);
       else if (name === "target") fields["to"] = roster.nameOf(value);
       else if (name === "writeAgeMs") fields["write_age"] = `${Math.round(value)} ms`;
+      else if (name === "reason") fields[name] = this.#named(value);
       else fields[name] = value;
     }
     return fields;

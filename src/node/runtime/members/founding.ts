@@ -94,7 +94,7 @@ export class Founding {
     alarms.raise(
       "link_failed",
       `the founding entry names a different disk for ${stranger.name} than the one this node has seen`,
-      stranger.name,
+      `${stranger.id}`,
     );
     return false;
   }

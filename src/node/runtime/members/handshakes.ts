@@ -24,8 +24,8 @@ export class Handshakes {
   readonly #home: Pick<GroupCore, "time" | "head">;
   /** The cause that was logged for each silent member, by name. */
   readonly #silences = new Map<string, Silence>();
-  /** The names of the members about which an alarm was raised. */
-  readonly #alarmed = new Map<NodeId, string>();
+  /** The members about which an alarm was raised. Its subject is the id, because the name may become known only later. */
+  readonly #alarmed = new Set<NodeId>();
 
   constructor(context: Context, peers: PeerLinks, home: Pick<GroupCore, "time" | "head">) {
     this.#context = context;
@@ -68,10 +68,10 @@ export class Handshakes {
 
   /** Call after a change of the roster. No link will ever clear the alarm about a removed member. */
   followRoster(): void {
-    for (const [node, peer] of this.#alarmed) {
+    for (const node of this.#alarmed) {
       if (!this.#context.roster.isRemoved(node)) continue;
       this.#alarmed.delete(node);
-      this.#context.alarms.clear("link_failed", peer);
+      this.#context.alarms.clear("link_failed", `${node}`);
     }
   }
 
@@ -135,7 +135,7 @@ export class Handshakes {
     const verdict = this.#peers.onUp(link, hello, initiator);
     if (verdict === undefined) {
       this.#silences.delete(this.#context.roster.nameOf(hello.node));
-      this.#context.alarms.clear("link_failed", this.#context.roster.nameOf(hello.node));
+      this.#context.alarms.clear("link_failed", `${hello.node}`);
       this.#context.log("info", "peer_up", {
         peer: this.#context.roster.nameOf(hello.node),
         start_count: hello.startCount,
@@ -165,8 +165,8 @@ export class Handshakes {
 
   #raise(node: NodeId, text: string): void {
     const peer = this.#context.roster.nameOf(node);
-    if (this.#context.roster.idNamed(peer) === node) this.#alarmed.set(node, peer);
-    this.#context.alarms.raise("link_failed", text, peer);
+    if (this.#context.roster.idNamed(peer) === node) this.#alarmed.add(node);
+    this.#context.alarms.raise("link_failed", text, `${node}`);
   }
 }
 

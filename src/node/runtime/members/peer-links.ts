@@ -153,7 +153,7 @@ export class PeerLinks {
   onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
     const peer = this.#peers.get(hello.node);
     if (peer === undefined || (initiator && this.#byLink.get(link) !== peer)) {
-      const message = `member ${hello.node} answered, but another node was expected`;
+      const message = `${this.#context.roster.nameOf(hello.node)} answered, but another node was expected`;
       return { kind: "refused", code: "unknown_node", message };
     }
     const { transport } = this.#context;

@@ -8,6 +8,7 @@ import type { Identity } from "../../storage/storage.ts";
 
 /** The members by id and by name: the protocol speaks of ids, people type names. */
 export class Roster {
+  readonly #formerNames = new Map<NodeId, string>();
   readonly #moved: readonly MovedMember[];
   #membership: Membership;
   #members: readonly Member[];
@@ -66,6 +67,7 @@ export class Roster {
     if (membership === this.#membership && isSettled === this.#isSettled) return false;
     // This node's log has not yet reached the membership that the node was given when it was made.
     if (membership.epoch < this.#membership.epoch) return false;
+    for (const { id, name } of this.#members) this.#formerNames.set(id, name);
     this.#membership = membership;
     this.#members = this.#located();
     this.#hints = this.#members.map(hintOf);
@@ -79,8 +81,9 @@ export class Roster {
     return this.#isSettled && node < this.#membership.nextNodeId && this.#member(node) === undefined;
   }
 
+  /** A member that was removed before this process started, or that has just been added, is known only by its id. */
   nameOf(node: NodeId): string {
-    return this.#member(node)?.name ?? `n${node}`;
+    return this.#member(node)?.name ?? this.#formerNames.get(node) ?? `member ${node}`;
   }
 
   hintOf(node: NodeId): LeaderHint | undefined {
