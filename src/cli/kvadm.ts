@@ -39,20 +39,18 @@ import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
+  "Everyday use": [statusCommand, leaderCommand, failoverCommand, compactCommand, doctorCommand],
   "Check the state of the cluster": [
-    statusCommand,
     topCommand,
     netCommand,
     healthCommand,
     isHealthyCommand,
     isReadyCommand,
-    leaderCommand,
     isLeaderCommand,
   ],
   "Set it up and change it": [
     clusterCommand,
     memberCommand,
-    failoverCommand,
     upgradeCommand,
     configCommand,
     shardCommand,
@@ -60,9 +58,8 @@ const TASKS = {
   ],
   "Move from etcd": [moveCommand, importEtcdCommand],
   "Control access": [keyCommand, certCommand, contextCommand],
-  "Back it up and free space": [backupCommand, snapshotCommand, compactCommand],
+  "Back it up": [backupCommand, snapshotCommand],
   "Find the cause of a problem": [
-    doctorCommand,
     auditCommand,
     checkCommand,
     traceCommand,

@@ -28,7 +28,7 @@ t.test("live views on a terminal", { skip, timeout: 300_000 }, async (t) => {
       const asFound = await settings();
 
       await t.test("status -w is shown in place, can pause, and ends with q", async (t) => {
-        terminal.type(`${KVADM} status -w\r`);
+        terminal.type(`${KVADM} status -w --wide\r`);
         await terminal.until(/NODE +ADDR[\s\S]*LEASE[\s\S]*leader[\s\S]*q quit/);
         await terminal.until(/NODE +ADDR[\s\S]*q quit/);
         terminal.type("p");

@@ -24,16 +24,51 @@ const HEADER = [
   "VERSION",
   "ALARMS",
 ];
+const BRIEF = ["NODE", "ADDR", "ROLE", "LAG", "KEYS", "DISK", "RTT", "VERSION"];
 
 /** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
 export function statusTable(members: readonly PolledMember[], columns?: number): string {
-  const leader = leaderOf(members)?.status;
-  const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
-  const rows = members.map((member) => row(member, leader, newest));
+  const rows = rowsOf(members);
   const doors = members.map(({ status }) => status && doorOf(status));
   if (doors.every((door) => door === undefined)) return formatTable(HEADER, rows, columns);
   const withDoors = rows.map((cells, index) => cells.toSpliced(-1, 0, doors[index] ?? "-"));
   return formatTable(HEADER.toSpliced(-1, 0, "ETCD"), withDoors, columns);
+}
+
+/**
+ * The everyday columns as one table. Where long names or addresses leave too little
+ * room, it drops columns from the right, and then the address.
+ */
+export function briefStatusTable(members: readonly PolledMember[], columns: number): string {
+  const rows = rowsOf(members);
+  const tableOf = (titles: readonly string[]): string =>
+    formatTable(
+      titles,
+      rows.map((cells) => titles.map((title) => cells[HEADER.indexOf(title)] ?? "")),
+    );
+  const fits = (table: string): boolean => table.split("\n").every(({ length }) => length <= columns);
+  const choices = [BRIEF, BRIEF.slice(0, -1), BRIEF.slice(0, -2), BRIEF.filter((title) => title !== "ADDR")];
+  return choices.map(tableOf).find(fits) ?? tableOf(["NODE", "ROLE", "LAG"]);
+}
+
+/** A line for the first alarm of each member and kind. */
+export function alarmLines(members: readonly PolledMember[]): readonly string[] {
+  const alarms = members.flatMap(({ name, status }) =>
+    (status?.alarms ?? []).map((text) => ({ member: name, kind: text, text })),
+  );
+  return alarms.flatMap((alarm) => {
+    const [first, ...others] = alarms.filter(
+      ({ member, kind }) => member === alarm.member && kind === alarm.kind,
+    );
+    const more = others.length === 0 ? "" : " (kvadm doctor shows more of this kind)";
+    return first === alarm ? `alarm at ${alarm.member}: ${alarm.text}${more}` : [];
+  });
+}
+
+function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[] {
+  const leader = leaderOf(members)?.status;
+  const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
+  return members.map((member) => row(member, leader, newest));
 }
 
 /** The URL of a node's etcd door, or `down`. Undefined if it has none. */

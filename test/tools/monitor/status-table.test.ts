@@ -1,6 +1,6 @@
 import t from "tap";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
-import { statusTable } from "../../../src/tools/monitor/status-table.ts";
+import { briefStatusTable, statusTable } from "../../../src/tools/monitor/status-table.ts";
 import { polled } from "./polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
@@ -93,4 +93,16 @@ t.test("a member that does not answer has a row all the same", async (t) => {
   const [header = "", row = ""] = table.trimEnd().split("\n");
   t.match(row, /^n9 +127\.0\.0\.1:1 +no answer +-/);
   t.equal(row.split(/ {2,}/).length, header.split(/ {2,}/).length);
+});
+
+t.test("the brief table stays one table, however long the addresses are", async (t) => {
+  const titlesWith = (length: number) => {
+    const members = polled([{ status: LEADER }]).map((one) => ({ ...one, endpoint: "x".repeat(length) }));
+    const lines = briefStatusTable(members, 80).trimEnd().split("\n");
+    t.ok(lines.length === 2 && lines.every((line) => line.length <= 80));
+    return lines[0]?.replace(/ +/g, " ");
+  };
+  t.equal(titlesWith(21), "NODE ADDR ROLE LAG KEYS DISK RTT VERSION");
+  t.equal(titlesWith(47), "NODE ADDR ROLE LAG KEYS DISK");
+  t.equal(titlesWith(70), "NODE ROLE LAG KEYS DISK RTT VERSION");
 });

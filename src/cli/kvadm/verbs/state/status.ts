@@ -20,7 +20,7 @@ import {
   type PolledMember,
   pollMembers,
 } from "../../../../tools/monitor/poll.ts";
-import { statusTable } from "../../../../tools/monitor/status-table.ts";
+import { alarmLines, briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
 import { jsonUpgrade, releasesText, upgradeOf, wayBackText } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
@@ -36,18 +36,22 @@ const WATCH_MS = 1_000;
 /** `kvadm status [-w]`: status 1 if the cluster is unavailable, or its members disagree. */
 export const statusCommand: Command = {
   usage: "status",
-  describe:
-    "show every member: role, ballot, lag, lease, size, round trip; exit status 1 if the cluster is unavailable or has diverged",
+  describe: "show the members and their alarms; exit status 1 if the cluster is unavailable or has diverged",
   options: {
     watch: {
       alias: "w",
       type: "boolean",
       describe: "refresh every second; on a terminal q quits and p pauses",
     },
+    wide: {
+      type: "boolean",
+      describe: "show all columns, such as ballot, slots, lease and loss; a pipe always gets them",
+    },
     ...GROUP_OPTION,
   },
   examples: [
     ["$0 status", "a table"],
+    ["$0 status --wide", "all its columns"],
     ["$0 status -o json", "every figure of every node"],
     ["$0 status -w", "live"],
     ["$0 status -q || echo down", "check that the cluster is available"],
@@ -82,15 +86,18 @@ async function look(run: Run, client: Client): Promise<Seen> {
   return { members, groups: id === HOME_GROUP ? await pollGroups(client, members) : undefined };
 }
 
-function textOf(seen: Seen, columns: number): string {
+function textOf(run: Run, seen: Seen, columns: number): string {
+  // Scripts rely on the columns that a pipe gets.
+  const isBrief = run.terminal.isOutputTty && !run.args.flag("wide");
   const { members, groups } = seen;
   const tables = [
-    statusTable(members, columns),
+    (isBrief ? briefStatusTable : statusTable)(members, columns),
     ...(groups === undefined ? [] : [groupTable(groups, columns)]),
   ];
   const { verdict, reason } = verdictOn(seen);
   const upgrade = upgradeOf(members);
   const lines = [
+    ...(isBrief ? alarmLines(members) : []),
     ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
     ...(upgrade.wayBack.kind === "none"
       ? []
@@ -137,7 +144,7 @@ function tableOf(run: Run, client: Client): LiveSubject {
     look: async () => {
       seen = await look(run, client);
     },
-    text: (columns) => textOf(seen, columns),
+    text: (columns) => textOf(run, seen, columns),
     periodMs: WATCH_MS,
     keys: "",
     onKey: () => undefined,
@@ -165,7 +172,7 @@ function resultOf(run: Run, seen: Seen): Result {
       nodes: members.map(jsonMember),
       ...(groups && { groups: jsonGroups(groups) }),
     },
-    text: textOf(seen, columnsOf(run.terminal)),
+    text: textOf(run, seen, columnsOf(run.terminal)),
     value: `${leaderNameOf(members) ?? ""}\n`,
   };
 }

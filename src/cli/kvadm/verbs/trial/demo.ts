@@ -9,7 +9,7 @@ import { END_SIGNALS, onSignals } from "../../../../system/processes/signals.ts"
 import { columnsOf } from "../../../../system/text/table.ts";
 import { DevCluster } from "../../../../tools/dev/cluster.ts";
 import { pollMembers } from "../../../../tools/monitor/poll.ts";
-import { statusTable } from "../../../../tools/monitor/status-table.ts";
+import { briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
@@ -47,11 +47,15 @@ function greeting(cluster: DevCluster, pathOf: (program: string) => string): str
   const [kvcli, kvadm] = [pathOf("kvcli"), pathOf("kvadm")];
   // A relative path works only in this directory.
   const where = kvcli.includes("/") && !kvcli.startsWith("/") ? ", in this directory," : "";
+  const variables = [
+    `KVD_ENDPOINTS=${cluster.endpoints().join(",")}`,
+    `KVD_URL=${cluster.urls()[0]}`,
+    ...etcdctlVariables(cluster),
+  ];
   return `
-export KVD_ENDPOINTS=${cluster.endpoints().join(",")}
-export KVD_URL=${cluster.urls()[0]}
-${etcdctlExports(cluster)}
-Put these lines into a second terminal${where} and try:
+export ${variables.join(" ")}
+
+Paste this line into a second terminal${where} and try:
   ${kvcli} put greeting hello && ${kvcli} get greeting
 
 The console shows the cluster in a browser: ${cluster.urls()[0]}/
@@ -65,14 +69,14 @@ Ctrl-C ends it all and removes the data.
 `;
 }
 
-/** The lines that point etcdctl at the cluster's doors; none if it has no doors. */
-export function etcdctlExports(cluster: DevCluster): string {
+/** The assignments that point etcdctl at the cluster's doors; none if it has no doors. */
+export function etcdctlVariables(cluster: DevCluster): readonly string[] {
   const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
-  if (endpoints.length === 0) return "";
+  if (endpoints.length === 0) return [];
   const files = cluster.certificateFiles;
   const tls =
     files === undefined ? [] : [`CACERT=${files.authority}`, `CERT=${files.admin}`, `KEY=${files.admin}`];
-  return [`ENDPOINTS=${endpoints.join(",")}`, ...tls].map((line) => `export ETCDCTL_${line}\n`).join("");
+  return [`ENDPOINTS=${endpoints.join(",")}`, ...tls].map((variable) => `ETCDCTL_${variable}`);
 }
 
 async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>): Promise<void> {
@@ -101,7 +105,8 @@ async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>):
 
 async function tableOf(client: Client, columns: number): Promise<string> {
   try {
-    return statusTable(await pollMembers(client, POLL_MS), columns);
+    const members = await pollMembers(client, POLL_MS);
+    return Number.isFinite(columns) ? briefStatusTable(members, columns) : statusTable(members);
   } catch (error) {
     return `no node answers: ${error instanceof Error ? error.message : String(error)}\n`;
   }

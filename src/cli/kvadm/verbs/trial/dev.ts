@@ -12,7 +12,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { etcdctlExports, runDemo } from "./demo.ts";
+import { etcdctlVariables, runDemo } from "./demo.ts";
 
 const SEED_MAX = 2 ** 32 - 1;
 
@@ -167,7 +167,7 @@ async function up(run: Run): Promise<Result> {
       `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`,
       `export KVD_URL=${cluster.urls()[0]}\n`,
       cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${cluster.keyFile}\n`,
-      etcdctlExports(cluster),
+      ...etcdctlVariables(cluster).map((variable) => `export ${variable}\n`),
       { note: `# the console: ${cluster.urls()[0]}/\n` },
     ],
   };

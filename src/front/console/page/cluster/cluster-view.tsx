@@ -16,11 +16,11 @@ export function ClusterView({ report }: { readonly report: ClusterReport }): VNo
   return (
     <>
       <Summary report={report} />
-      <Findings label="Findings" findings={findings.filter((finding) => !advice.includes(finding))} />
       <section class="card cluster">
         <ClusterMap report={report} />
         <Members members={members} />
       </section>
+      <Findings label="Findings" findings={findings.filter((finding) => !advice.includes(finding))} />
       {report.groups.length > 0 && <Groups groups={report.groups} />}
       {activity}
       {advice.length > 0 && (

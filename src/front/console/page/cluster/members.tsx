@@ -7,7 +7,7 @@ import { colourOf } from "../theme.ts";
 const LOSS_MIN = 0.001;
 
 const COLUMNS = Object.entries<(figures: MemberFigures) => string>({
-  "Slots behind": ({ lagSlots }) => figure(lagSlots),
+  Lag: ({ lagSlots }) => figure(lagSlots),
   "Writes/s": ({ writesPerSecond }) => figure(writesPerSecond),
   "Reads/s": ({ readsPerSecond }) => figure(readsPerSecond),
   "Write p99": ({ writeP99Ms }) => figure(writeP99Ms, "ms"),

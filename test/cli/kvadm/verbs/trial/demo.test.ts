@@ -41,9 +41,10 @@ async function startDemo(t: Test, ...flags: string[]): Promise<Demo> {
 
 t.test("the demo shows a serving cluster, and Ctrl-C leaves nothing behind", async (t) => {
   const { child, output, dir } = await startDemo(t, "--etcd");
-  t.match(output, /export KVD_ENDPOINTS=127\.0\.0\.1:\d+\n/);
-  t.match(output, /export KVD_URL=http:\/\/127\.0\.0\.1:\d+\n/);
-  t.match(output, /export ETCDCTL_ENDPOINTS=127\.0\.0\.1:\d+\n/);
+  t.match(
+    output,
+    /export KVD_ENDPOINTS=127\.0\.0\.1:\d+ KVD_URL=http:\/\/127\.0\.0\.1:\d+ ETCDCTL_ENDPOINTS=127\.0\.0\.1:\d+\n/,
+  );
   t.match(output, /\nn1 .* leader/);
   t.ok(existsSync(dir));
   child.kill("SIGINT");
