@@ -24,6 +24,7 @@ const ENTRIES = [
   "cli/kvadm",
   "cli/kvlab",
   "cli/kvlab/seed-worker",
+  "node/daemon/census-worker",
   "node/daemon/state-worker",
   "front/process/front-process",
   "front/process/console/kube-process",

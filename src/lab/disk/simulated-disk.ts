@@ -140,7 +140,7 @@ export class SimulatedDisk implements Disk {
     return this.openEnvironment({ path, tables, mode: "create" });
   }
 
-  checkEnvironment(directory: string, isSound?: RowCheck): void {
+  checkEnvironment(directory: string, isSound?: RowCheck): undefined {
     const path = `${directory}/${DATA_FILE}`;
     if (!this.exists(path)) throw new DataDirectoryError("missing", `${path} is missing`);
     const why = this.#find(path, EnvironmentFile).damage(isSound);

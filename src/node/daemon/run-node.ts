@@ -49,6 +49,7 @@ import { oldestReaderOf } from "../storage/format/schema.ts";
 import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
 import { provideBackupKey } from "./backup-key.ts";
+import { findPageDamage } from "./census-thread.ts";
 import type { FrontSetup } from "./front-messages.ts";
 import { FrontSupervisor } from "./front-supervisor.ts";
 import { isJournalStream } from "./journal.ts";
@@ -221,10 +222,11 @@ function survivable<Given extends readonly unknown[], Result>(
 }
 
 /** Logs damaged records. Other members normally repair them; a single node would stall with nothing in its log. */
-function storageNotices(log: Log): Pick<StorageDeps, "onStateLost" | "onFormatRaised"> {
+function storageNotices(log: Log): Pick<StorageDeps, "onStateLost" | "onRepair" | "onFormatRaised"> {
   return {
     onStateLost: (reason, remedy) =>
       log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason }),
+    onRepair: (reason) => log("warning", "repairing_free_pages", { reason }),
     onFormatRaised: (from, to) =>
       log("info", "format_raised", { from, to, oldest_release: oldestReaderOf(to) }),
   };
@@ -264,7 +266,7 @@ function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: str
 
 async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
   try {
-    return await openDataDirectory(path, { ...deps, openStateThread, watchDiskReads });
+    return await openDataDirectory(path, { ...deps, openStateThread, findPageDamage, watchDiskReads });
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

@@ -33,6 +33,7 @@ import {
 } from "./format/schema.ts";
 import { GroupDirectory, groupPaths, removeOtherGroups } from "./group-directory.ts";
 import { COMMIT_FAILED, commitNew } from "./lmdb/failed-commits.ts";
+import { removeCopy } from "./lmdb/file-copy.ts";
 import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
 import { patientDisk } from "./lmdb/patient-disk.ts";
 import { SYSTEM_DISK } from "./lmdb/system-disk.ts";
@@ -40,18 +41,17 @@ import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
 import { FIRST_POSITION } from "./log/journal-layout.ts";
 import { journalFormat, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
-import { removeLogCopy } from "./log/log-copy.ts";
 import {
   countOperation,
   formatOperation,
   metaOperation,
   newLogOperations,
   type OpenedLog,
-  openLogDirectory,
   pointerOperation,
   stateNumberOf,
 } from "./log/log-directory.ts";
 import { recoveredLog } from "./log/log-group.ts";
+import { openRepairedLog } from "./log/log-repair.ts";
 import type { StateMark } from "./snapshot.ts";
 import { removeUnfinishedSnapshots } from "./snapshots/snapshot-directory.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
@@ -190,11 +190,11 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
       throw fileSystemError(path, error);
     });
   try {
-    removeLogCopy(path, disk);
+    removeCopy(join(path, LOG_DIRECTORY), disk);
     // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
     if (disk.isFull(path)) throw diskFull(path, undefined);
-    const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk, mode: "write" });
     const snapshotGuard = new HangGuard(deps, "snapshot");
+    const log = await openRepairedLog(join(path, LOG_DIRECTORY), { ...deps, guard: snapshotGuard });
     const directories = new Map<GroupId, GroupDirectory>();
     try {
       await saveJournal(log, deps);
@@ -244,7 +244,7 @@ async function freeSpace(path: string, disk: Disk): Promise<void> {
   if (disk.freeBytes(path) >= AMPLE_BYTES) return;
   const lock = await disk.lock(path, "unwritten");
   try {
-    removeLogCopy(path, disk);
+    removeCopy(join(path, LOG_DIRECTORY), disk);
     for (const directory of groupPaths(path, disk)) {
       removeUnfinishedSnapshots(directory, disk);
       removeUnfinishedStates(directory, disk);

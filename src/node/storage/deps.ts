@@ -16,6 +16,10 @@ export interface StorageDeps extends GuardDeps {
   readonly watchDiskReads?: () => () => boolean;
   /** Called when a state is not usable. An operator should look at the disk then. */
   readonly onStateLost?: (reason: string, remedy: StateRemedy) => void;
+  /** Called before a file is repaired, which takes as long as a copy of it. */
+  readonly onRepair?: (reason: string) => void;
+  /** Takes the census of an open environment, at the commit that is the last one when it is called. Resolves to its damage. */
+  readonly findPageDamage?: (directory: string) => Promise<string | undefined>;
   /** Called when the directory has got a later format, so that the releases of the old one refuse it. */
   readonly onFormatRaised?: (from: number, to: number) => void;
   /** Gets each promise that no caller awaits. Without it, a rejection reaches the process as an unhandled one. */

@@ -80,6 +80,12 @@ export interface FirstRows extends RangeBounds {
 /** Whether a row is as it was written. */
 export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
 
+/** The pages of a file whose tables are sound. Leaked pages are neither in use nor free, and only waste space. */
+export type PageCensus =
+  | { readonly kind: "sound"; readonly used: number; readonly free: number; readonly leaked: number }
+  /** The list of free pages is wrong, so a commit could overwrite rows. `why` continues a sentence about the file. */
+  | { readonly kind: "damaged"; readonly why: string };
+
 /** An environment as of one commit. */
 export interface ReadTransaction {
   done(): void;
@@ -120,6 +126,7 @@ export interface Environment {
    * reused until `unpin` or `close` ends it.
    */
   pin(table: string, key: Uint8Array): ReadTransaction;
+  /** Does nothing after `close`. */
   unpin(transaction: ReadTransaction): void;
   /** Lets the following commits use this format, where it saves space. By default they use the oldest that is written. */
   useFormat?(format: number): void;
@@ -153,9 +160,10 @@ export interface Disk extends Files {
   createEnvironment(path: string, tables: readonly string[]): Promise<Environment>;
   /**
    * Call before opening an environment, because a damaged one may end the process. `isSound` gets the rows that have no
-   * pages of their own. Throws DataDirectoryError `missing`, `unreadable` or `damaged`.
+   * pages of their own. Throws DataDirectoryError `missing`, `unreadable` or `damaged`. Do not write to the environment if
+   * the result is `damaged`. A disk without pages returns nothing.
    */
-  checkEnvironment(path: string, isSound?: RowCheck): void;
+  checkEnvironment(path: string, isSound?: RowCheck): PageCensus | undefined;
   /** Throws when the environment or one of its tables cannot be opened. */
   openEnvironment(options: EnvironmentOptions): Environment;
   /**

@@ -123,6 +123,10 @@ export class GroupDirectory {
     this.#copy = new StateCopy(this.#deps, { from, to, point, shrink: { ...shrink, done } });
   }
 
+  async verifyPages(): Promise<void> {
+    await this.#state?.verifyPages();
+  }
+
   async close(): Promise<void> {
     await this.#copy?.stop();
     await this.snapshots.close();

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { assert, present } from "../../core/base/assert.ts";
 import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
@@ -6,17 +7,18 @@ import type { MachineMeta } from "../../core/kv/state.ts";
 import type { LogReader, RecoveredLog } from "../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { detached } from "./deps.ts";
-import { FIRST_STATE } from "./directory/directory-contents.ts";
+import { FIRST_STATE, forgetInode } from "./directory/directory-contents.ts";
 import type { Lock } from "./disk.ts";
 import { encodePeer } from "./format/identity-record.ts";
 import { RECORD_TYPE, type RowOperation } from "./format/record.ts";
-import { FORMAT_VERSION_WRITTEN_MIN, formatOf, peerKey } from "./format/schema.ts";
+import { FORMAT_VERSION_WRITTEN_MIN, formatOf, LOG_DIRECTORY, LOG_TABLES, peerKey } from "./format/schema.ts";
 import { GroupDirectory, groupPath, makeGroupPath, type SharedParts } from "./group-directory.ts";
 import { failStop } from "./lmdb/failed-commits.ts";
+import { FileCopy } from "./lmdb/file-copy.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
+import { verifyPages } from "./lmdb/live-census.ts";
 import type { JournalFile } from "./log/journal-file.ts";
 import { JournaledLog } from "./log/journaled-log.ts";
-import { LogCopy } from "./log/log-copy.ts";
 import {
   formatOperation,
   logRemovalOperations,
@@ -58,7 +60,9 @@ export class LmdbStorage implements Storage {
   /** Runs only while there are rows to remove. */
   #sweeping: Timer | undefined;
   #swept: Promise<unknown> = Promise.resolve();
-  #logCopy: { readonly copy: LogCopy; readonly ended: Promise<void> } | undefined;
+  #logCopy: { readonly copy: FileCopy; readonly ended: Promise<void> } | undefined;
+  /** The groups whose pages are being verified. */
+  readonly #verifying = new Set<GroupId>();
   #isSweeping = false;
   #isClosing = false;
   #writing = false;
@@ -210,7 +214,13 @@ export class LmdbStorage implements Storage {
 
   shrinkLog(shrink: Shrink): void {
     assert(this.#logCopy === undefined, "one copy of the log at a time");
-    const copy = new LogCopy(this.#parts, this.#log, shrink);
+    const { root, disk } = this.#parts;
+    const file = {
+      path: join(root, LOG_DIRECTORY),
+      tables: LOG_TABLES,
+      beforeRename: () => forgetInode(root, disk),
+    };
+    const copy = new FileCopy(this.#parts, file, this.#log, shrink);
     const ended = copy.run().then(
       (outcome) => {
         this.#logCopy = undefined;
@@ -224,6 +234,23 @@ export class LmdbStorage implements Storage {
 
   shrinkState(group: GroupId, shrink: Shrink): void {
     this.#directory(group).shrink(shrink, (number) => this.#point(group, number));
+  }
+
+  verifyPages(group: GroupId): void {
+    if (this.#verifying.has(group)) return;
+    this.#verifying.add(group);
+    const files = [this.#directory(group).verifyPages()];
+    // A log that is being copied may change its file at any moment, and gets a new list of free pages anyway.
+    if (group === HOME_GROUP && this.#logCopy === undefined)
+      files.push(verifyPages(this.#parts, join(this.#parts.root, LOG_DIRECTORY), this.#log.environment));
+    void detached(
+      this.#parts,
+      Promise.all(files).then(() => this.#verifying.delete(group)),
+    );
+  }
+
+  isVerifyingPages(group: GroupId): boolean {
+    return this.#verifying.has(group);
   }
 
   async close(): Promise<void> {

@@ -224,6 +224,9 @@ export interface Storage {
    * written meanwhile, and none installed.
    */
   shrinkState(group: GroupId, shrink: Shrink): void;
+  /** Begins a census of the pages of a group's state, and for home also of the log, unless one is under way. */
+  verifyPages?(group: GroupId): void;
+  isVerifyingPages?(group: GroupId): boolean;
   /** The entries that the group's log holds at and above its learned watermark. */
   unlearnedEntries(group: GroupId): number;
   /** Closes the storage cleanly. Nothing may be under way. */

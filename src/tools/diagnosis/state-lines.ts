@@ -1,6 +1,7 @@
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { shownPrincipals } from "../../core/kv/state.ts";
 import { formatStateHash } from "../../core/kv/state-hash.ts";
+import type { PageCensus } from "../../node/storage/disk.ts";
 import { oldestReaderOf } from "../../node/storage/format/schema.ts";
 import type { OfflineSnapshot, OfflineState } from "../../node/storage/offline/offline-state.ts";
 import type { StateMark } from "../../node/storage/snapshot.ts";
@@ -30,6 +31,7 @@ export function stateFields(state: OfflineState): Readonly<Record<string, unknow
     tombstones: counts.tombstones,
     membership: { epoch: membership.epoch, members },
     bytes,
+    pages: pageFields(state.pages),
   };
 }
 
@@ -58,7 +60,20 @@ export function stateLines(state: OfflineState): readonly TitledLine[] {
       "",
       `leases of the leader ${leaderLeaseMs === 0 ? "off" : `${leaderLeaseMs} ms`}; ${formatBytes(state.bytes)} in use`,
     ],
+    ["", pagesText(state.pages)],
   ];
+}
+
+export function pageFields(pages: PageCensus): Readonly<Record<string, unknown>> {
+  return pages.kind === "sound"
+    ? { used: pages.used, free: pages.free, leaked: pages.leaked }
+    : { damage: `the file ${pages.why}` };
+}
+
+export function pagesText(pages: PageCensus): string {
+  if (pages.kind === "damaged") return `its file ${pages.why}; the next start repairs that`;
+  const leaked = pages.leaked === 0 ? "" : `, and ${pages.leaked} have leaked, which only wastes space`;
+  return `${pages.used} pages are in use, ${pages.free} are free${leaked}`;
 }
 
 /** Describes a snapshot's manifest as JSON. */

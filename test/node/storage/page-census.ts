@@ -1,54 +1,67 @@
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
-import { PAGE_BYTES } from "../../../src/node/storage/disk.ts";
-import { DATA_FILE } from "../../../src/node/storage/format/schema.ts";
-import { withTrees } from "../../../src/node/storage/lmdb/lmdb-check.ts";
-import { readTreeRecord } from "../../../src/node/storage/lmdb/lmdb-trees.ts";
 
-// `src/node/storage/lmdb/lmdb-trees.ts` names the offsets that are used here.
+// A second census beside that of `src/node/storage/lmdb/page-census.ts`. It shares no code with that one, and takes any size
+// of page. `src/node/storage/lmdb/lmdb-trees.ts` names the offsets that are used here.
+
+const numberAt = (bytes: Buffer, offset: number) =>
+  bytes.readUInt32LE(offset) + bytes.readInt32LE(offset + 4) * 2 ** 32;
 
 /** Counts the pages of an environment that are free twice or free and in use, and those that are neither free nor in use. */
 export function pageCensus(directory: string): { claimedTwice: number; lost: number } {
-  const path = join(directory, DATA_FILE);
-  const [treeFile, trees] = withTrees(directory, (...found) => found);
-  const bytes = readFileSync(path);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const numberAt = (offset: number) => Number(view.getBigInt64(offset, true));
-  const claims = new Array<number>(treeFile.lastPage + 1).fill(0).fill(1, 0, 2);
+  const file = openSync(join(directory, "data.mdb"), "r");
+  try {
+    const claims = claimsOf((offset, length) => {
+      const bytes = Buffer.allocUnsafe(length);
+      return bytes.subarray(0, readSync(file, bytes, 0, length, offset));
+    });
+    return {
+      claimedTwice: claims.filter((count) => count > 1).length,
+      lost: claims.filter((count) => count === 0).length,
+    };
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** How many owners each page has. */
+function claimsOf(read: (offset: number, length: number) => Buffer): number[] {
+  const pageBytes = read(48, 4).readUInt32LE();
+  const [one, other] = [read(0, pageBytes), read(pageBytes, pageBytes)];
+  const meta = numberAt(one, 152) >= numberAt(other, 152) ? one : other;
+  const claims = new Array<number>(numberAt(meta, 144) + 1).fill(0).fill(1, 0, 2);
   const claim = (first: number, count: number) => {
+    if (first + count > claims.length) throw new Error(`page ${first + count - 1} lies beyond the last one`);
     for (let page = first; page < first + count; page++) claims[page] = (claims[page] ?? 1) + 1;
   };
   /** A list has its length first. A negative entry is the length of a run, which begins at the next entry. */
-  const claimFree = (list: number) => {
-    for (let at = 1; at <= numberAt(list); at++) {
-      const entry = numberAt(list + 8 * at);
-      if (entry < 0) claim(numberAt(list + 8 * ++at), -entry);
+  const claimFree = (list: Buffer) => {
+    for (let at = 1; at <= numberAt(list, 0); at++) {
+      const entry = numberAt(list, 8 * at);
+      if (entry < 0) claim(numberAt(list, 8 * ++at), -entry);
       else if (entry > 0) claim(entry, 1);
     }
   };
-  const visit = (page: number | undefined, onValue?: (offset: number) => void) => {
-    if (page === undefined) return;
-    claim(page, 1);
-    const start = page * PAGE_BYTES;
-    for (let slot = 0; slot < view.getUint16(start + 20, true); slot += 2) {
-      const node = start + 24 + view.getUint16(start + 24 + slot, true);
-      if (view.getUint16(start + 18, true) === 1) visit(view.getUint32(node, true), onValue);
-      else visitRow(node, onValue);
+  const visit = (number: number, onValue?: typeof claimFree) => {
+    if (number < 0) return;
+    claim(number, 1);
+    const page = read(number * pageBytes, pageBytes);
+    for (let slot = 0; slot < page.readUInt16LE(20); slot += 2) {
+      const node = 24 + page.readUInt16LE(24 + slot);
+      if (page.readUInt16LE(18) === 1) visit(page.readUInt32LE(node), onValue);
+      else visitRow(page, node, onValue);
     }
   };
-  const visitRow = (node: number, onValue?: (offset: number) => void) => {
-    const flags = view.getUint16(node + 4, true);
-    const value = node + 8 + view.getUint16(node + 6, true);
-    if (flags === 2) return visit(readTreeRecord(view, value).root);
-    if (flags === 0) return onValue?.(value);
-    const first = numberAt(value);
-    claim(first, view.getUint32(first * PAGE_BYTES + 20, true));
-    onValue?.(first * PAGE_BYTES + 24);
+  const visitRow = (page: Buffer, node: number, onValue?: typeof claimFree) => {
+    const flags = page.readUInt16LE(node + 4);
+    const value = node + 8 + page.readUInt16LE(node + 6);
+    if (flags === 2) return visit(numberAt(page, value + 40));
+    if (flags === 0) return onValue?.(page.subarray(value));
+    const first = numberAt(page, value);
+    claim(first, numberAt(page, value + 16));
+    onValue?.(read(first * pageBytes + 24, page.readUInt32LE(node)));
   };
-  visit(trees[0].root, claimFree);
-  visit(trees[1].root);
-  return {
-    claimedTwice: claims.filter((count) => count > 1).length,
-    lost: claims.filter((count) => count === 0).length,
-  };
+  visit(numberAt(meta, 88), claimFree);
+  visit(numberAt(meta, 136));
+  return claims;
 }

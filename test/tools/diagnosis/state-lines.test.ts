@@ -19,7 +19,8 @@ const MARK = {
   machine: { ...FRESH_META, revision: 9, keyCount: 3, timeMs: 86_400_000, leaderLeaseMs: 250 },
   counts: { eventRows: 2, tombstones: 1 },
 };
-const STATE: OfflineState = { kind: "state", directory: "state-3", mark: MARK, bytes: 4096 };
+const PAGES = { kind: "sound", used: 3, free: 2, leaked: 1 } as const;
+const STATE: OfflineState = { kind: "state", directory: "state-3", mark: MARK, bytes: 4096, pages: PAGES };
 
 t.test("a state is shown by what it has applied, what it holds and the settings in it", async (t) => {
   t.match(stateFields(STATE), {
@@ -38,6 +39,7 @@ t.test("a state is shown by what it has applied, what it holds and the settings 
     membership: { epoch: 1, members: [1, 2, 3].map((id) => ({ id, role: "voter" })) },
   });
   const text = stateLines(STATE).flat().join("\n");
+  t.match(text, /3 pages are in use, 2 are free, and 1 have leaked/);
   t.match(text, /slots below 42 applied, digest 7/);
   t.match(text, /revision 9, .*3 keys.*\n.*n1 voter, .*\n.*250 ms/s);
   const machine = { ...MARK.machine, timeMs: 0, leaderLeaseMs: 0 };

@@ -34,6 +34,9 @@ export class DataDirectoryError extends Error {
   }
 }
 
+/** A file needs a copy to repair it, and the machine has no room for one. */
+export class NoRoomToRepair extends DataDirectoryError {}
+
 /** LMDB gives the numbers. */
 const REFUSALS: ReadonlySet<unknown> = new Set(["EPERM", 1, "EACCES", 13, "EROFS", 30]);
 
@@ -79,6 +82,7 @@ export function fileSystemError(path: string, error: unknown): unknown {
  * nothing must then be repaired, removed or replaced.
  */
 export function throwIfRefused(path: string, error: unknown): void {
+  if (error instanceof NoRoomToRepair) throw error;
   const limited = limitError(path, error);
   if (limited !== undefined) throw limited;
   const root = error instanceof DataDirectoryError ? error.cause : error;

@@ -1,13 +1,15 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-directory-error.ts";
-import { PAGE_BYTES, PAGE_HEADER_BYTES, type RowCheck } from "../disk.ts";
+import { PAGE_BYTES, PAGE_HEADER_BYTES, type PageCensus, type RowCheck } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
-import { findTreeDamage, hasKey, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
+import { hasKey, readTreeRecord, TreeDamage, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
+import { takeCensus } from "./page-census.ts";
 
 /**
  * LMDB opens a missing or empty file as an empty database, and a damaged file can end the process by a
- * signal. So the file is checked first: the two meta pages here, all other pages by findTreeDamage. Offsets
+ * signal. So the file is checked first: the two meta pages here, all other pages by takeCensus. Offsets
  * are those of MDB_page and MDB_meta on 64-bit machines.
  */
 const PAGE_FLAGS_OFFSET = 18;
@@ -29,17 +31,34 @@ interface LmdbMeta {
   readonly trees: readonly [free: TreeRecord, main: TreeRecord];
 }
 
+/** An open file, and the trees of its newer meta. */
+export interface OpenTrees {
+  readonly path: string;
+  readonly file: TreeFile;
+  readonly trees: LmdbMeta["trees"];
+}
+
 /**
  * Checks the environment in `directory`: both metas, and every page that the newer one reaches. Throws
  * DataDirectoryError `missing`, `unreadable` or `damaged`.
  */
-export function checkLmdbFile(directory: string, isSound?: RowCheck): void {
+export function checkLmdbFile(directory: string, isSound?: RowCheck): PageCensus {
   const path = join(directory, DATA_FILE);
   try {
-    const why = withTrees(directory, (file, trees) => findTreeDamage(file, trees, isSound));
-    if (why !== undefined) throw damaged(path, why);
+    return withTrees(directory, (file, trees) => takeCensus(file, trees, isSound));
   } catch (error) {
-    throw unreadable(path, error);
+    throw error instanceof TreeDamage ? damaged(path, error.message) : unreadable(path, error);
+  }
+}
+
+/** Says what is wrong with the tables or the free pages of a file. Throws the errors of the file system. */
+export function findDamage({ path, file, trees }: OpenTrees): string | undefined {
+  try {
+    const census = takeCensus(file, trees);
+    return census.kind === "damaged" ? `${path} ${census.why}` : undefined;
+  } catch (error) {
+    if (error instanceof TreeDamage) return `${path} ${error.message}`;
+    throw error;
   }
 }
 
@@ -66,23 +85,41 @@ export function withTrees<Result>(
   directory: string,
   use: (file: TreeFile, trees: LmdbMeta["trees"]) => Result,
 ): Result {
-  const path = join(directory, DATA_FILE);
-  const file = openSync(path, "r");
+  const { file, trees } = openTrees(directory);
   try {
-    const fileBytes = fstatSync(file).size;
-    if (fileBytes < 2 * PAGE_BYTES) throw damaged(path, `has ${fileBytes} bytes`);
-    const [first, second] = [readMeta(path, file, 0), readMeta(path, file, 1)];
-    const { transaction, lastPage, trees } = first.transaction >= second.transaction ? first : second;
-    return use({ file, fileBytes, transaction, lastPage, pageBytes: PAGE_BYTES }, trees);
+    return use(file, trees);
   } finally {
-    closeSync(file);
+    closeSync(file.file);
   }
 }
 
-function readMeta(path: string, file: number, page: number): LmdbMeta {
-  const bytes = new Uint8Array(META_BYTES);
-  readSync(file, bytes, 0, META_BYTES, page * PAGE_BYTES);
-  const view = new DataView(bytes.buffer);
+/** The caller closes the file. Throws as `withTrees` does. */
+export function openTrees(directory: string): OpenTrees {
+  const path = join(directory, DATA_FILE);
+  const file = openSync(path, "r");
+  try {
+    const metas = readMetaPages(file);
+    // A commit may be under way. It writes its pages before its meta, so the size is taken after the metas.
+    const fileBytes = fstatSync(file).size;
+    if (fileBytes < metas.length) throw damaged(path, `has ${fileBytes} bytes`);
+    const [first, second] = [readMeta(path, metas, 0), readMeta(path, metas, 1)];
+    const { transaction, lastPage, trees } = first.transaction >= second.transaction ? first : second;
+    return { path, file: { file, fileBytes, transaction, lastPage, pageBytes: PAGE_BYTES }, trees };
+  } catch (error) {
+    closeSync(file);
+    throw error;
+  }
+}
+
+/** A read may see half of a meta that another thread is writing. So this reads until two results are equal. */
+function readMetaPages(file: number, before?: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(2 * PAGE_BYTES);
+  readSync(file, bytes, 0, bytes.length, 0);
+  return before !== undefined && equalBytes(before, bytes) ? bytes : readMetaPages(file, bytes);
+}
+
+function readMeta(path: string, metas: Uint8Array, page: number): LmdbMeta {
+  const view = new DataView(metas.buffer, page * PAGE_BYTES, META_BYTES);
   const sound =
     view.getBigUint64(0, true) === BigInt(page) &&
     view.getUint16(PAGE_FLAGS_OFFSET, true) === META_FLAG &&

@@ -179,8 +179,7 @@ export class LmdbEnvironment implements Environment {
     transaction?: ReadTransaction,
     offset = 0,
   ): Generator<Row> {
-    // An older state that is only read lacks the added tables.
-    if (ADDED_TABLES.has(table) && !this.#tables.has(table)) return;
+    if (this.#lacks(table)) return;
     // With options that are made by spreading, a short range takes more than twice as long.
     const options = { start: bounds.start, end: bounds.end, transaction, offset } as RangeOptions;
     for (const row of this.#table(table).getRange(options)) yield this.#whole(table, row, transaction);
@@ -215,6 +214,7 @@ export class LmdbEnvironment implements Environment {
   }
 
   unpin(transaction: ReadTransaction): void {
+    if (!this.#pinned.includes(transaction)) return;
     this.#pinned.splice(this.#pinned.indexOf(transaction), 1);
     transaction.done();
     this.#root.resetReadTxn();
@@ -245,7 +245,7 @@ export class LmdbEnvironment implements Environment {
   }
 
   rows(table: string): number {
-    return this.#statistics(table).entryCount;
+    return this.#lacks(table) ? 0 : this.#statistics(table).entryCount;
   }
 
   tableBytes(table: string): TableBytes {
@@ -323,6 +323,11 @@ export class LmdbEnvironment implements Environment {
   #joined(table: string, row: Row, transaction: ReadTransaction | undefined): Uint8Array | undefined {
     const key = mayHaveTail(row.value) && this.#hasTails() ? tailKey(table, row.key) : undefined;
     return key && joinTail(row.value, () => this.peek(TAILS_TABLE, key, transaction));
+  }
+
+  /** An older state that is only read lacks the added tables. */
+  #lacks(table: string): boolean {
+    return ADDED_TABLES.has(table) && !this.#tables.has(table);
   }
 
   #hasTails(): boolean {

@@ -2,6 +2,7 @@ import { keyText } from "../../../core/kv/key-text.ts";
 import type { FirstRows, RowCheck } from "../disk.ts";
 import { TAILS_TABLE } from "../format/schema.ts";
 import { type Page, readPages } from "./file-pages.ts";
+import { PageSet } from "./page-set.ts";
 
 /**
  * LMDB trusts the numbers in its pages, and a wrong one can end the process. So this module checks every
@@ -74,27 +75,31 @@ function readNumber(view: DataView, offset: number): number {
   return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 2 ** 32;
 }
 
-class TreeDamage extends Error {}
+/** The message continues a sentence about the file. */
+export class TreeDamage extends Error {}
+
+/** Where a value lies in the file. */
+export interface ValuePlace {
+  readonly offset: number;
+  readonly bytes: number;
+}
 
 /**
- * Says what is wrong with the pages of the trees, and of the tables in them. Undefined when nothing is. `isSound` gets
- * the rows of the tables, except for those whose values have pages of their own.
+ * Checks the main tree and the tables in it, and returns their pages. `isSound` gets the rows of the tables, except for those
+ * whose values have pages of their own. Throws on damage.
  */
-export function findTreeDamage(
-  file: TreeFile,
-  trees: readonly TreeRecord[],
-  isSound?: RowCheck,
-): string | undefined {
+export function checkTables(file: TreeFile, main: TreeRecord, isSound?: RowCheck): PageSet {
   const walk = new TreeWalk(file, isSound);
-  try {
-    // The first tree lists the free pages. Its keys are in the machine's own byte order, so their order is
-    // not checked.
-    for (const [index, tree] of trees.entries()) walk.visitTree(tree, index > 0);
-    return undefined;
-  } catch (error) {
-    if (error instanceof TreeDamage) return error.message;
-    throw error;
-  }
+  walk.visitTree(main, true);
+  return walk.used;
+}
+
+/** Checks the tree that lists the free pages, and returns its own pages and its records. Throws on damage. */
+export function checkFreeTree(file: TreeFile, free: TreeRecord): { pages: PageSet; records: ValuePlace[] } {
+  const walk = new TreeWalk(file);
+  // Its keys are in the machine's own byte order, so their order is not checked.
+  walk.visitTree(free, false);
+  return { pages: walk.used, records: new TreeWalk(file).findValues(free) };
 }
 
 /** Reads the leaves and large values of these rows, and returns the number of their pages. Throws on damage. */
@@ -115,7 +120,7 @@ export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uin
 export function findValues(file: TreeFile, main: TreeRecord, table: string): number[] {
   const walk = new TreeWalk(file);
   const tree = walk.findTable(main, table);
-  return tree === undefined ? [] : walk.findValues(tree);
+  return tree === undefined ? [] : walk.findValues(tree).map(({ offset }) => offset);
 }
 
 /** What the walk of one tree has found so far. */
@@ -137,16 +142,14 @@ interface Level {
 }
 
 class TreeWalk {
+  readonly used: PageSet;
   readonly #file: TreeFile;
-  /** A bit for each page. */
-  readonly #used: Uint8Array;
-
   readonly #isSound: RowCheck | undefined;
 
   constructor(file: TreeFile, isSound?: RowCheck) {
     this.#isSound = isSound;
     this.#file = file;
-    this.#used = new Uint8Array(Math.ceil(file.fileBytes / file.pageBytes / 8));
+    this.used = new PageSet(file.fileBytes / file.pageBytes);
   }
 
   /** Goes level by level, so that the pages of a level can be read in the order of the file. */
@@ -185,16 +188,18 @@ class TreeWalk {
     return undefined;
   }
 
-  findValues(tree: TreeRecord): number[] {
+  findValues(tree: TreeRecord): ValuePlace[] {
     const { pageBytes } = this.#file;
-    const offsets: number[][] = [];
+    const places: ValuePlace[][] = [];
     for (const page of this.#leaves(tree))
-      offsets[page.index] = nodesOf(page, false, 0).map((node) =>
-        page.view.getUint16(node + NODE_FLAGS, true) === NODE_IS_LARGE
-          ? readNumber(page.view, dataOf(page, node)) * pageBytes + PAGE_HEADER_BYTES
-          : page.number * pageBytes + dataOf(page, node),
-      );
-    return offsets.flat();
+      places[page.index] = nodesOf(page, false, 0).map((node) => ({
+        offset:
+          page.view.getUint16(node + NODE_FLAGS, true) === NODE_IS_LARGE
+            ? readNumber(page.view, dataOf(page, node)) * pageBytes + PAGE_HEADER_BYTES
+            : page.number * pageBytes + dataOf(page, node),
+        bytes: page.view.getUint32(node, true),
+      }));
+    return places.flat();
   }
 
   #leaves(tree: TreeRecord): Generator<Page> {
@@ -215,7 +220,7 @@ class TreeWalk {
       level = { pages: pages.slice(first, first + kept.length), bounds: kept };
     }
     let count = 0;
-    // Begins with small steps, because a leaf with large values may lead to thousands of pages.
+    // One leaf with large values may refer to thousands of pages. So the first steps read few leaves, to stay near `pagesMax`.
     for (let at = 0; at < level.pages.length && count < pagesMax; ) {
       const leaves = level.pages.slice(at, at + Math.min(at + 1, LEAVES_PER_STEP, pagesMax - count));
       at += leaves.length;
@@ -325,11 +330,7 @@ class TreeWalk {
     const { lastPage, pageBytes, fileBytes } = this.#file;
     const exists = number >= 2 && number <= lastPage && (number + 1) * pageBytes <= fileBytes;
     if (!exists) throw new TreeDamage(`refers to a page ${number} that it does not have`);
-    const at = Math.floor(number / 8);
-    const bit = 1 << (number % 8);
-    const bits = this.#used[at] as number;
-    if ((bits & bit) !== 0) throw new TreeDamage(`refers to page ${number} twice`);
-    this.#used[at] = bits | bit;
+    if (!this.used.add(number)) throw new TreeDamage(`refers to page ${number} twice`);
   }
 }
 

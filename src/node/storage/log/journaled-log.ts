@@ -18,7 +18,7 @@ const CHECKPOINT_ROWS = 1024;
 const CHECKPOINT_MS = 250;
 
 type LogEnvironment = RowReader &
-  Pick<Environment, "rows" | "commit" | "lastKey" | "bytes" | "fileBytes" | "close">;
+  Pick<Environment, "rows" | "commit" | "lastKey" | "bytes" | "fileBytes" | "pin" | "unpin" | "close">;
 
 export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
   readonly environment: LogEnvironment;
@@ -69,7 +69,7 @@ export class JournaledLog {
   }
 
   /** Has the rows of the checkpoints so far. */
-  get environment(): Pick<LogEnvironment, "range" | "bytes" | "fileBytes"> {
+  get environment(): Omit<LogEnvironment, "commit"> {
     return this.#environment;
   }
 

@@ -9,7 +9,7 @@ import {
   throwIfRefused,
 } from "../directory/data-directory-error.ts";
 import { FIRST_STATE } from "../directory/directory-contents.ts";
-import type { Disk, Environment } from "../disk.ts";
+import type { Disk, Environment, PageCensus } from "../disk.ts";
 import { decodeIdentity, decodePeer } from "../format/identity-record.ts";
 import { membershipOperation } from "../format/membership-record.ts";
 import {
@@ -47,13 +47,14 @@ import { LogSummary } from "./log-summary.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { encodeSummary } from "./summary-record.ts";
 
-export const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) };
+const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) };
 
 /** The verified content of `log/`. */
 export interface OpenedLog {
   readonly environment: Environment;
   /** The format that the directory had when it was opened. */
   readonly format: number;
+  readonly pages: PageCensus | undefined;
   /** The environment with the commits that only the journal has. */
   readonly rows: RecentRows;
   /** Why the latest commits may be lost. Only a log that is salvaged can have such a reason. */
@@ -75,11 +76,14 @@ export interface OpenLogOptions {
   readonly mode: "write" | "read" | "salvage";
 }
 
-/** Checks and opens the log environment. Throws DataDirectoryError `amnesia`, `damaged` or `newer_format`. */
+/**
+ * Checks and opens the log environment. Throws DataDirectoryError `amnesia`, `damaged` or `newer_format`. A log whose
+ * `pages` are damaged is opened only for reading.
+ */
 export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedLog> {
   const { path, disk } = options;
-  const mode = options.mode === "write" ? "write" : "read";
-  checkLogFile(path, disk);
+  const pages = checkLogFile(path, disk);
+  const mode = options.mode === "write" && pages?.kind !== "damaged" ? "write" : "read";
   let environment: Environment;
   try {
     environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode });
@@ -87,7 +91,7 @@ export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedL
     throw lost(path, "cannot be opened", error);
   }
   try {
-    return { environment, ...readLog(environment, options) };
+    return { environment, pages, ...readLog(environment, options) };
   } catch (error) {
     await environment.close();
     throw error;
@@ -95,9 +99,9 @@ export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedL
 }
 
 /** Here even a missing file counts as a loss, because the directory was complete once. */
-function checkLogFile(path: string, disk: Disk): void {
+function checkLogFile(path: string, disk: Disk): PageCensus | undefined {
   try {
-    disk.checkEnvironment(path);
+    return disk.checkEnvironment(path);
   } catch (error) {
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
     throw lost(path, error instanceof Error ? error.message : "cannot be checked", error);
@@ -107,7 +111,7 @@ function checkLogFile(path: string, disk: Disk): void {
 function readLog(
   environment: Environment,
   { crypto, disk, path, mode }: OpenLogOptions,
-): Omit<OpenedLog, "environment"> {
+): Omit<OpenedLog, "environment" | "pages"> {
   const rows = new RecentRows(environment);
   const body = (type: RecordType, key: Uint8Array): Uint8Array => {
     const found = openRecord(crypto, type, key, rows.get("meta", key));
@@ -269,7 +273,7 @@ export function countOperation(
 }
 
 /** Throws another error if the log is not to blame. */
-function lost(path: string, why: string, cause?: unknown): DataDirectoryError {
+export function lost(path: string, why: string, cause?: unknown): DataDirectoryError {
   throwIfRefused(path, cause);
   // The reason may already begin with the path.
   const what = why.startsWith(path) ? why : `${path} ${why}`;

@@ -4,6 +4,7 @@ import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import { checkDataDirectory } from "../directory/directory-contents.ts";
+import type { PageCensus } from "../disk.ts";
 import { LOG_DIRECTORY } from "../format/schema.ts";
 import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
 import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";
@@ -18,6 +19,8 @@ export interface GroupLog {
   readonly recovered: RecoveredLog;
   /** Why the log may lack its latest commits, such as "has lost its journal". */
   readonly loss: string | undefined;
+  /** The logs of all groups share one file. */
+  readonly pages: PageCensus;
   /** N of the `state-N` in use. */
   readonly stateNumber: number;
   /** The sound entries from the first kept slot on, ascending. Consume them before the next callback. */
@@ -65,6 +68,7 @@ function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
     identity: log.identity,
     recovered: recoveredLog(found),
     loss: log.loss,
+    pages: present(log.pages, "a real file has pages"),
     stateNumber: stateNumberOf(log, group),
     *entries() {
       for (const { slot, read } of scanSlots(log.rows, crypto, group, firstKept)) {

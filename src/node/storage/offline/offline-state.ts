@@ -2,13 +2,14 @@ import { join, resolve } from "node:path";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { throwIfRefused } from "../directory/data-directory-error.ts";
 import { quarantineOf, readReason } from "../directory/directory-contents.ts";
-import type { Environment } from "../disk.ts";
+import type { Environment, PageCensus } from "../disk.ts";
 import {
   SNAPSHOT_TABLES,
   STATE_TABLES,
   snapshotDirectoryName,
   stateDirectoryName,
 } from "../format/schema.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { SYSTEM_DISK } from "../lmdb/system-disk.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { EVERY_CHUNK, snapshotNumbers, storedManifest } from "../snapshots/snapshot-directory.ts";
@@ -16,7 +17,13 @@ import { CONDEMNED_FILE, storedMark } from "../state/state-directory.ts";
 
 /** The state on a node's disk. The node may be stopped or running. */
 export type OfflineState =
-  | { readonly kind: "state"; readonly directory: string; readonly mark: StateMark; readonly bytes: number }
+  | {
+      readonly kind: "state";
+      readonly directory: string;
+      readonly mark: StateMark;
+      readonly bytes: number;
+      readonly pages: PageCensus;
+    }
   /** `reason` is what a start would say about it. */
   | { readonly kind: "unusable"; readonly directory: string; readonly reason: string };
 
@@ -40,11 +47,12 @@ export async function readStateOffline(
     if (quarantine !== undefined) throw new Error(`fenced: ${quarantine}`);
     const condemned = readReason(path, CONDEMNED_FILE);
     if (condemned !== undefined) throw new Error(condemned);
-    return await whileOpen(path, STATE_TABLES, (environment) => ({
+    return await whileOpen(path, STATE_TABLES, (environment, pages) => ({
       kind: "state",
       directory,
       mark: storedMark(environment, crypto),
       bytes: environment.bytes(),
+      pages,
     }));
   } catch (error) {
     throwIfRefused(path, error);
@@ -73,12 +81,12 @@ export async function readSnapshotsOffline(
 async function whileOpen<Result>(
   path: string,
   tables: readonly string[],
-  read: (environment: Environment) => Result,
+  read: (environment: Environment, pages: PageCensus) => Result,
 ): Promise<Result> {
-  SYSTEM_DISK.checkEnvironment(path);
+  const pages = checkLmdbFile(path);
   const environment = SYSTEM_DISK.openEnvironment({ path, tables, mode: "read" });
   try {
-    return read(environment);
+    return read(environment, pages);
   } finally {
     await environment.close();
   }

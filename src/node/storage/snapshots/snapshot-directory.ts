@@ -41,6 +41,7 @@ export class SnapshotDirectory extends SideEnvironment {
   /** Throws when the environment is not sound. */
   static open(number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(deps.dataDirectory, snapshotDirectoryName(number));
+    // The free pages do not matter, because nothing is added to a snapshot that a start has found.
     deps.disk.checkEnvironment(path);
     const environment = deps.disk.openEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
     const directory = new SnapshotDirectory(path, deps, Promise.resolve(environment));

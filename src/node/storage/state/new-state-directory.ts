@@ -130,7 +130,8 @@ async function openWithReceipt(number: number, deps: GroupDeps): Promise<Unfinis
   if (disk.lacksKey(path, "meta", RECEIPT_KEY)) return undefined;
   let environment: Environment | undefined;
   try {
-    disk.checkEnvironment(path, (key, value) => isIntact(crypto, key, value));
+    const pages = disk.checkEnvironment(path, (key, value) => isIntact(crypto, key, value));
+    if (pages?.kind === "damaged") return undefined;
     environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write" });
     const receipt = decodeReceipt(crypto, environment.get("meta", RECEIPT_KEY));
     if (receipt !== undefined) return { ...receipt, state: new NewStateDirectory(number, deps, environment) };

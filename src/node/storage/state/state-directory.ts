@@ -18,7 +18,10 @@ import {
 } from "../format/schema.ts";
 import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
 import { commitNew } from "../lmdb/failed-commits.ts";
+import { removeCopy } from "../lmdb/file-copy.ts";
 import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
+import { verifyPages } from "../lmdb/live-census.ts";
+import { repairFreePages } from "../lmdb/repair.ts";
 import { TableEnd } from "../lmdb/table-end.ts";
 import { metaOperation } from "../log/log-directory.ts";
 import type { StateMark } from "../snapshot.ts";
@@ -77,7 +80,10 @@ export class StateDirectory {
     const condemned = readReason(path, CONDEMNED_FILE, disk);
     if (condemned !== undefined) throw new Error(`it was found damaged before: ${condemned}`);
     if (!disk.exists(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
-    disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
+    removeCopy(path, disk);
+    const pages = disk.checkEnvironment(path, (key, value) => isIntact(deps.crypto, key, value));
+    if (pages?.kind === "damaged")
+      await repairFreePages(deps, { path, tables: STATE_TABLES, format: deps.log.format }, pages);
     // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
     await disk.syncInBackground(join(path, DATA_FILE));
     const environment = disk.openEnvironment({ path, tables: STATE_TABLES, mode: "write" });
@@ -102,6 +108,11 @@ export class StateDirectory {
 
   rows(table: string): number {
     return this.#parts.environment.rows(table);
+  }
+
+  verifyPages(): Promise<void> {
+    const { environment } = this.#parts;
+    return verifyPages(this.#deps, environment.options.path, environment);
   }
 
   /** Goes on at once in `state-N`, which has the same records. Resolves when the previous directory is deleted. */
@@ -241,10 +252,11 @@ function refuseMiscounted(environment: Environment, mark: StateMark): void {
   }
 }
 
-/** Removes the states that were being built. They get their mark and their owner last. Works on a full disk. */
+/** Removes the states that were being built or copied. A new state gets its mark and its owner last. Works on a full disk. */
 export function removeUnfinishedStates(dataDirectory: string, disk: Disk): void {
   for (const name of disk.list(dataDirectory).filter((one) => STATE_DIRECTORY_PATTERN.test(one))) {
     const path = join(dataDirectory, name);
+    removeCopy(path, disk);
     if ([MARK_KEY, IDENTITY_KEY].every((key) => disk.lacksKey(path, "meta", key))) disk.remove(path);
   }
 }

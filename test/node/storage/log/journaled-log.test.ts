@@ -60,6 +60,8 @@ class Rig {
             this.commit = { operations: [...operations], resolve, reject, isStored: false };
           }),
         lastKey: () => undefined,
+        pin: () => ({ done: () => undefined }),
+        unpin: () => undefined,
         rows: () => 0,
         fileBytes: () => 0,
         bytes: () => 0,

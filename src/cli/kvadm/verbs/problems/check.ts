@@ -34,7 +34,7 @@ const SCRUB_PART = 3 / 4;
 export const checkCommand: Command = {
   usage: "check",
   describe:
-    "have every member verify its rows, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
+    "have every member verify its rows and pages, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
   examples: [
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
@@ -100,7 +100,7 @@ async function scrub(
         note: `kvadm: ${member.name} is still verifying ${rows}; a longer --timeout waits for that\n`,
       });
     if (answer !== undefined) return member;
-    const why = "a node that finds damage exits, and repairs its state at the next start; see its log";
+    const why = "a node that finds damage exits, and repairs its files at the next start; see its log";
     print(run, { note: `kvadm: ${member.name} stopped answering while it verified ${rows}: ${why}\n` });
     return { ...member, status: undefined };
   };

@@ -30,6 +30,8 @@ import { titledText } from "../../../../system/text/table.ts";
 import {
   formatFields,
   formatLine,
+  pageFields,
+  pagesText,
   snapshotFields,
   snapshotLine,
   stateFields,
@@ -110,7 +112,8 @@ async function readGroup(root: string, log: GroupLog): Promise<Directory> {
 }
 
 function isWell({ log, state }: Directory): boolean {
-  return log.recovered.damaged.length === 0 && state.kind === "state";
+  const isLogWell = log.recovered.damaged.length === 0 && log.pages.kind === "sound";
+  return isLogWell && state.kind === "state" && state.pages.kind === "sound";
 }
 
 /** A group besides home stores only the ids of its members. */
@@ -125,7 +128,9 @@ function membershipOf({ recovered }: GroupLog, home: GroupLog): Membership {
 
 function groupLine({ log: { group, recovered }, state }: Directory): TitledLine {
   const holds =
-    state.kind === "state" ? `has ${state.mark.machine.keyCount} keys` : `is unusable: ${state.reason}`;
+    state.kind === "state"
+      ? `has ${state.mark.machine.keyCount} keys; ${pagesText(state.pages)}`
+      : `is unusable: ${state.reason}`;
   return [
     groupName(group),
     `chosen below ${recovered.learned}, ${recovered.damaged.length} slots damaged; ${state.directory} ${holds}`,
@@ -194,7 +199,7 @@ interface Directory {
 function directoryResult(
   path: string,
   {
-    log: { identity, recovered },
+    log: { identity, recovered, pages },
     state,
     snapshots,
     membership,
@@ -216,6 +221,7 @@ function directoryResult(
     learned: recovered.learned,
     end: recovered.end,
     digest: recovered.digest,
+    pages: pageFields(pages),
     damaged: lowestOf(recovered.damaged, LISTED_SLOTS_MAX),
   };
   const ids = { cluster_id: toHex(clusterId), incarnation: toHex(incarnation), start_count: startCount };
@@ -235,6 +241,7 @@ function directoryResult(
     ["promised", log.promised],
     ["accepted", `up to ballot ${log.accepted_max}`],
     ["log", `${slots}, chosen below ${log.learned}, digest ${log.digest}`],
+    ["", pagesText(pages)],
     ["damaged", damage],
     formatLine(format),
     ...stateLines(state),

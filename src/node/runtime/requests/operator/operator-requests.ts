@@ -112,7 +112,7 @@ export class OperatorRequests {
       case "change-keys":
         return this.#changeKeys(origin, request.change);
       case "state-hash":
-        if (request.scrub) group.state.scrub?.hurry();
+        if (request.scrub) this.#scrub();
         return this.#tellHash(origin, request.at);
       case "recording":
         return this.#serveRecording(origin, request.page);
@@ -178,12 +178,20 @@ export class OperatorRequests {
     replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY, certificates: certificates.read() });
   }
 
+  #scrub(): void {
+    const { group, state, storage } = this.#context;
+    state.scrub?.hurry();
+    storage.verifyPages?.(group);
+  }
+
   #tellHash(origin: Origin, at: Slot): void {
-    const { replies, state } = this.#group;
+    const { group, replies, state, storage } = this.#context;
     const { hashes } = state;
     const { watermark } = hashes;
     const asked = at === 0 ? watermark : at;
-    const scrub = state.scrub?.isHurrying === true && { isScrubbing: true as const };
+    const scrub = (state.scrub?.isHurrying || storage.isVerifyingPages?.(group)) && {
+      isScrubbing: true as const,
+    };
     replies.answer(origin, { kind: "state-hash", watermark, at: asked, state: hashes.at(asked), ...scrub });
   }
 

@@ -1,57 +1,81 @@
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { compareBytes, concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import type { GroupDeps } from "../deps.ts";
-import { forgetInode } from "../directory/directory-contents.ts";
-import type { Disk, Environment } from "../disk.ts";
+import type { Disk, Environment, RangeBounds, Row } from "../disk.ts";
 import { isIntact, type RowOperation } from "../format/record.ts";
-import { LOG_DIRECTORY, LOG_TABLES } from "../format/schema.ts";
-import { failedForSpace, failStop } from "../lmdb/failed-commits.ts";
-import { TableEnd } from "../lmdb/table-end.ts";
 import { takeStep } from "../step-rows.ts";
 import type { Shrink, ShrinkOutcome } from "../storage.ts";
-import type { JournaledLog } from "./journaled-log.ts";
-import { EVERY_KEY } from "./log-directory.ts";
+import { failedForSpace, failStop } from "./failed-commits.ts";
+import { TableEnd } from "./table-end.ts";
 
-/** Inside `log/`, so that a rename reaches the log's file even if that has a disk of its own. */
+/** Inside the environment's directory, so that a rename reaches its file even if that has a disk of its own. */
 const COPY_DIRECTORY = "next";
 /** A commit of the copy has the rows of at least this many steps. */
 const COMMIT_STEPS = 8;
 /** The walk reads this many times what the log gains meanwhile, so that it reaches the end of a growing log. */
 const WALKED_PER_SAVED = 2;
 
-export interface LogCopyParts extends Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "guard"> {
-  /** The data directory. */
-  readonly root: string;
+const KEYS_END = new Uint8Array(64).fill(0xff);
+
+type FileCopyParts = Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "guard">;
+
+export interface CopiedFile {
+  /** The directory of the environment. */
+  readonly path: string;
+  readonly tables: readonly string[];
+  /** The format that the copy may use to save space. */
+  readonly format?: number;
+  readonly beforeRename?: () => Promise<void> | undefined;
+}
+
+type Copied = Pick<Environment, "rows" | "close"> & {
+  range(table: string, bounds: RangeBounds): Iterable<Row>;
+};
+
+/** The owner of the open file. */
+export interface CopySource {
+  readonly environment: Copied;
+  /** The copy sets this, and gets the rows of each commit once they are durable. */
+  onSaved: ((operations: readonly RowOperation[]) => void) | undefined;
+  /** Holds commits back while `successorOf` runs. If that gives a successor, goes on with it and returns the old environment. */
+  exchange(successorOf: (present: Copied) => Promise<Environment | undefined>): Promise<Copied | undefined>;
 }
 
 /**
- * Moves the log into a new file, without the free pages of the old one, while the log goes on. It walks the tables in key
- * order. Whatever a checkpoint changes behind the walk is repeated in the copy. After the walk, checkpoints wait while the
- * copy takes their last rows and a rename puts it in place. The journal takes commits all the time.
+ * Moves the rows of an environment into a new file, without the free pages of the old one. That shrinks the log while it goes on,
+ * and repairs any file whose list of free pages is damaged. The copy walks the tables in key order, and repeats whatever a commit
+ * changes behind the walk. After the walk, commits wait while the copy takes their last rows and a rename puts it in place.
+ * The log's journal takes writes all the time.
  *
- * At the rename both files have the same rows, so a power cut may leave either. No checkpoint follows until the name is
- * on disk.
+ * At the rename both files have the same rows, so a power cut may leave either. No commit follows until the name is on disk.
  */
-export class LogCopy {
-  readonly #parts: LogCopyParts;
-  readonly #log: JournaledLog;
-  readonly #shrink: Shrink;
+export class FileCopy {
+  readonly #parts: FileCopyParts;
+  readonly #file: CopiedFile;
+  readonly #source: CopySource;
+  readonly #shrink: Pick<Shrink, "fits" | "onCopied">;
   readonly #path: string;
-  /** The position of the walk: an index of LOG_TABLES, and the last key that was read there. */
+  /** The position of the walk: the index of a table, and the last key that was read there. */
   #table = 0;
   #after: Uint8Array | undefined;
-  /** With these, the copy has the log's rows up to that position. */
+  /** With these, the copy has the file's rows up to that position. */
   #pending: RowOperation[] = [];
   #owedBytes = 0;
   /** Why the copy is given up. */
   #failure: Exclude<ShrinkOutcome, "shrunk"> | "stopped" | undefined;
 
-  constructor(parts: LogCopyParts, log: JournaledLog, shrink: Shrink) {
+  constructor(
+    parts: FileCopyParts,
+    file: CopiedFile,
+    source: CopySource,
+    shrink: Pick<Shrink, "fits" | "onCopied">,
+  ) {
     this.#parts = parts;
-    this.#log = log;
+    this.#file = file;
+    this.#source = source;
     this.#shrink = shrink;
-    this.#path = copyPath(parts.root);
+    this.#path = copyPath(file.path);
   }
 
   /** Resolves when only one of the two files is left. */
@@ -60,7 +84,7 @@ export class LogCopy {
     const copy = await this.#attempt(async () => {
       await disk.removeInBackground(this.#path);
       disk.makeDirectory(this.#path);
-      return disk.createEnvironment(this.#path, LOG_TABLES);
+      return disk.createEnvironment(this.#path, this.#file.tables);
     });
     if (copy !== undefined) await this.#replaceWith(copy);
     await disk.removeInBackground(this.#path);
@@ -73,20 +97,21 @@ export class LogCopy {
   }
 
   async #replaceWith(copy: Environment): Promise<void> {
-    const entries = new TableEnd(copy, "entries");
-    this.#log.onSaved = (operations) => this.#follow(operations);
-    while (this.#table < LOG_TABLES.length && this.#failure === undefined) {
+    const { tables, format } = this.#file;
+    if (format !== undefined) copy.useFormat?.(format);
+    const ends = new Map(tables.map((table) => [table, new TableEnd(copy, table)]));
+    this.#source.onSaved = (operations) => this.#follow(operations);
+    while (this.#table < tables.length && this.#failure === undefined) {
       await this.#walk();
-      await this.#commit(copy, entries);
+      await this.#commit(copy, ends);
     }
     let release: (() => Promise<void>) | undefined;
-    const unused = await this.#log.exchange(async (present) => {
-      this.#log.onSaved = undefined;
-      await this.#commit(copy, entries);
+    const unused = await this.#source.exchange(async (present) => {
+      this.#source.onSaved = undefined;
+      await this.#commit(copy, ends);
       if (this.#failure !== undefined) return undefined;
       // Damage in the header of a page can hide rows from the walk.
-      if (LOG_TABLES.every((table) => copy.rows(table) === present.rows(table)))
-        release = await this.#rename();
+      if (tables.every((table) => copy.rows(table) === present.rows(table))) release = await this.#rename();
       else this.#failure = "damaged";
       return release && copy;
     });
@@ -96,7 +121,7 @@ export class LogCopy {
 
   #follow(operations: readonly RowOperation[]): void {
     for (const operation of operations) {
-      const table = (LOG_TABLES as readonly string[]).indexOf(operation.table);
+      const table = this.#file.tables.indexOf(operation.table);
       const isPassed =
         table === this.#table
           ? this.#after !== undefined && compareBytes(operation.key, this.#after) <= 0
@@ -111,7 +136,7 @@ export class LogCopy {
     let owedBytes = this.#owedBytes;
     this.#owedBytes = 0;
     for (let steps = 0; steps < COMMIT_STEPS || owedBytes > 0; steps++) {
-      const table = LOG_TABLES[this.#table];
+      const table = this.#file.tables[this.#table];
       if (table === undefined || this.#failure !== undefined) return;
       const rows = this.#rowsOf(table);
       const { taken, hasEnded } = takeStep(rows, this.#parts.disk.sizes.stepRows);
@@ -124,11 +149,11 @@ export class LogCopy {
     }
   }
 
-  /** Moves the walk on. A damaged log stays as it is, because a start judges the damage by where it finds it. */
+  /** Moves the walk on. A damaged file stays as it is, because a start judges the damage by where it finds it. */
   *#rowsOf(table: string): Generator<RowOperation> {
     const start = concatBytes([this.#after ?? EMPTY_BYTES, new Uint8Array(1)]);
     try {
-      for (const { key, value } of this.#log.environment.range(table, { ...EVERY_KEY, start })) {
+      for (const { key, value } of this.#source.environment.range(table, { start, end: KEYS_END })) {
         const isOrdered = this.#after === undefined || compareBytes(this.#after, key) < 0;
         if (!isOrdered || !isIntact(this.#parts.crypto, key, value)) throw new Error("a row is damaged");
         this.#after = key;
@@ -139,12 +164,12 @@ export class LogCopy {
     }
   }
 
-  async #commit(copy: Environment, entries: TableEnd): Promise<void> {
+  async #commit(copy: Environment, ends: ReadonlyMap<string, TableEnd>): Promise<void> {
     const operations = this.#pending;
     this.#pending = [];
     if (this.#failure !== undefined || operations.length === 0) return;
-    const placed = operations.map((one) =>
-      one.table === "entries" && one.value !== undefined ? entries.put(one.key, one.value) : one,
+    const placed = operations.map(
+      (one) => (one.value && ends.get(one.table)?.put(one.key, one.value)) ?? one,
     );
     if (this.#shrink.fits(bytesOf(operations))) await this.#attempt(() => copy.commit(placed));
     else this.#failure = "no-space";
@@ -152,15 +177,15 @@ export class LogCopy {
 
   /** Any failure ends the process, because it leaves open which file a start will find. */
   async #rename(): Promise<() => Promise<void>> {
-    const { disk, root, guard, fatal } = this.#parts;
+    const { disk, guard, fatal } = this.#parts;
     guard.begin();
     try {
-      await forgetInode(root, disk);
-      const release = await disk.moveEnvironment(this.#path, join(root, LOG_DIRECTORY));
-      await disk.syncInBackground(join(root, LOG_DIRECTORY));
+      await this.#file.beforeRename?.();
+      const release = await disk.moveEnvironment(this.#path, this.#file.path);
+      await disk.syncInBackground(this.#file.path);
       return release;
     } catch (error) {
-      return failStop("log", fatal, error);
+      return failStop(basename(this.#file.path), fatal, error);
     } finally {
       guard.end();
     }
@@ -168,12 +193,13 @@ export class LogCopy {
 
   /** A full disk or a limit of the machine ends only the copy. Any other failure ends the process. */
   async #attempt<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
-    const { disk, root, guard, fatal } = this.#parts;
+    const { disk, guard, fatal } = this.#parts;
     guard.begin();
     try {
       return await work();
     } catch (error) {
-      if (!failedForSpace(disk.isFull(root), error)) failStop("log", fatal, error);
+      if (!failedForSpace(disk.isFull(this.#file.path), error))
+        failStop(basename(this.#file.path), fatal, error);
       this.#failure = machineLimitOf(error) === undefined ? "no-space" : "limited";
       return undefined;
     } finally {
@@ -182,16 +208,16 @@ export class LogCopy {
   }
 }
 
-/** Removes the copy that an earlier process has left. Call before the log is written. Works on a full disk. */
-export function removeLogCopy(root: string, disk: Disk): void {
-  if (!disk.exists(copyPath(root))) return;
+/** Removes the copy that an earlier process has left. Call before the environment is written. Works on a full disk. */
+export function removeCopy(path: string, disk: Disk): void {
+  if (!disk.exists(copyPath(path))) return;
   // That process may have ended between its rename and the sync.
-  disk.sync(join(root, LOG_DIRECTORY));
-  disk.remove(copyPath(root));
+  disk.sync(path);
+  disk.remove(copyPath(path));
 }
 
-function copyPath(root: string): string {
-  return join(root, LOG_DIRECTORY, COPY_DIRECTORY);
+function copyPath(path: string): string {
+  return join(path, COPY_DIRECTORY);
 }
 
 function bytesOf(operations: readonly RowOperation[]): number {

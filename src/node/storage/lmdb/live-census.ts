@@ -1,0 +1,20 @@
+import type { StorageDeps } from "../deps.ts";
+import type { Environment } from "../disk.ts";
+import { IDENTITY_KEY } from "../format/schema.ts";
+
+/**
+ * Takes the census of an environment while commits go on. Damage ends the process, so that nothing more is written to the
+ * file. The next start finds the same damage, and repairs the file if it can.
+ */
+export async function verifyPages(
+  { findPageDamage, fatal }: StorageDeps,
+  directory: string,
+  environment: Pick<Environment, "pin" | "unpin">,
+): Promise<void> {
+  if (findPageDamage === undefined) return;
+  // Under this reader, no commit reuses a page that the census may still read.
+  const reader = environment.pin("meta", IDENTITY_KEY);
+  const damage = await findPageDamage(directory);
+  environment.unpin(reader);
+  if (damage !== undefined) fatal(`${damage}: start the node again, so that it can repair the file`);
+}

@@ -1,0 +1,84 @@
+import { readSync } from "node:fs";
+import type { PageCensus, RowCheck } from "../disk.ts";
+import {
+  checkFreeTree,
+  checkTables,
+  TreeDamage,
+  type TreeFile,
+  type TreeRecord,
+  type ValuePlace,
+} from "./lmdb-trees.ts";
+import { PageSet } from "./page-set.ts";
+
+// Every page of a file has one owner: it is a meta page, it belongs to a tree, or a record of the free tree lists it.
+// A page with two owners is damage, because a later commit would overwrite what one of them has stored there. A page
+// without an owner has leaked, which only wastes space. Reads never use the free tree, so its damage leaves the rows readable.
+
+const META_PAGES = 2;
+const ENTRY_BYTES = 8;
+/** A commit may take pages beyond the end of the file, and free them without a write. No commit has this many. */
+const UNWRITTEN_PAGES_MAX = 2 ** 20;
+
+interface FreePages {
+  /** The pages that the free tree itself takes. */
+  readonly ofTree: PageSet;
+  readonly listed: PageSet;
+}
+
+/** Checks every page of a file, and counts them by their owners. Throws TreeDamage if a table is damaged. */
+export function takeCensus(
+  file: TreeFile,
+  [free, main]: readonly [TreeRecord, TreeRecord],
+  isSound?: RowCheck,
+): PageCensus {
+  // The free tree comes first, because a node that runs meanwhile would reuse its pages soonest.
+  const found = readFreePages(file, free);
+  const ofTables = checkTables(file, main, isSound);
+  if (found instanceof TreeDamage) return { kind: "damaged", why: found.message };
+  const { ofTree, listed } = found;
+  const shared = listed.sharedWith(ofTables) ?? listed.sharedWith(ofTree);
+  if (shared !== undefined)
+    return { kind: "damaged", why: `lists page ${shared} as free, although it is in use` };
+  const overwritten = ofTree.sharedWith(ofTables);
+  if (overwritten !== undefined) throw new TreeDamage(`refers to page ${overwritten} twice`);
+  const used = META_PAGES + ofTables.size + ofTree.size;
+  return { kind: "sound", used, free: listed.size, leaked: file.lastPage + 1 - used - listed.size };
+}
+
+function readFreePages(file: TreeFile, tree: TreeRecord): FreePages | TreeDamage {
+  const limit = Math.min(file.lastPage + 1, file.fileBytes / file.pageBytes + UNWRITTEN_PAGES_MAX);
+  const listed = new PageSet(limit);
+  const list = (page: number): void => {
+    if (page < META_PAGES || page >= limit)
+      throw new TreeDamage(`lists a page ${page} as free that it does not have`);
+    if (!listed.add(page)) throw new TreeDamage(`lists page ${page} as free twice`);
+  };
+  try {
+    const { pages, records } = checkFreeTree(file, tree);
+    for (const record of records) readRecord(file, record, list);
+    return { ofTree: pages, listed };
+  } catch (error) {
+    if (error instanceof TreeDamage) return error;
+    throw error;
+  }
+}
+
+/**
+ * A record begins with the number of its entries. A positive entry is a page, and zero is a gap. A negative entry is the
+ * length of a run of pages, and the next entry is the first page of that run.
+ */
+function readRecord({ file }: TreeFile, { offset, bytes }: ValuePlace, onPage: (page: number) => void): void {
+  const entries = new BigInt64Array(Math.floor(bytes / ENTRY_BYTES));
+  readSync(file, entries, 0, entries.byteLength, offset);
+  const entry = (at: number): number => {
+    if (entries[at] === undefined) throw new TreeDamage("has a list of free pages that runs past its end");
+    return Number(entries[at]);
+  };
+  const last = entry(0);
+  entry(last);
+  for (let at = 1; at <= last; at++) {
+    const count = entry(at) < 0 ? -entry(at++) : Math.sign(entry(at));
+    const first = entry(at);
+    for (let next = 0; next < count; next++) onPage(first + next);
+  }
+}

@@ -1,0 +1,55 @@
+import { join } from "node:path";
+import type { GroupDeps } from "../deps.ts";
+import { DataDirectoryError, NoRoomToRepair } from "../directory/data-directory-error.ts";
+import type { PageCensus } from "../disk.ts";
+import { DATA_FILE } from "../format/schema.ts";
+import { type CopiedFile, type CopySource, FileCopy } from "./file-copy.ts";
+
+export type RepairDeps = Pick<GroupDeps, "crypto" | "timers" | "fatal" | "disk" | "guard" | "onRepair">;
+
+/**
+ * Replaces a closed file whose list of free pages is damaged with a copy of its rows. Nothing is written to the damaged file,
+ * because any commit could overwrite a row. Rejects with NoRoomToRepair, or with DataDirectoryError `damaged` if the rows are
+ * damaged too. The file then stays as it is.
+ */
+export async function repairFreePages(
+  deps: RepairDeps,
+  file: CopiedFile,
+  { why }: PageCensus & { kind: "damaged" },
+): Promise<void> {
+  const { path, tables } = file;
+  const problem = `${join(path, DATA_FILE)} ${why}`;
+  deps.onRepair?.(problem);
+  const environment = deps.disk.openEnvironment({ path, tables, mode: "read" });
+  const neededMib = Math.ceil(environment.bytes() / 2 ** 20);
+  const source = new ClosedFile(environment);
+  const room = { fits: (bytes: number) => 2 * bytes < deps.disk.freeBytes(path), onCopied: () => undefined };
+  const outcome = await new FileCopy(deps, file, source, room)
+    .run()
+    .finally(() => source.environment.close());
+  if (outcome === "shrunk") return;
+  if (outcome === "damaged")
+    throw new DataDirectoryError("damaged", `${problem}, and some of its rows are damaged`);
+  const advice =
+    outcome === "no-space"
+      ? `make room for about ${neededMib} MiB on its disk, and delete nothing inside the data directory`
+      : "raise the limits of open files and of address space";
+  throw new NoRoomToRepair("unreadable", `${problem}, and the copy that repairs this has failed: ${advice}`);
+}
+
+/** A file that only the copy uses, so that no commit has to be followed or held back. */
+class ClosedFile implements CopySource {
+  environment: CopySource["environment"];
+  onSaved: CopySource["onSaved"];
+
+  constructor(environment: CopySource["environment"]) {
+    this.environment = environment;
+  }
+
+  exchange: CopySource["exchange"] = async (successorOf) => {
+    const before = this.environment;
+    const successor = await successorOf(before);
+    this.environment = successor ?? before;
+    return successor && before;
+  };
+}
