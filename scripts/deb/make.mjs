@@ -42,7 +42,7 @@ const VERSION = `${PACKAGE.version}-${values.revision}`;
 const ARCHITECTURE = { x64: "amd64", arm64: "arm64" }[process.arch];
 const PROGRAMS = Object.keys(PACKAGE.bin);
 const MAINTAINER = "The kvd authors <kvd@kvd.invalid>";
-const UNITS = ["kvd.service", "kvd@.service"];
+const UNITS = ["kvd.service", "kvd@.service", "kvd-backup.service", "kvd-backup.timer"];
 
 const epoch = Number(process.env.SOURCE_DATE_EPOCH ?? git("log", "-1", "--format=%ct"));
 
@@ -94,12 +94,8 @@ function putModules() {
 }
 
 function putService() {
-  for (const unit of UNITS) {
-    put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
-    put(`usr/lib/systemd/system/${unit}.d/back-off.conf`, source("systemd/back-off.conf"));
-  }
-  for (const unit of ["kvd-backup.service", "kvd-backup.timer"])
-    put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
+  put("usr/lib/kvd/back-off.conf", source("systemd/back-off.conf"));
+  for (const unit of UNITS) put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
   put("etc/default/kvd-backup", source("scripts/deb/default-backup"));
   put("usr/lib/sysusers.d/kvd.conf", source("systemd/kvd.sysusers"));
   put("usr/lib/tmpfiles.d/kvd.conf", source("systemd/kvd.tmpfiles"));

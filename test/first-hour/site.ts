@@ -12,6 +12,9 @@ const WAIT_MS_MAX = 300_000;
 const POLL_MS = 5_000;
 /** Three machines share the processors of one, so a command gets more than its usual five seconds. */
 const SHELL = "export KVD_TIMEOUT=60s; cd /mnt";
+/** Fails for any warning, except those about speed, which depend on the load of the host. Prints all findings. */
+const DOCTOR = `kvadm doctor > /tmp/findings || [ $? = 7 ]; grep '^[a-z]' /tmp/findings
+! grep -E '^(warning|critical)' /tmp/findings | grep -qvE 'recent commits took|recently stalled'`;
 
 interface SiteOptions {
   readonly base: string;
@@ -104,7 +107,7 @@ export class Site {
       assert.equal(await this.run(name, "apt-get -qq check; dpkg --audit"), "");
       await this.eventually(name, backupHas(key));
     }
-    process.stdout.write(await this.eventually("n1", "kvadm doctor"));
+    process.stdout.write(await this.eventually("n1", DOCTOR));
   }
 
   async journals(): Promise<string> {
@@ -117,8 +120,8 @@ export class Site {
   }
 }
 
-/** A script that succeeds if the machine's backup has the key. The write may be in a full copy, or among the changes. */
+/** A script that succeeds if a restore of the machine's backup has the key. The first grep saves needless restores. */
 function backupHas(key: string): string {
-  return `BACKUP_DIR=/var/backups/kvd; . /etc/default/kvd-backup
+  return `BACKUP_DIR=/var/backups/kvd; . /etc/default/kvd-backup; grep -rqaF ${key} $BACKUP_DIR
 rm -f /tmp/latest.snap; kvadm backup restore $BACKUP_DIR --out /tmp/latest.snap; grep -qaF ${key} /tmp/latest.snap`;
 }
