@@ -1,5 +1,5 @@
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
-import { type Operation, workInKeys } from "../kv/command.ts";
+import { admissionOf, type Operation, workInKeys } from "../kv/command.ts";
 import type { CallHead } from "../wire/port-codec.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
@@ -14,22 +14,6 @@ const WALK_COST = 32 * REQUEST_COST;
 /** A write that may walk over all the keys of a slot. It holds up every later write, so the smallest window takes only two. */
 const SLOT_COST = WINDOW_COST_MIN / 2;
 
-/** The operations of operators are missing here, because they must not wait. */
-const QUEUED_OPERATIONS = new Set<Operation["kind"]>([
-  "put",
-  "put-all",
-  "delete",
-  "delete-range",
-  "clear-range",
-  "delete-shards",
-  "modify",
-  "txn",
-  "touch",
-  "lease-grant",
-  "lease-keep-alive",
-  "lease-revoke",
-]);
-
 /**
  * The cost of a request without its answer. `operation` is that of a write. Undefined for a request that never waits:
  * one that keeps the cluster alive, and a watch, which the node paces by itself.
@@ -37,7 +21,7 @@ const QUEUED_OPERATIONS = new Set<Operation["kind"]>([
 export function costOf(request: Request, operation: Operation | undefined): number | undefined {
   switch (request.kind) {
     case "mutate": {
-      if (operation === undefined || !QUEUED_OPERATIONS.has(operation.kind)) return undefined;
+      if (operation === undefined || admissionOf(operation) === "exempt") return undefined;
       const share = workInKeys(operation) / SLOT_KEYS_MAX;
       // The commands of a sharded delete must all leave at once, or a sender that died would leave some groups' keys.
       const isShare = operation.kind === "clear-range" && operation.scope !== undefined;
@@ -79,7 +63,7 @@ export function proxiedCostOf(
 
 /** Whether the request may skip the queue, as `URGENT_MAX` of each connection do. */
 export function isUrgent(operation: Operation | undefined): boolean {
-  return operation?.kind === "lease-keep-alive";
+  return operation !== undefined && admissionOf(operation) === "urgent";
 }
 
 /** False if the request was refused, which says nothing about the cost of serving it. */

@@ -19,6 +19,54 @@ export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
 export const CLUSTER_VERSIONS = [CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5, CLUSTER_0_6] as const;
 const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"] as const;
 
+/**
+ * Each rule that has changed, with the version from which it holds. The behaviour without the rule has to stay, because an old
+ * log must replay to the same state. New operations and arguments are not listed here: they declare `versionNeeded`.
+ */
+const RULES = {
+  /** Batches and states name their cluster version. */
+  "stored-version": CLUSTER_0_3,
+  /** An operation may compute a value of up to `VALUE_BYTES_MAX`. */
+  "large-values": CLUSTER_0_3,
+  /** A request id belongs to its principal, so no other principal can fetch its result. */
+  "bound-requests": CLUSTER_0_3,
+  /** The state records who has made each change, and keeps an audit trail. */
+  "audit-trail": CLUSTER_0_3,
+  /** Each change has a wall-clock time. */
+  "timed-changes": CLUSTER_0_3,
+  /** A new principal does not get the leases of an earlier one with the same id. */
+  "disowned-leases": CLUSTER_0_3,
+  /** A transaction may change `TXN_KEYS_MAX` keys instead of `SLOT_KEYS_MAX`. */
+  "large-transactions": CLUSTER_0_4,
+  /** The leases of a state from etcd begin to run with the first batch. */
+  "postponed-leases": CLUSTER_0_4,
+  /** The state remembers the last backup, and keeps the side log for it. */
+  "side-log": CLUSTER_0_4,
+  /** Every door accepts a login token in the place of a principal's key. */
+  "login-tokens": CLUSTER_0_4,
+  /** The revision can be advanced past the compacted one. */
+  "advance-past-compacted": CLUSTER_0_4,
+  /** The keys of a lease are deleted at one revision. */
+  "atomic-lease-end": CLUSTER_0_5,
+  /** A user of etcd may use or renew a lease only if it may write all its keys. */
+  "etcd-lease-rights": CLUSTER_0_5,
+  /** Each change of users or roles raises the revision of the principals. */
+  "access-revision": CLUSTER_0_5,
+  /** Every group keeps a side log, and not only home. */
+  "group-side-logs": CLUSTER_0_5,
+  /** A snapshot stores a large value once, for both the key and its latest change. */
+  "shared-values": CLUSTER_0_5,
+  /** The jump of the revision after a restore stays below 15 digits. */
+  "short-revisions": CLUSTER_0_6,
+  /** Only the operation `finish-upgrade` raises the version to this one or a later one. */
+  "finish-by-operator": CLUSTER_0_6,
+} as const satisfies Record<string, ClusterVersion>;
+
+/** Whether the rule holds under this version. A state or status that names no version has the oldest. */
+export function hasRule(version: number | undefined, rule: keyof typeof RULES): boolean {
+  return (version ?? CLUSTER_0_2) >= RULES[rule];
+}
+
 export function releaseOf(version: ClusterVersion): string {
   return RELEASES[version];
 }

@@ -139,6 +139,11 @@ export function changedKeysMax(operation: Operation): number {
   return declarationOf(operation).changedKeysMax(operation);
 }
 
+/** How admission control treats the operation. */
+export function admissionOf(operation: Operation) {
+  return declarationOf(operation).admission;
+}
+
 /** The share of a slot's work that the operation may take, in keys. */
 export function workInKeys(operation: Operation): number {
   const declared = declarationOf(operation);

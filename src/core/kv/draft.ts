@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes, equalBytes } from "../base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_0_3, type ClusterVersion } from "../base/cluster-version.ts";
+import { CLUSTER_0_2, type ClusterVersion, hasRule } from "../base/cluster-version.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { AuditTrail } from "./audit/trail.ts";
@@ -170,7 +170,7 @@ export class Draft {
 
   /** The greatest length of a value that an operation may compute. */
   get valueBytesMax(): number {
-    return this.clusterVersion >= CLUSTER_0_3 ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
+    return hasRule(this.clusterVersion, "large-values") ? VALUE_BYTES_MAX : VALUE_BYTES_MAX_BEFORE_UPGRADE;
   }
 
   get lastLeaseId(): number {

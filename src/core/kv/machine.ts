@@ -2,8 +2,8 @@ import { assert } from "../base/assert.ts";
 import {
   CLUSTER_0_2,
   CLUSTER_0_3,
-  CLUSTER_0_4,
   type ClusterVersion,
+  hasRule,
   laterVersion,
 } from "../base/cluster-version.ts";
 import { failure } from "../base/errors.ts";
@@ -199,7 +199,7 @@ export class Machine {
 
   /** Whether requests belong to their principals. */
   #usesBindings(): boolean {
-    return this.#clusterVersion >= CLUSTER_0_3;
+    return hasRule(this.#clusterVersion, "bound-requests");
   }
 
   /** The number of keys. */
@@ -262,7 +262,7 @@ export class Machine {
     this.#advance(slot);
     this.#stamp(batch);
     // A state from etcd has leases before its time begins.
-    if (!hasBegun && timeMs === 0 && clusterVersion >= CLUSTER_0_4)
+    if (!hasBegun && timeMs === 0 && hasRule(clusterVersion, "postponed-leases"))
       this.#expiries.postponeLeases(this.#timeMs);
     const start: DraftStart = {
       revision: this.#revision,
@@ -297,7 +297,9 @@ export class Machine {
     const bindings = this.#bindingsOf(batch, batch.commands);
     const isUnbound = this.#usesBindings() && bindings.length === 0;
     for (const command of batch.commands) {
-      const source = this.#clusterVersion >= CLUSTER_0_3 ? batch.sources?.[outcomes.length] : undefined;
+      const source = hasRule(this.#clusterVersion, "audit-trail")
+        ? batch.sources?.[outcomes.length]
+        : undefined;
       const outcome = isUnbound
         ? UNBOUND
         : yield* this.#answer(slot, command, draft, bindings[outcomes.length]);
@@ -367,7 +369,7 @@ export class Machine {
 
   #stamp({ stampMs, wallMs, stampBallot, clusterVersion }: Batch | FastBatch): void {
     this.#clusterVersion = laterVersion(this.#clusterVersion, clusterVersion);
-    if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(wallMs);
+    if (hasRule(this.#clusterVersion, "timed-changes")) this.#followWall(wallMs);
     if (this.#mustSkip) this.#skipTo(firstUnusedAt(wallMs, this.#revision, this.#clusterVersion));
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
@@ -484,7 +486,7 @@ export class Machine {
       ...this.#principals.meta,
       compacted: this.#compacted,
       leaderLeaseMs: this.#leaderLeaseMs,
-      ...(this.#clusterVersion > CLUSTER_0_2 && { clusterVersion: this.#clusterVersion }),
+      ...(hasRule(this.#clusterVersion, "stored-version") && { clusterVersion: this.#clusterVersion }),
       ...(this.#floor > 0 && { floor: this.#floor }),
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),

@@ -1,4 +1,4 @@
-import { CLUSTER_0_4 } from "../../core/base/cluster-version.ts";
+import { hasRule } from "../../core/base/cluster-version.ts";
 import { figureOf } from "../../core/base/figures.ts";
 import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
 import { showDuration } from "../../system/text/duration.ts";
@@ -184,7 +184,7 @@ function backups(answered: readonly Answered[]): readonly Finding[] {
   });
   // A cluster of an earlier version forgets its last backup in a restart.
   if (ages.length === 0)
-    return answered.some(({ status }) => (status.clusterVersion ?? 0) >= CLUSTER_0_4) ? [NO_BACKUP] : [];
+    return answered.some(({ status }) => hasRule(status.clusterVersion, "side-log")) ? [NO_BACKUP] : [];
   if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
   return [
     {

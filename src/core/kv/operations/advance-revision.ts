@@ -2,8 +2,8 @@ import {
   CLUSTER_0_3,
   CLUSTER_0_4,
   CLUSTER_0_5,
-  CLUSTER_0_6,
   type ClusterVersion,
+  hasRule,
 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { ADVANCED_REVISION_MAX } from "../../base/limits.ts";
@@ -15,6 +15,7 @@ import { operation } from "./operation.ts";
 export const advanceRevision = operation({
   kind: "advance-revision",
   type: 19,
+  admission: "exempt",
   fields: { to: field("count", 1, "revision", (to) => invalidTargetReason(to)) },
   // Aims at the first revision that is not compacted instead. After a restore, that is beyond the limit of `to`.
   options: { pastCompacted: field("mark", 2, "flag") },
@@ -47,7 +48,7 @@ const LEAD_IGNORED = 1e10;
  * restored twice. The number has 14 digits at most, unless the snapshot's has more.
  */
 export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: ClusterVersion): number {
-  if (clusterVersion < CLUSTER_0_6 || revision >= FIFTEEN_DIGITS) return longMarkAt(wallMs);
+  if (!hasRule(clusterVersion, "short-revisions") || revision >= FIFTEEN_DIGITS) return longMarkAt(wallMs);
   const mark = SHORT.base + SHORT.perMs * Math.max(0, Math.floor(wallMs) - SHORT.sinceMs);
   const lead = LEAD * Math.max(0, Math.ceil((revision - LEAD_IGNORED - mark) / LEAD));
   return Math.min(mark + lead, SHORT.max);

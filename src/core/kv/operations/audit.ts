@@ -13,6 +13,7 @@ import { operation } from "./operation.ts";
 export const auditNote = operation({
   kind: "audit-note",
   type: 21,
+  admission: "exempt",
   fields: { notes: field("bytes", 1, "notes") },
   result: {},
   access: () => "admin",
@@ -33,6 +34,7 @@ export const auditNote = operation({
 export const limitAudit = operation({
   kind: "limit-audit",
   type: 22,
+  admission: "exempt",
   fields: { entries: field("count", 1, "entries", invalidLimitReason) },
   result: {},
   access: () => "admin",

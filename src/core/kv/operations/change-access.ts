@@ -21,6 +21,7 @@ const ENTRY_BYTES = 32;
 export const changeAccess = operation({
   kind: "change-access",
   type: 31,
+  admission: "exempt",
   fields: { change: field("accessChange", 1, "change of access") },
   result: {},
   invalidReason({ change }) {

@@ -24,6 +24,7 @@ const ZERO_BYTE = new Uint8Array(1);
 export const clearRange = operation({
   kind: "clear-range",
   type: 40,
+  admission: "queued",
   fields: {
     start: field("bytes", 1, "start"),
     end: field("bytesIfAny", 2, "end"),

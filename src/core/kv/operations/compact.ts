@@ -6,6 +6,7 @@ export const compact = operation({
   kind: "compact",
   type: 11,
   resultType: 14,
+  admission: "exempt",
   // A future revision counts as the current one.
   fields: { revision: count(1, "revision") },
   // These only guide the leader, so releases that ignore them reach the same state. The leader lowers `revision` to what

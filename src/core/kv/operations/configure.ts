@@ -9,6 +9,7 @@ export const configure = operation({
   kind: "configure",
   type: 12,
   resultType: 15,
+  admission: "exempt",
   // How long the leader's lease is, ms; 0: off.
   fields: { leaderLeaseMs: field("count", 1, "lease", invalidLeaseReason) },
   result: { leaderLeaseMs: count(25, "lease") },

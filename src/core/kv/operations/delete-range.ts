@@ -14,6 +14,7 @@ import { type RangeKeys, rangeKeys } from "./range-keys.ts";
 export const deleteRange = operation({
   kind: "delete-range",
   type: 3,
+  admission: "queued",
   // The keys in [start, end), without an `end` to the last one. `end` and `extent` take two numbers each.
   fields: {
     start: field("bytes", 1, "start"),

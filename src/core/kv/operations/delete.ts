@@ -7,6 +7,7 @@ import { operation } from "./operation.ts";
 export const deleteKey = operation({
   kind: "delete",
   type: 2,
+  admission: "queued",
   fields: { key: key(1), previous: flag(2) },
   options: { condition: condition(3), fence: fence(6) },
   result: { deleted: flag(10), previous: previous(11) },

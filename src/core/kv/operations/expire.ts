@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import { RANGE_READ_BYTES_MAX, TXN_DELETED_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
 import { EXPIRY, LEASE } from "../history/authors.ts";
@@ -43,7 +43,7 @@ export function* expireDue(draft: Draft, limit: number): Pausable<void> {
  */
 export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausable<void> {
   const { expiries } = draft;
-  const isAtOnce = draft.clusterVersion >= CLUSTER_0_5;
+  const isAtOnce = hasRule(draft.clusterVersion, "atomic-lease-end");
   for (let keyBytes = 0; isAtOnce ? keyBytes <= TXN_DELETED_BYTES_MAX : leaves(allowance); ) {
     const key = expiries.nextEnding(id);
     if (key === undefined) {

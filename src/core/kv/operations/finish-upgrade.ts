@@ -1,4 +1,4 @@
-import { CLUSTER_0_6, CLUSTER_VERSIONS, releaseOf, sharedVersion } from "../../base/cluster-version.ts";
+import { CLUSTER_VERSIONS, hasRule, releaseOf, sharedVersion } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
@@ -11,6 +11,7 @@ import { operation } from "./operation.ts";
 export const finishUpgrade = operation({
   kind: "finish-upgrade",
   type: 24,
+  admission: "exempt",
   // The operator agrees to one version, so a leader with a later release must not go further.
   fields: { version: field("count", 1, "version", invalidVersionReason) },
   result: {},
@@ -23,7 +24,7 @@ export const finishUpgrade = operation({
 });
 
 function invalidVersionReason(version: number): Failure | undefined {
-  if (version >= CLUSTER_0_6 && version < CLUSTER_VERSIONS.length) return undefined;
+  if (hasRule(version, "finish-by-operator") && version < CLUSTER_VERSIONS.length) return undefined;
   return badRequest(
     `this node cannot finish an upgrade to cluster version ${version}: use the kvadm of its release`,
   );

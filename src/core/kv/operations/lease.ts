@@ -1,4 +1,4 @@
-import { CLUSTER_0_2, CLUSTER_0_4, CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_4, hasRule } from "../../base/cluster-version.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts";
@@ -15,6 +15,7 @@ const GRANTED = { leaseId: field("positive", 21, "lease id"), ttlMs: field("posi
 export const leaseGrant = operation({
   kind: "lease-grant",
   type: 8,
+  admission: "queued",
   // `leaseId` 0: the machine chooses one that it has never chosen before.
   fields: { leaseId: count(1, "lease id"), ttlMs: ttl(2) },
   options: { owner: owner(3), wideLeaseId: field("wideLeaseId", 4, "wide lease id") },
@@ -43,6 +44,7 @@ export const leaseGrant = operation({
 export const leaseKeepAlive = operation({
   kind: "lease-keep-alive",
   type: 9,
+  admission: "urgent",
   fields: { leaseId: leaseId(1) },
   options: { owner: owner(2) },
   result: GRANTED,
@@ -52,7 +54,8 @@ export const leaseKeepAlive = operation({
     const { expiries, timeMs, revision } = draft;
     // Members before 0.5.0 let each of etcd's users renew every lease.
     const isUnchecked =
-      draft.clusterVersion < CLUSTER_0_5 && draft.principals.get(owner ?? "")?.role === "none";
+      !hasRule(draft.clusterVersion, "etcd-lease-rights") &&
+      draft.principals.get(owner ?? "")?.role === "none";
     const lease = usableLease(leaseId, isUnchecked ? undefined : owner, draft);
     if ("code" in lease) return { kind: "failure", failure: lease };
     const { ttlMs } = lease;
@@ -65,6 +68,7 @@ export const leaseKeepAlive = operation({
 export const leaseRevoke = operation({
   kind: "lease-revoke",
   type: 10,
+  admission: "queued",
   fields: { leaseId: leaseId(1) },
   options: { owner: owner(2) },
   // The keys deleted at once, and whether the lease had more.

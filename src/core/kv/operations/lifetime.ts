@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { LEASE_KEYS_MAX } from "../../base/limits.ts";
 import { covers, type Grant, prefixGrant } from "../access/grants.ts";
@@ -24,7 +24,7 @@ export function usableLease(leaseId: number, owner: string | undefined, draft: D
   if (lease === undefined) return leaseNotFound(leaseId);
   if (owner === undefined) return lease;
   const { role, grants = [] } = draft.principals.resolved(owner) ?? {};
-  const isUpgraded = draft.clusterVersion >= CLUSTER_0_5;
+  const isUpgraded = hasRule(draft.clusterVersion, "etcd-lease-rights");
   if (owner === lease.owner && !(isUpgraded && role === "none")) return lease;
   if (role !== "none") return leaseNotFound(leaseId);
   if (covers(grants, prefixGrant("write", EMPTY_BYTES))) return lease;

@@ -26,6 +26,7 @@ export type Next =
 export const modify = operation({
   kind: "modify",
   type: 5,
+  admission: "queued",
   fields: {
     key: key(1),
     // Takes three numbers.

@@ -6,6 +6,7 @@ import { operation } from "./operation.ts";
 export const noteBackup = operation({
   kind: "note-backup",
   type: 30,
+  admission: "exempt",
   fields: { untilMs: count(1, "time") },
   // A mark's `BackupProgress`. It changes no row, so releases that ignore it reach the same state.
   options: {

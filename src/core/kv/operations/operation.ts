@@ -23,6 +23,11 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly type: number;
   /** Its result's number on the wire, which never changes; on disk it is one less. New operations use `type`. */
   readonly resultType: number;
+  /**
+   * What a busy node does with it. Whatever an application may send in bulk is `queued`, and waits for its turn. An `urgent`
+   * one is queued too, but a few of each connection go first. `exempt` is for operators and upkeep, which must never wait.
+   */
+  readonly admission: "queued" | "urgent" | "exempt";
   readonly fields: Fields;
   /** Fields that may be absent. */
   readonly options: Fields;
@@ -81,7 +86,7 @@ interface Declared<Kind, Required extends Fields, Optional extends Fields, Resul
   extends Partial<Traits<OperationWith<Kind, Required, Optional>>>,
     Pick<
       Declaration<OperationWith<Kind, Required, Optional>, Answer<Kind, Result>>,
-      "type" | "access" | "apply" | "acts"
+      "type" | "admission" | "access" | "apply" | "acts"
     > {
   readonly kind: Kind;
   readonly resultType?: number;

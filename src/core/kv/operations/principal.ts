@@ -1,11 +1,5 @@
 import { ownedBytes } from "../../base/bytes.ts";
-import {
-  CLUSTER_0_2,
-  CLUSTER_0_3,
-  CLUSTER_0_4,
-  CLUSTER_0_5,
-  type ClusterVersion,
-} from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_4, type ClusterVersion, hasRule } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import {
   KEY_BYTES_MAX,
@@ -30,6 +24,7 @@ export const principalCreate = operation({
   kind: "principal-create",
   type: 16,
   resultType: 11,
+  admission: "exempt",
   fields: {
     id: principalId(1),
     role: field("role", 2, "role"),
@@ -67,14 +62,14 @@ export function addPrincipal(
   const { principals, serial } = draft;
   if (principals.get(id) !== undefined) return exists(id);
   // Members before 0.3.0 would not do this, and diverge.
-  if (draft.clusterVersion >= CLUSTER_0_3) disownLeases(id, draft);
+  if (hasRule(draft.clusterVersion, "disowned-leases")) disownLeases(id, draft);
   const principal = { role, prefix: ownedBytes(prefix), verifier: ownedBytes(verifier), former: undefined };
   principals.set(id, extended({ ...principal, ...(serial !== undefined && { serial }) }, wanted));
   return undefined;
 }
 
 export function countAccessChange({ principals, clusterVersion }: Draft): void {
-  if (clusterVersion >= CLUSTER_0_5) principals.setRevision(principals.revision + 1);
+  if (hasRule(clusterVersion, "access-revision")) principals.setRevision(principals.revision + 1);
 }
 
 /** Gives a principal a new secret. The old one stays valid for `graceMs` of cluster time. */
@@ -82,6 +77,7 @@ export const principalRotate = operation({
   kind: "principal-rotate",
   type: 17,
   resultType: 12,
+  admission: "exempt",
   fields: {
     id: principalId(1),
     verifier: verifier(2),
@@ -105,6 +101,7 @@ export const principalRevoke = operation({
   kind: "principal-revoke",
   type: 18,
   resultType: 13,
+  admission: "exempt",
   fields: {
     id: field("principalId", 1, "principal's id", (id) =>
       userNameProblem(id) === undefined ? undefined : invalidIdReason(id),

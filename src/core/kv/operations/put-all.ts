@@ -18,6 +18,7 @@ import { operation } from "./operation.ts";
 export const putAll = operation({
   kind: "put-all",
   type: 4,
+  admission: "queued",
   // Takes four numbers.
   fields: { entries: field("entries", 1, "entries", invalidEntriesReason) },
   options: { owner: owner(5), fence: fence(6) },

@@ -8,6 +8,7 @@ import { operation } from "./operation.ts";
 export const put = operation({
   kind: "put",
   type: 1,
+  admission: "queued",
   // `previous`: whether to return the previous record.
   fields: { key: key(1), value: value(2), previous: flag(3) },
   options: { condition: condition(4), lifetime: lifetime(7), owner: owner(9), fence: fence(10) },

@@ -9,6 +9,7 @@ import { operation } from "./operation.ts";
 export const raiseFloor = operation({
   kind: "raise-floor",
   type: 20,
+  admission: "exempt",
   // A future revision changes nothing.
   fields: { revision: count(1, "revision") },
   result: { floor: count(26, "floor"), previousFloor: count(27, "floor") },

@@ -9,6 +9,7 @@ import { operation } from "./operation.ts";
 export const resetTime = operation({
   kind: "reset-time",
   type: 23,
+  admission: "exempt",
   fields: {},
   result: {},
   access: () => "admin",

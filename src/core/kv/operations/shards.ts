@@ -23,6 +23,7 @@ const MAP_FIELDS = { epoch: count(1, "epoch"), changes: field("bytes", 2, "chang
 export const changeMap = operation({
   kind: "change-map",
   type: 60,
+  admission: "exempt",
   fields: MAP_FIELDS,
   result: {},
   access: () => "admin",
@@ -41,6 +42,7 @@ export const changeMap = operation({
 export const repairMap = operation({
   kind: "repair-map",
   type: 63,
+  admission: "exempt",
   fields: MAP_FIELDS,
   result: {},
   access: () => "admin",
@@ -114,6 +116,7 @@ function applyChanges(
 export const moveStep = operation({
   kind: "move-step",
   type: 61,
+  admission: "exempt",
   fields: { step: field("bytes", 1, "step") },
   result: { part: field("bytesIfAny", 60, "part") },
   access: () => "admin",
@@ -138,6 +141,7 @@ export const moveStep = operation({
 export const deleteShards = operation({
   kind: "delete-shards",
   type: 62,
+  admission: "queued",
   fields: {
     start: field("bytes", 1, "start"),
     end: field("bytesIfAny", 2, "end"),

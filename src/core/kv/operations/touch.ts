@@ -8,6 +8,7 @@ import { operation } from "./operation.ts";
 export const touch = operation({
   kind: "touch",
   type: 7,
+  admission: "queued",
   fields: { key: key(1), ttlMs: ttl(2) },
   options: { fence: fence(3) },
   // False when there is no such key, or its time is over.

@@ -1,4 +1,4 @@
-import { CLUSTER_0_5, CLUSTER_LATEST, type ClusterVersion } from "../../base/cluster-version.ts";
+import { CLUSTER_LATEST, type ClusterVersion, hasRule } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { HOME_GROUP } from "../../base/ids.ts";
@@ -20,7 +20,7 @@ export function writeRefusal(
   version: ClusterVersion = CLUSTER_LATEST,
 ): Failure | undefined {
   if (ownedShards.isWhole || operation.kind === "compact") return undefined;
-  if (operation.kind === "note-backup" && version >= CLUSTER_0_5) return undefined;
+  if (operation.kind === "note-backup" && hasRule(version, "group-side-logs")) return undefined;
   if (
     (operation.kind === "delete-shards" || operation.kind === "clear-range") &&
     operation.scope !== undefined

@@ -1,5 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
-import { CLUSTER_0_2, CLUSTER_VERSIONS } from "../../base/cluster-version.ts";
+import { CLUSTER_VERSIONS, hasRule } from "../../base/cluster-version.ts";
 import { BATCH_COMMANDS_MAX, RESULT_GRACE_MS } from "../../base/limits.ts";
 import {
   type Batch,
@@ -71,7 +71,7 @@ function readBatch(reader: protobuf.Reader): Batch {
     stampBallot: ballotField(body.stampBallot, "ballot of the stamp"),
     commands: body.commands.map(commandField),
     ...(body.bindings.length > 0 && { bindings: body.bindings }),
-    ...(body.clusterVersion > CLUSTER_0_2 && {
+    ...(hasRule(body.clusterVersion, "stored-version") && {
       clusterVersion:
         CLUSTER_VERSIONS[body.clusterVersion] ?? malformed("the cluster version is that of a later kvd"),
     }),

@@ -1,5 +1,5 @@
 import { present } from "../../../core/base/assert.ts";
-import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
 import type { Timers } from "../../../core/base/seams.ts";
 import { pause } from "../../../core/calls/pause.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
@@ -167,7 +167,7 @@ export class Callers {
     const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
     if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
       // The doors of older members know only the key itself.
-      const isUpgraded = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+      const isUpgraded = hasRule(status.clusterVersion, "login-tokens");
       return isUpgraded ? loginToken(name, verifierOf(key), loginKey) : formatToken(key);
     }
     const hash = table.get(name)?.passwordHash;

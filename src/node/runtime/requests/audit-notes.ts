@@ -1,4 +1,4 @@
-import { CLUSTER_0_3 } from "../../../core/base/cluster-version.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { FieldWriter } from "../../../core/base/layout.ts";
 import type { Clock, Random } from "../../../core/base/seams.ts";
@@ -51,7 +51,7 @@ export class AuditNotes {
 
   /** Notes what this node has done for an operator. There is no trail before all members are upgraded. */
   add(note: Omit<AuditNote, "wallMs">): void {
-    if (this.#home.state.machine.clusterVersion < CLUSTER_0_3) return;
+    if (!hasRule(this.#home.state.machine.clusterVersion, "audit-trail")) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
     // While home's time stands still, it would take every later note of the same words for a retry.

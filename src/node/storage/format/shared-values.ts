@@ -1,4 +1,4 @@
-import { CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { FieldReader, LayoutError } from "../../../core/base/layout.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
@@ -21,7 +21,7 @@ import { isSoundRow } from "./stored-row.ts";
 
 /** Versions before 0.5.0 do not know the flag. They refuse a manifest with this cluster version. */
 export function mayShareValues({ machine }: StateMark): boolean {
-  return (machine.clusterVersion ?? 0) >= CLUSTER_0_5;
+  return hasRule(machine.clusterVersion, "shared-values");
 }
 
 /** Whether a snapshot shares the value of the change at this offset of its row, if the key refers to that change. */

@@ -1,5 +1,5 @@
 import { copyBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_VERSIONS } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_VERSIONS, hasRule } from "../../../core/base/cluster-version.ts";
 import { type Ballot, isBallot, isSlot } from "../../../core/base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../../core/base/layout.ts";
 import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
@@ -109,7 +109,7 @@ export function readStateMark(reader: FieldReader): StateMark {
   if (typeof clearings === "string")
     throw new LayoutError(`the unfinished range deletes are malformed: ${clearings}`);
   const optional = {
-    ...(clusterVersion > CLUSTER_0_2 && { clusterVersion }),
+    ...(hasRule(clusterVersion, "stored-version") && { clusterVersion }),
     ...(floor > 0 && { floor }),
     ...(wall && { wall }),
     ...((flags & MUST_SKIP) !== 0 && { mustSkip: true as const }),

@@ -1,6 +1,6 @@
 import { unreachable } from "../../../base/assert.ts";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
-import { CLUSTER_0_4 } from "../../../base/cluster-version.ts";
+import { hasRule } from "../../../base/cluster-version.ts";
 import { conditionFailed, type Failure, failure } from "../../../base/errors.ts";
 import {
   ITEM_BYTES,
@@ -93,7 +93,7 @@ class TxnRun {
     this.#draft = draft;
     this.#ranges = new WalkedRanges(draft);
     this.#owner = owner;
-    this.#changesMax = draft.clusterVersion >= CLUSTER_0_4 ? TXN_KEYS_MAX : SLOT_KEYS_MAX;
+    this.#changesMax = hasRule(draft.clusterVersion, "large-transactions") ? TXN_KEYS_MAX : SLOT_KEYS_MAX;
   }
 
   *choose({ compares, steps, otherwise }: Choice): Pausable<Chosen> {

@@ -1,4 +1,4 @@
-import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5 } from "../../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, hasRule } from "../../../base/cluster-version.ts";
 import type { Failure } from "../../../base/errors.ts";
 import { fence, field, flag, owner } from "../../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
@@ -14,6 +14,7 @@ import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from
 export const txn = operation({
   kind: "txn",
   type: 6,
+  admission: "queued",
   fields: {
     compares: field("compares", 1, "compares"),
     steps: field("steps", 2, "steps"),
@@ -53,7 +54,7 @@ export const txn = operation({
 /** As in etcd, a user of etcd needs the right to each lease that a step names, even if that step does not run. */
 function forbiddenLease(choice: Choice & { readonly owner?: string }, draft: Draft): Failure | undefined {
   const { owner } = choice;
-  if (owner === undefined || draft.clusterVersion < CLUSTER_0_5) return undefined;
+  if (owner === undefined || !hasRule(draft.clusterVersion, "etcd-lease-rights")) return undefined;
   for (const lifetime of stepsOf(choice).map(lifetimeOf)) {
     const lease = lifetime?.kind === "lease" && usableLease(lifetime.leaseId, owner, draft);
     if (lease && "code" in lease && lease.code === "forbidden") return lease;

@@ -1,4 +1,4 @@
-import { CLUSTER_0_3, laterVersion } from "../../../../core/base/cluster-version.ts";
+import { hasRule, laterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import { clockText } from "../../../../core/kv/audit/time-doubts.ts";
@@ -100,7 +100,8 @@ function unknownReason(atMs: number, evidence: string): Failure {
 
 /** Why the changes of this group get no time yet. */
 export function untimedReason({ state, disks }: Pick<GroupContext, "state" | "disks">): Failure | undefined {
-  if (laterVersion(state.machine.clusterVersion, disks.commonVersion) >= CLUSTER_0_3) return undefined;
+  if (hasRule(laterVersion(state.machine.clusterVersion, disks.commonVersion), "timed-changes"))
+    return undefined;
   return badRequest(
     "changes have no time until all members run kvd 0.3.0 or later; name a revision, or finish the upgrade, which kvadm status shows",
   );

@@ -1,4 +1,4 @@
-import { CLUSTER_0_3 } from "../../../../core/base/cluster-version.ts";
+import { hasRule } from "../../../../core/base/cluster-version.ts";
 import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
@@ -53,7 +53,7 @@ export class ClockWatch {
   #look(isBatchDue: boolean): ClockEvent | undefined {
     const { clock, state, auditNotes, group } = this.#context;
     const { wallMs: changesMs, clusterVersion, hasBegun } = state.machine;
-    if (clusterVersion < CLUSTER_0_3 || !hasBegun) return undefined;
+    if (!hasRule(clusterVersion, "timed-changes") || !hasBegun) return undefined;
     const [wallMs, nowMs] = [Math.max(0, Math.floor(clock.wallMs())), clock.nowMs()];
     const seen = this.#seen ?? { wallMs, nowMs };
     this.#seen = { wallMs, nowMs };

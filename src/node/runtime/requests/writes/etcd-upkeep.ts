@@ -1,4 +1,4 @@
-import { CLUSTER_0_4 } from "../../../../core/base/cluster-version.ts";
+import { hasRule } from "../../../../core/base/cluster-version.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { hasDoors } from "./retention.ts";
@@ -37,7 +37,10 @@ export class EtcdUpkeep {
     // etcd's clients watch from the revision of an answer. So if all history is gone, the store takes an empty revision.
     const { revision, compacted, clusterVersion } = state.machine;
     const isDue =
-      compacted > 0 && compacted === revision && clusterVersion >= CLUSTER_0_4 && proposals.isEmpty;
+      compacted > 0 &&
+      compacted === revision &&
+      hasRule(clusterVersion, "advance-past-compacted") &&
+      proposals.isEmpty;
     return isDue && hasDoors(this.#context)
       ? { kind: "advance-revision", to: 0, pastCompacted: true }
       : undefined;

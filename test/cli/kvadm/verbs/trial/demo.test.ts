@@ -43,7 +43,7 @@ t.test("the demo shows a serving cluster, and Ctrl-C leaves nothing behind", asy
   const { child, output, dir } = await startDemo(t, "--etcd");
   t.match(
     output,
-    /export KVD_ENDPOINTS=127\.0\.0\.1:\d+ KVD_URL=http:\/\/127\.0\.0\.1:\d+ ETCDCTL_ENDPOINTS=127\.0\.0\.1:\d+\n/,
+    /export KVD_ENDPOINTS=(127\.0\.0\.1):\d+ KVD_URL=http:\/\/\1:\d+ ETCDCTL_ENDPOINTS=\1:\d+\n/,
   );
   t.match(output, /\nn1 .* leader/);
   t.ok(existsSync(dir));
