@@ -1,19 +1,13 @@
+import type { AlarmKind } from "../core/wire/alarm.ts";
 import { FoundingTrial } from "./founding-trial.ts";
 import { judgeCalls, judgeHistory } from "./oracles/history/judgement.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { StorageTrial } from "./storage-trial.ts";
 import { recover } from "./swarm/recovery.ts";
 import { SwarmWorld, type SwarmWorldOptions, type WorldObserver } from "./swarm/world.ts";
+import type { Member } from "./world/member.ts";
 import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 
-/** Expected alarm of a member whose state was damaged on purpose. */
-const STATE_LOST = /^the state is lost/;
-/** Expected alarm while a slow disk or network lets requests pile up. */
-const OVERLOADED = /^overloaded by /;
-/** Expected alarm while faults keep a member from catching up. It must have ended by the end of the run. */
-const BEHIND = /^behind: /;
-/** Expected alarms of a member whose disk was filled. */
-const NO_SPACE = /free on the disk|no room/;
 /**
  * Expected alarm: a hello that was under way while its sender was killed and started again looks like one
  * from a copied disk.
@@ -157,17 +151,27 @@ function judge(world: SwarmWorld, size: RunSize): void {
   );
   judgeCoverage(world, size);
   for (const member of world.members) {
-    const alarm = [...member.alarms].find(
-      (text) =>
-        !OVERLOADED.test(text) &&
-        !(BEHIND.test(text) && !member.status()?.alarms.includes(text)) &&
-        !STALE_HELLO.test(text) &&
-        !isAboutReplaced(world, text) &&
-        !(member.storage.wasFilled && NO_SPACE.test(text)) &&
-        !(member.storage.isStateDamaged && STATE_LOST.test(text)),
-    );
+    const [alarm] =
+      [...member.alarms].find(
+        ([text, kind]) => !isExpected(member, kind, text) && !isAboutReplaced(world, text),
+      ) ?? [];
     demand(alarm === undefined, "no alarm", () => `${member.name}: ${alarm}`);
   }
+}
+
+/** Whether the faults explain this alarm. */
+function isExpected(member: Member, kind: AlarmKind, text: string): boolean {
+  const { wasFilled, wasSlowed, isStateDamaged } = member.storage;
+  const hasEnded = !member.status()?.alarms.includes(text);
+  const expected: Partial<Record<AlarmKind, boolean>> = {
+    overloaded: true,
+    behind: hasEnded,
+    disk_full: wasFilled,
+    no_room: wasFilled,
+    disk_stalled: wasSlowed && hasEnded,
+    state_lost: isStateDamaged,
+  };
+  return expected[kind] ?? STALE_HELLO.test(text);
 }
 
 /** The members that refuse a replaced disk raise an alarm about it. */

@@ -1,6 +1,7 @@
 import { Acceptor } from "../../src/core/paxos/acceptor.ts";
 import { PhaseOne } from "../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../src/core/paxos/leader/phase-two.ts";
+import { SteppingAside } from "../../src/core/paxos/leader/stepping-aside.ts";
 import { Log } from "../../src/core/paxos/log/log.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -8,8 +9,15 @@ import { override, overrideGetter } from "./override.ts";
 const TRIAL = testFile("lab/overload/service-trial");
 const FAR_BEHIND = testFile("core/paxos/far-behind");
 
-/** The rules by which a member votes however far behind it is. */
+/** The rules by which a member votes however far behind it is, and by which one bad disk stops no cluster. */
 export const SERVICE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "unfit-leader-stays",
+    breaks: "a leader keeps the lead although its disk is full or stalled",
+    invariants: [46, 47],
+    detectors: [testFile("lab/fitness-trial")],
+    apply: () => override(SteppingAside.prototype, "onTick", () => () => undefined),
+  },
   {
     name: "no-vote-above-a-gap",
     breaks: "a member that is far behind accepts nothing until it has caught up",

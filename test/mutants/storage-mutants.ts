@@ -1,7 +1,7 @@
 import * as bytes from "../../src/core/base/bytes.ts";
 import * as keyTexts from "../../src/core/kv/key-text.ts";
 import { SimulatedEnvironment } from "../../src/lab/disk/simulated-environment.ts";
-import { Space } from "../../src/node/runtime/health/space.ts";
+import { Space } from "../../src/node/runtime/space/space.ts";
 import type { Environment } from "../../src/node/storage/disk.ts";
 import * as record from "../../src/node/storage/format/record.ts";
 import { RowJoiner } from "../../src/node/storage/format/snapshot-chunks.ts";
@@ -322,9 +322,9 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       const filled = new WeakSet<Space>();
-      overrideGetter(Space.prototype, "isExhausted", (isExhausted, space) => {
-        if (isExhausted) filled.add(space);
-        return filled.has(space);
+      overrideGetter(Space.prototype, "fitness", (fitness, space) => {
+        if (fitness === "exhausted") filled.add(space);
+        return filled.has(space) ? "exhausted" : fitness;
       });
     },
   },

@@ -15,7 +15,7 @@ import { unfragmentedBytes } from "../../src/system/io/unfragmented-bytes.ts";
 import { IN_MEMORY, initialisedInMemory } from "../node/storage/memory-disk.ts";
 import { Arrivals } from "./arrivals.ts";
 
-const AMPLE_SPACE = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
+const AMPLE_SPACE = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0 };
 const CLUSTER_ID = new Uint8Array(32).fill(7);
 
 /** A node with its storage in memory, so that only the network is measured. */

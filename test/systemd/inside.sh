@@ -79,7 +79,7 @@ check "and read" equal "$(kvcli get -o raw greeting)" hello
 check "HTTP answers" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /kv/get?key=greeting HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nConnection: close\r\n\r\n" >&3; grep -q hello <&3'
 check "HTTP has its page" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /docs/ HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nConnection: close\r\n\r\n" >&3; head -1 <&3 | grep " 200 "'
 check "the daemon is the user kvd" equal "$(stat -c %U "/proc/$(property kvd MainPID)")" kvd
-check "the watchdog watches it" has_property kvd WatchdogUSec 30s
+check "the watchdog watches it" has_property kvd WatchdogUSec "5min 30s"
 check "kvd.service is closed enough" exposure kvd.service
 check "it stops" systemctl stop kvd
 check "a stop is no failure" has_property kvd Result success

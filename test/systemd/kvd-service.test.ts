@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
 import { manPages } from "../../src/cli/man-pages.ts";
+import { DISK_TIMEOUT_MS } from "../../src/core/base/limits.ts";
 import { BACKUP_OPTIONS } from "../../src/tools/migration/move/services.ts";
 
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
@@ -88,7 +89,7 @@ t.test("the first start and a move schedule the same backup", async (t) => {
 t.test("the start waits for the node's own word, and the watchdog for its event loop", async (t) => {
   t.equal(valueFor("Type"), "notify");
   t.equal(valueFor("NotifyAccess"), "all", "a running node of 0.2 reports through a child");
-  t.equal(valueFor("WatchdogSec"), "30s");
+  t.equal(valueFor("WatchdogSec"), `${DISK_TIMEOUT_MS / 1000 + 30}s`);
   t.equal(valueFor("WatchdogSignal"), "SIGKILL");
 });
 

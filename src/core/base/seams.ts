@@ -140,14 +140,18 @@ export interface MessageStream {
   onMessage(handler: (message: Uint8Array) => void): void;
 }
 
-/** Space on the file system that holds the data directory. */
-export interface DiskSpace {
+export interface FileSystemSpace {
   /** Bytes that this process may still write. */
   readonly freeBytes: number;
   readonly totalBytes: number;
-  /** Size of the database files. They never shrink; free pages inside them are used again. */
+}
+
+/** Space on the file system that holds the states and snapshots. If there are several, on the fullest. */
+export interface DiskSpace extends FileSystemSpace {
+  /** The size of the log's file, with its free pages. */
   readonly logFileBytes: number;
-  readonly stateFileBytes: number;
+  /** Present if the log is on another file system. */
+  readonly logDisk?: FileSystemSpace;
 }
 
 /**

@@ -23,9 +23,9 @@ const FULL_BYTES = 256 * 1024;
 export interface Drive {
   readonly sizes: Sizes;
   /** Calls `finish` in an iteration of its own, or never. */
-  later(finish: () => void): void;
+  later(finish: () => void, path?: string): void;
   /** Resolves after as long as `later` takes, or never. */
-  wait(): Promise<void>;
+  wait(path?: string): Promise<void>;
   /** Called before each change of the disk. Throws when the process has ended, or is to end here. */
   onChange?(): void;
   /** Called when readers see a commit that is not durable yet. Throws when the process is to end here. */
@@ -119,7 +119,7 @@ export class SimulatedDisk implements Disk {
         if (drive.failsNow?.() === true) return done(this.#failure("EIO", path));
         if (unsafeNoSync !== true) file.sync(start, start + bytes.length);
         done();
-      });
+      }, path);
     };
     return { write, close: () => undefined };
   }
@@ -155,7 +155,7 @@ export class SimulatedDisk implements Disk {
       this.#add(path, new EnvironmentFile(options.tables));
     }
     return new SimulatedEnvironment(options, this.#find(path, EnvironmentFile), {
-      wait: () => drive.wait(),
+      wait: () => drive.wait(options.path),
       onUnsynced: () => drive.onUnsynced?.(),
       onStrayWrite: () => drive.onStrayWrite?.(),
       beginWrite: (growthBytes) => {

@@ -128,6 +128,7 @@ export class DiskNemesis {
     this.#occurred(fault);
     trace.add(member.name, fault, `up to ${pace[1]} ms`);
     member.storage.pace = pace;
+    member.storage.wasSlowed = true;
     scheduler.after(this.#drawMs(), () => {
       member.storage.pace = plan.pace;
     });

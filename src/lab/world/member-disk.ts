@@ -64,6 +64,8 @@ export class MemberDisk {
   #disk: SimulatedDisk | undefined;
   /** For each write or sync under way, the function that ends it. */
   readonly #ends = new Set<() => void>();
+  /** Writes whose path contains this text do not end. */
+  #stalled: string | undefined;
   pace: DiskPace = [0.05, 0.5];
   /** Takes effect at the next start. */
   timeoutMs = LAB_DISK_TIMEOUT_MS;
@@ -75,6 +77,8 @@ export class MemberDisk {
   onMisdirected: ((offset: number) => number | undefined) | undefined;
   isReplaced = false;
   wasFilled = false;
+  /** Whether its writes were slowed down or stopped on purpose. */
+  wasSlowed = false;
   /** Whether a state or a snapshot was damaged on purpose. A node whose log is truncated then needs another's snapshot. */
   isStateDamaged = false;
   /** How the log was damaged on purpose. Only damage outside of its entries may keep the node from starting. */
@@ -101,7 +105,7 @@ export class MemberDisk {
   space(): DiskSpace {
     const logFileBytes = this.volume?.find(`${DATA_DIRECTORY}/${LOG_DIRECTORY}/${DATA_FILE}`)?.bytes ?? 0;
     const freeBytes = this.volume?.freeBytes ?? 0;
-    return { freeBytes, totalBytes: VOLUME_BYTES, logFileBytes, stateFileBytes: 0 };
+    return { freeBytes, totalBytes: VOLUME_BYTES, logFileBytes };
   }
 
   /** Reads home's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
@@ -181,10 +185,18 @@ export class MemberDisk {
     if (this.volume !== undefined) this.volume.capacityBytes = this.volume.root.bytes + leftBytes;
   }
 
+  /** No write of the log, of the states or of any file ends until `heal`. */
+  stall(files?: "log" | "state"): void {
+    this.note("disk-stalls", files);
+    this.wasSlowed = true;
+    this.#stalled = files === undefined ? "" : `/${files}`;
+  }
+
   /** Ends every fault, and soon every write under way. */
   heal(pace: DiskPace): void {
     this.pace = pace;
     this.next.clear();
+    this.#stalled = undefined;
     this.onMisdirected = undefined;
     if (this.volume !== undefined) this.volume.capacityBytes = VOLUME_BYTES;
     for (const end of this.#ends) this.#options.host.deliver(this.#drawMs(), end);
@@ -285,18 +297,18 @@ export class MemberDisk {
 
   #driveOf(alive: () => void, noting: (action: () => void) => () => void): Required<Drive> {
     const { host, random, trace, sizes = USUAL_SIZES } = this.#options;
-    const later = (finish: () => void): void => {
+    const later = (finish: () => void, path = ""): void => {
       alive();
       const end = (): void => {
         if (this.#ends.delete(end)) finish();
       };
       this.#ends.add(end);
-      host.deliver(this.#drawMs(), end);
+      if (this.#stalled === undefined || !path.includes(this.#stalled)) host.deliver(this.#drawMs(), end);
     };
     return {
       sizes,
       later,
-      wait: () => new Promise((resolve) => later(noting(resolve))),
+      wait: (path) => new Promise((resolve) => later(noting(resolve), path)),
       onChange: () => {
         alive();
         if (this.#storage === undefined) this.#pass("start-recovering");

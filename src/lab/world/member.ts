@@ -12,6 +12,7 @@ import type {
 } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
+import type { AlarmKind } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { KvdNode } from "../../node/runtime/node.ts";
@@ -99,7 +100,7 @@ export class Member {
   isAcceptorSilent = false;
   /** How many encrypted links of clients its processes have closed. */
   closedClients = 0;
-  readonly alarms = new Set<string>();
+  readonly alarms = new Map<string, AlarmKind>();
 
   constructor(index: number, membership: Membership, clusterId: Uint8Array, options: MemberOptions) {
     const own = membership.members[index];
@@ -287,7 +288,7 @@ export class Member {
         crypto,
         log: (level, event, fields) => {
           trace.add(this.name, event, JSON.stringify(fields));
-          if (event === "alarm") this.alarms.add(String(fields["text"]));
+          if (event === "alarm") this.alarms.set(String(fields["text"]), fields["kind"] as AlarmKind);
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,

@@ -51,6 +51,8 @@ export interface NodeView {
   readonly members: readonly DoorMember[];
   /** Whether it would refuse a write for lack of space. */
   readonly isFull: boolean;
+  /** Whether its disk keeps it from following the others. */
+  readonly isLeftBehind: boolean;
   /** Undefined if they are the same as in the previous view. */
   readonly principals: readonly StoredPrincipal[] | undefined;
   /** The keys for the door's login tokens, the one in force first. */

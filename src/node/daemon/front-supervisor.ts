@@ -241,7 +241,7 @@ function isFrozen({ isListening, seconds, heardSeconds }: Life, setup: FrontSetu
 
 /** Leaves out the principals if this process has them already. */
 function viewOf(node: KvdNode, life: Life): Answers["view"] {
-  const { members, principals, clusterKeys, isFull } = node.forDoor();
+  const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forDoor();
   const { changes } = principals;
   const isKnown = life.sent?.principals === principals && life.sent.changes === changes;
   life.sent = { principals, changes, isOutdated: false };
@@ -251,6 +251,7 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
       return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: doorUrl };
     }),
     isFull,
+    isLeftBehind,
     principals: isKnown ? undefined : principals.rows(),
     loginKeys: loginKeysOf(clusterKeys),
     principalsAgeMs: node.principals().ageMs,

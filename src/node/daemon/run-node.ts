@@ -9,7 +9,7 @@ import type { Member } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
-import { directoryBytes, diskSpace } from "../../system/io/disk-space.ts";
+import { directoryBytes, diskGauge } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
@@ -102,13 +102,14 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const crypto = new SystemCrypto();
   endOnBugs(records, fatal);
   const manager = openSdNotify(terminal.environment, process.pid);
-  const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
+  const report =
+    manager && new ServiceReport({ manager, clock, timers, diskTimeoutMs: config.diskTimeoutMs });
   const keys = keysOf(config);
   const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
   holdYoungGeneration();
-  const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, ...storageNotices(log) });
+  const storage = await openDirectory(config, { timers, crypto, fatal, ...storageNotices(log) });
   warnOfDamage(log, storage);
   warnOfMemoryLimit(log);
   const moved = parseMoved(readMovedMembers(config.data_dir));
@@ -187,7 +188,7 @@ function gauges(
   machine: () => ReadonlyMap<string, number>,
   log: Log,
 ): Pick<NodeDeps, "disk" | "machine"> {
-  const disk = () => diskSpace(directory);
+  const disk = diskGauge(directory);
   const figures = () => new Map(machine()).set("disk_files_bytes", directoryBytes(directory));
   return {
     disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
@@ -264,9 +265,15 @@ function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: str
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
 }
 
-async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
+async function openDirectory({ data_dir: path, diskTimeoutMs }: Config, deps: StorageDeps): Promise<Storage> {
   try {
-    return await openDataDirectory(path, { ...deps, openStateThread, findPageDamage, watchDiskReads });
+    return await openDataDirectory(path, {
+      ...deps,
+      diskTimeoutMs,
+      openStateThread,
+      findPageDamage,
+      watchDiskReads,
+    });
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

@@ -30,7 +30,7 @@ export interface ServiceReportOptions {
   readonly manager: ServiceManager;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly diskTimeoutMs?: number;
+  readonly diskTimeoutMs: number;
 }
 
 type Phase =
@@ -54,7 +54,7 @@ export class ServiceReport {
   /** Starts extending the start timeout and pinging the watchdog. */
   constructor(options: ServiceReportOptions) {
     this.#options = options;
-    const { manager, timers, clock, diskTimeoutMs = DISK_TIMEOUT_MS } = options;
+    const { manager, timers, clock, diskTimeoutMs } = options;
     this.#extendedAtMs = clock.nowMs();
     this.#extend();
     this.#say("opening the data directory");

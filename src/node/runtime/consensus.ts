@@ -1,5 +1,5 @@
 import { assert } from "../../core/base/assert.ts";
-import type { GroupId, Slot } from "../../core/base/ids.ts";
+import type { GroupId, NodeId, Slot } from "../../core/base/ids.ts";
 import { LEASE_MS_MAX } from "../../core/base/limits.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
@@ -70,6 +70,16 @@ export class Consensus implements LogReader {
   /** Whether this node leads, and its window can take one more slot. */
   get canPropose(): boolean {
     return this.#replica.canPropose(0);
+  }
+
+  /** See `Replica.mustStepAside`. */
+  mustStepAside(voter?: NodeId): boolean {
+    return this.#replica.mustStepAside(voter);
+  }
+
+  /** Whether this node leads, and too few followers have space for more data. */
+  get isQuorumFull(): boolean {
+    return this.#replica.isQuorumFull;
   }
 
   /** Why the members cannot be changed to these now; undefined when they can. */

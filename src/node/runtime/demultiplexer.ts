@@ -111,11 +111,11 @@ export class Demultiplexer {
   }
 
   /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */
-  #hasSpaceFor({ id, consensus }: Group, slot: Slot): boolean {
+  #hasSpaceFor({ id, consensus, disk }: Group, slot: Slot): boolean {
     const { space, storage } = this.#context;
-    if (space.isExhausted) return false;
+    if (!disk.storesEntries) return false;
     if (slot < consensus.view.chosen + WINDOW_SLOTS) return true;
-    return !space.isLogOversized && storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX;
+    return !space.callsFor("limit-votes", id) && storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX;
   }
 
   #drop(counter: string): undefined {

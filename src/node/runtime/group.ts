@@ -1,4 +1,5 @@
 import { assert } from "../../core/base/assert.ts";
+import { failure } from "../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../core/base/ids.ts";
 import type { Effects, Input, Write } from "../../core/paxos/effects.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
@@ -16,9 +17,16 @@ import type { NodeContext } from "./node-context.ts";
 import type { Replies } from "./replies.ts";
 import { Queries } from "./requests/queries.ts";
 import { Writes } from "./requests/writes/writes.ts";
+import { type DiskCondition, SOUND_DISK } from "./space/disk-condition.ts";
 import { flushRank } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
+
+const LEFT_BEHIND = failure(
+  "behind",
+  "not_applied",
+  "this node's disk is full or stalled, so it lacks the latest changes; try another node",
+);
 
 /**
  * One consensus group at this node. Each input goes through `step`, which performs the protocol's effects in this
@@ -49,6 +57,9 @@ export class Group {
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
   #isLogCheap = false;
+  #disk = SOUND_DISK;
+  /** The watermark of the last heartbeat. */
+  #chosenAtLeader = 0;
 
   constructor(node: NodeContext, core: GroupCore) {
     const context = groupContext(node, core);
@@ -84,6 +95,22 @@ export class Group {
     return this.#agreement.isSetAside;
   }
 
+  get disk(): DiskCondition {
+    return this.#disk;
+  }
+
+  /** Whether work may begin that creates, opens or scans files. On a stalled disk, such a call would block the whole node. */
+  get mayUseFiles(): boolean {
+    return this.#disk.fitness !== "stalled";
+  }
+
+  /** Whether the group has gone on, and this node's disk keeps it from following. Its clients must then go elsewhere. */
+  get isLeftBehind(): boolean {
+    const { fitness, storesEntries } = this.#disk;
+    if (!storesEntries && this.consensus.view.chosen < this.#chosenAtLeader) return true;
+    return fitness === "stalled" && !this.state.hasCapacity && this.state.applied < this.#chosenAtLeader;
+  }
+
   get isLeading(): boolean {
     return this.consensus.view.role === "leader";
   }
@@ -108,10 +135,12 @@ export class Group {
 
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
-    if (message.kind === "fetch") {
+    // A member that can store nothing asks for an empty range. The log is not kept for it.
+    if (message.kind === "fetch" && message.range?.end !== message.from) {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
       this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
     }
+    if (message.kind === "heartbeat") this.#chosenAtLeader = message.chosen;
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -131,6 +160,19 @@ export class Group {
   /** Passes one input to the protocol, and performs its effects. */
   step(input: Input): void {
     this.#follow(this.#take(input));
+  }
+
+  onDisk(disk: DiskCondition): void {
+    this.#disk = disk;
+    this.step({ kind: "fitness", ...disk });
+  }
+
+  /** Truncates the log by one step, without waiting for a tick. False if it is as short as it can be for now. */
+  truncateLog(): boolean {
+    const { firstKept } = this.consensus.view;
+    this.#keepLog(this.context.clock.nowMs());
+    this.step({ kind: "tick" });
+    return this.consensus.view.firstKept > firstKept;
   }
 
   /** These writes are on disk, and all that were made before them. */
@@ -154,6 +196,7 @@ export class Group {
 
   /** Processes the work gathered during this iteration, which `groups` share. True when there is more to do at once. */
   endIteration(groups = 1): boolean {
+    if (this.isLeftBehind) this.queries.refuseAll(LEFT_BEHIND);
     const readId = this.queries.askFor();
     if (readId !== undefined) this.step({ kind: "read", id: readId });
     const isBehind = this.#applier.run(groups);
@@ -175,11 +218,12 @@ export class Group {
   keepHouse(): void {
     const nowMs = this.context.clock.nowMs();
     this.queries.expire();
-    this.snapshots.tick(nowMs);
+    if (this.mayUseFiles) this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
     this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
+    if (this.context.space.callsFor("flush", this.id)) this.state.hurryTo(this.state.applied);
     this.state.keepFree(this.context.space.untouchedBytes);
     const rank = flushRank(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     if (this.context.storage.raiseFormat(this.state.machine))
@@ -224,7 +268,8 @@ export class Group {
 
   #propose(): void {
     this.writes.prepare();
-    const expendable = this.reclaimer.compactionDue();
+    // One full disk is no reason to discard the history of all members.
+    const expendable = this.consensus.mustStepAside() ? undefined : this.reclaimer.compactionDue();
     if (expendable !== undefined) this.writes.compactTo(expendable);
     while (this.consensus.canPropose) {
       const batch = this.writes.next();
@@ -258,10 +303,10 @@ export class Group {
   #install(): void {
     const { state, snapshots } = this;
     const ready = this.isSetAside ? undefined : snapshots.ready;
-    state.hold(ready !== undefined);
-    if (ready === undefined || state.isReplaced || state.isFlushing || snapshots.isWriting) return;
-    state.beginReplacement();
-    snapshots.installing();
+    if (state.life === "shrinking" || state.life === "replacing") return;
+    state.enter(ready === undefined ? "live" : "draining");
+    if (ready === undefined || state.isFlushing || snapshots.isWriting) return;
+    state.enter("replacing");
     const { watermark, digest, membership } = ready.manifest;
     this.step({ kind: "install", watermark, digest, membership, state: ready.state });
   }

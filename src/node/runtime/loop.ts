@@ -197,7 +197,7 @@ export class Loop {
   }
 
   #tick(): void {
-    const { clock, transport, storage, space, quiescence } = this.#context;
+    const { clock, transport, quiescence } = this.#context;
     const { members, router, lifetimes, principalsCopy } = this.#parts;
     const group = this.#groups.home;
     const nowMs = clock.nowMs();
@@ -205,7 +205,7 @@ export class Loop {
     transport.tick(nowMs);
     // Applying may take longer than TICK_MS, and should then go on without a gap.
     if (group.state.isBehind) this.#timer.tickBy(nowMs, nowMs);
-    if (space.isDue) space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
+    if (this.#groups.watchDisks()) this.wake();
     lifetimes?.tick(nowMs);
     members.peers.tick(nowMs);
     members.vouching.tick(nowMs);
@@ -216,7 +216,7 @@ export class Loop {
     router.tick();
     this.#context.auditNotes.send(router);
     this.change(members.upkeep.tick());
-    principalsCopy.tick();
+    if (group.mayUseFiles) principalsCopy.tick();
     if (this.#iterations.isDraining) this.#send();
     else this.#endIteration();
     if (this.#groups.mayQuiesce) quiescence.onQuiet();

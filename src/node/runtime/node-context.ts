@@ -14,10 +14,10 @@ import type { Alarms } from "./health/alarms.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Load } from "./health/load.ts";
 import type { Measures } from "./health/measures.ts";
-import type { Space } from "./health/space.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import type { AuditNotes } from "./requests/audit-notes.ts";
+import type { Space } from "./space/space.ts";
 
 /**
  * What all parts of a node share. A part takes this context, and the few neighbours that it works with as further

@@ -16,11 +16,11 @@ import type { TransportFactory } from "../../core/transport/service.ts";
 import type { DirectoryMarks, Storage } from "../storage/storage.ts";
 import type { PrincipalsFile } from "./access/known-principals.ts";
 import type { LocalPrincipal, NodeKeys } from "./access/node-keys.ts";
-import type { SpaceLimits } from "./health/space.ts";
 import type { Log } from "./log.ts";
 import type { MovedMember } from "./members/roster.ts";
 import type { NodeRecorder } from "./node-recorder.ts";
 import type { HistoryWindow } from "./requests/writes/compaction.ts";
+import type { SpaceLimits } from "./space/room.ts";
 import type { StepObserver } from "./step.ts";
 
 /** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */

@@ -27,7 +27,6 @@ import { type AlarmScope, Alarms } from "./health/alarms.ts";
 import { Counters } from "./health/counters.ts";
 import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
-import { Space } from "./health/space.ts";
 import { Status } from "./health/status.ts";
 import { Loop } from "./loop.ts";
 import { Members } from "./members/members.ts";
@@ -37,6 +36,7 @@ import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import { AuditNotes } from "./requests/audit-notes.ts";
 import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
+import { Space } from "./space/space.ts";
 import { State } from "./state/state.ts";
 
 /** Ten thousand clients, and some capacity for members and operators. */
@@ -193,6 +193,7 @@ export class KvdNode {
     readonly principals: Pick<Principals, "rows" | "changes">;
     readonly clusterKeys: readonly Uint8Array[] | undefined;
     readonly isFull: boolean;
+    readonly isLeftBehind: boolean;
   } {
     const { roster, space } = this.#context;
     const { disks } = this.#members;
@@ -200,6 +201,7 @@ export class KvdNode {
       members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
       clusterKeys: this.#context.keyring?.clusterKeys,
+      isLeftBehind: this.#groups.all.some((group) => group.isLeftBehind),
       isFull: space.refusal(HOME_GROUP)?.code === "no_space",
     };
   }

@@ -24,10 +24,10 @@ import { PROBLEMS_MAX, readYaml } from "../../system/files/yaml-file.ts";
 import { listenAddress } from "../../system/text/listen-address.ts";
 import { pathFlaw } from "../../system/text/path-text.ts";
 import type { RecorderSettings } from "../recorder/recorder.ts";
-import type { SpaceLimits } from "../runtime/health/space.ts";
 import { LOG_FORMATS, LOG_LEVELS } from "../runtime/log.ts";
 import type { SnapshotPeriod } from "../runtime/node-deps.ts";
 import { HISTORY_WINDOW, type HistoryWindow } from "../runtime/requests/writes/compaction.ts";
+import type { SpaceLimits } from "../runtime/space/room.ts";
 import { SNAPSHOT_PERIOD } from "../runtime/state/snapshots/snapshot-maker.ts";
 import {
   CLIENT_CERT_RULES,

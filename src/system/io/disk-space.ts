@@ -1,26 +1,37 @@
 import { spawnSync } from "node:child_process";
-import { readdirSync, statfsSync, statSync } from "node:fs";
-import type { DiskSpace } from "../../core/base/seams.ts";
+import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
+import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
 const STAT_BLOCK_BYTES = 512;
 
+/** The free space for this process on the file system of a directory. */
+export function diskSpace(directory: string): FileSystemSpace {
+  const { bavail, blocks } = statfsSync(directory);
+  const blockBytes = blockBytesOf(directory);
+  return { freeBytes: blockBytes * bavail, totalBytes: blockBytes * blocks };
+}
+
 /**
- * The free space for this process on the file system of a data directory, and the size of the directory's
- * files.
+ * Returns a function that measures the disks of a data directory, whose folders may be links or mount points. The folders
+ * are listed only once, because a listing can block while a disk is stalled.
  */
-export function diskSpace(dataDirectory: string): DiskSpace {
-  const { bavail, blocks } = statfsSync(dataDirectory);
-  const blockBytes = blockBytesOf(dataDirectory);
-  const names = readdirSync(dataDirectory);
-  const sizes = (pattern: RegExp): number =>
-    names
-      .filter((name) => pattern.test(name))
-      .reduce((sum, name) => sum + sizeOf(`${dataDirectory}/${name}/data.mdb`), 0);
-  return {
-    freeBytes: blockBytes * bavail,
-    totalBytes: blockBytes * blocks,
-    logFileBytes: sizes(/^log$/),
-    stateFileBytes: sizes(/^state-[0-9]+$/),
+export function diskGauge(dataDirectory: string): () => DiskSpace {
+  const { dev } = statSync(dataDirectory);
+  const elsewhere = readdirSync(dataDirectory)
+    .filter((name) => /^(?:log|groups|state-\d+)$/.test(name))
+    .map((name) => `${dataDirectory}/${name}`)
+    .filter((path) => (statSync(path, { throwIfNoEntry: false })?.dev ?? dev) !== dev);
+  const log = `${dataDirectory}/log`;
+  return () => {
+    // A state's folder goes when the state is shrunk or replaced.
+    const fullest = [dataDirectory, ...elsewhere.filter((path) => path !== log && existsSync(path))]
+      .map(diskSpace)
+      .reduce((one, other) => (other.freeBytes < one.freeBytes ? other : one));
+    return {
+      ...fullest,
+      logFileBytes: sizeOf(`${log}/data.mdb`),
+      ...(elsewhere.includes(log) && { logDisk: diskSpace(log) }),
+    };
   };
 }
 

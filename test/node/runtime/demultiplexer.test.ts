@@ -14,13 +14,14 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
   let isTaken = false;
   const home = {
     id: HOME_GROUP,
+    disk: { storesEntries: !isExhausted },
     consensus: { view: { chosen: CHOSEN } },
     receive: () => {
       isTaken = true;
     },
   };
   const context = {
-    space: { isLogOversized, isExhausted },
+    space: { callsFor: (action: string) => action === "limit-votes" && isLogOversized },
     storage: { unlearnedEntries: () => entries },
     counters: { add: NOTHING, trafficWith: () => ({ receivedBytes: 0 }) },
     quiescence: { onReceived: NOTHING },

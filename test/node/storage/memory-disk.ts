@@ -9,7 +9,7 @@ export const IN_MEMORY = "/data";
 
 /** The lab's disk in real time, without faults, and with the sizes of production. */
 export function memoryDisk(volume = new Volume()): SimulatedDisk {
-  return new SimulatedDisk(volume, { sizes: SIZES, later: setImmediate, wait: nextPass });
+  return new SimulatedDisk(volume, { sizes: SIZES, later: setImmediate, wait: () => nextPass() });
 }
 
 /** Such a disk with a new data directory at IN_MEMORY. */

@@ -1,8 +1,8 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, statfsSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { diskSpace } from "../../../src/system/io/disk-space.ts";
+import { diskGauge, diskSpace } from "../../../src/system/io/disk-space.ts";
 
 t.test("a file system has some bytes, and not more of them free than there are", async (t) => {
   const { freeBytes, totalBytes } = diskSpace(tmpdir());
@@ -23,19 +23,20 @@ t.test("blocks are counted in the file system's own unit, not in what it likes t
   t.equal(diskSpace(join(directory, "data")).totalBytes, 512 * blocks);
 });
 
-t.test("the files of the log and of every state are counted, and nothing else", async (t) => {
+t.test("the log's file is measured, and each folder that is a link to another disk", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "kvd-disk-space-test-"));
   t.teardown(() => rmSync(directory, { recursive: true }));
-  t.match(diskSpace(directory), { logFileBytes: 0, stateFileBytes: 0 });
-  for (const [name, bytes] of [
-    ["log", 10],
-    ["state-1", 20],
-    ["state-2", 3],
-    ["snapshot-7", 500],
-  ] as const) {
-    mkdirSync(join(directory, name));
-    writeFileSync(join(directory, name, "data.mdb"), new Uint8Array(bytes));
-  }
-  writeFileSync(join(directory, "lock"), "");
-  t.match(diskSpace(directory), { logFileBytes: 10, stateFileBytes: 23 });
+  const log = join(directory, "log");
+  mkdirSync(log);
+  writeFileSync(join(log, "data.mdb"), new Uint8Array(10));
+  t.match(diskGauge(directory)(), { logFileBytes: 10, logDisk: undefined });
+  rmSync(log, { recursive: true });
+  // Every Linux has this file system, and it has no free space.
+  symlinkSync("/proc", log);
+  t.equal(diskGauge(directory)().logDisk?.freeBytes, 0);
+  symlinkSync("/proc", join(directory, "state-1"));
+  const gauge = diskGauge(directory);
+  t.equal(gauge().freeBytes, 0);
+  rmSync(join(directory, "state-1"));
+  t.ok(gauge().freeBytes > 0, "the state has moved back");
 });

@@ -2,7 +2,7 @@ import { assert } from "../../../core/base/assert.ts";
 import type { Figure } from "../../../core/base/figures.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
-import { type EtcdError, etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { EtcdError, etcdError, isEtcdError, toEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import type {
   AlarmRequest,
   RangeRequest,
@@ -30,6 +30,8 @@ import { unimplemented } from "./unimplemented.ts";
 const OPEN_METHODS = new Set(["Authenticate", "Check"]);
 /** These report on a node without a leader too, so they make do with its last table of principals. */
 const STATUS_METHODS = new Set(["Status", "Alarm", "MemberList"]);
+/** A node that is left behind still serves these, so that an operator can see why. */
+const OPERATOR_SERVICES = new Set(["Maintenance", "Cluster", "Health", "Auth"]);
 /** etcd answers these from the member's own state. */
 const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragment"]);
 /** Among etcd's users, only those with the role root may call these. */
@@ -94,6 +96,7 @@ export class Calls {
     for (const call of this.#open) {
       // A unary call may have made its change, and "no leader" would deny that.
       const { needsLeader, method } = call.exchange;
+      if (method.streams !== "none" && this.#belongsElsewhere(call.exchange)) call.end(etcdError("stopped"));
       if (isLeaderless && needsLeader)
         call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
       if (callers.isFromBeforeAuth(call.caller) && method.streams !== "none") call.end(etcdError("timeout"));
@@ -107,6 +110,10 @@ export class Calls {
     this.#endStreams();
   }
 
+  #belongsElsewhere({ method }: HttpExchange): boolean {
+    return this.#options.node.isLeftBehind && !OPERATOR_SERVICES.has(method.service);
+  }
+
   #endStreams(): void {
     for (const call of this.#open)
       if (call.exchange.method.streams !== "none") call.end(etcdError("stopped"));
@@ -118,6 +125,13 @@ export class Calls {
     const { method, peer, token } = exchange;
     try {
       const handler = this.#handlerOf(exchange);
+      if (this.#belongsElsewhere(exchange)) {
+        exchange.sendElsewhere?.();
+        throw new EtcdError(
+          "Unavailable",
+          "kvd: this member's disk is full or stalled; use another endpoint",
+        );
+      }
       // Only the node knows whether a plain door asks for a login.
       if (node.view === undefined) await node.look();
       const isOpen =
@@ -130,7 +144,8 @@ export class Calls {
       if (call.isOver) return;
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
-      const isReport = STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless);
+      const isReport =
+        STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless || node.isLeftBehind);
       if (known === undefined && !isReport) await this.#confirmCaller(call, requests);
       if (exchange.isJson) callers.checkForJson(peer);
       if (method.streams === "none") call.end(await this.#answer(call, handler, requests));

@@ -41,6 +41,8 @@ export interface HttpExchange {
   write(parts: Parts): boolean;
   /** Ends the call with its only response, with an error, or as a stream that is complete. */
   end(last: Parts | EtcdError | undefined): void;
+  /** Refuses a call that has not begun, in a way that makes the caller repeat it at another endpoint. Only gRPC has one. */
+  sendElsewhere?(): void;
   /** Ends the call at once, and drops what the caller has not read. */
   destroy(): void;
 }

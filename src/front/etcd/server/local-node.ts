@@ -74,8 +74,14 @@ export class LocalNode {
     return this.#silentMs >= SILENT_MS;
   }
 
+  /** Whether the node's disk is full or stalled, and the others have gone on without it. */
+  get isLeftBehind(): boolean {
+    return this.#view?.isLeftBehind ?? false;
+  }
+
+  /** Whether a leader can confirm this node's reads. */
   get hasLeader(): boolean {
-    return this.#view !== undefined && hasLeader(this.#view.status);
+    return this.#view !== undefined && !this.isLeftBehind && hasLeader(this.#view.status);
   }
 
   /** Whether the node has had a leader at any time since the front started. */

@@ -132,5 +132,7 @@ function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; al
 }
 
 export function healthService(node: LocalNode): Service<"Health"> {
-  return { Check: async () => ({ status: node.isLeaderless ? "NOT_SERVING" : "SERVING" }) };
+  return {
+    Check: async () => ({ status: node.isLeaderless || node.isLeftBehind ? "NOT_SERVING" : "SERVING" }),
+  };
 }

@@ -16,9 +16,10 @@ import type { GroupStatus } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group } from "../group.ts";
-import { Shrinker } from "../health/shrinker.ts";
 import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
+import { examineDisks } from "../space/disk-condition.ts";
+import { Shrinker } from "../space/shrinker.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "./home-quiescence.ts";
 import { HostedGroup } from "./hosted-group.ts";
 
@@ -82,11 +83,12 @@ export class Groups {
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of context.storage.groups) this.#open(id);
     context.space.watch(() =>
-      this.all.map(({ id, state, writes, snapshots, reclaimer }) => ({
+      this.all.map(({ id, state, writes, snapshots, reclaimer, consensus }) => ({
         ...state.space,
         group: id,
         proposedBytes: writes.pendingBytes,
         snapshotBytes: snapshots.unwrittenBytes,
+        isQuorumFull: consensus.isQuorumFull,
         reclaimer,
       })),
     );
@@ -192,13 +194,28 @@ export class Groups {
     return new PageMaker(state).salvage(move, cursor, releasedAt);
   }
 
+  /** Examines the disks if that is due. True if their condition has changed, which the other members need to hear. */
+  watchDisks(): boolean {
+    if (!this.#context.space.isDue) return false;
+    const { all } = this;
+    const disk = examineDisks(
+      this.#context,
+      all.map(({ state }) => state),
+    );
+    const outdated = all.filter(
+      (group) => group.disk.fitness !== disk.fitness || group.disk.storesEntries !== disk.storesEntries,
+    );
+    for (const { id } of outdated) this.wake(id)?.onDisk(disk);
+    return outdated.length > 0;
+  }
+
   /** Ticks the groups besides home. */
   tick(nowMs: number): void {
-    if (nowMs - this.#diskTickedMs >= DISK_TICK_MS) this.#lookAfterDisk(nowMs);
-    this.shrinker.tick(nowMs);
-    if (this.map.groups !== this.#followed) {
-      this.#noteLosses();
-      this.#followMap();
+    if (this.map.groups !== this.#followed) this.#noteLosses();
+    if (this.home.mayUseFiles) {
+      if (nowMs - this.#diskTickedMs >= DISK_TICK_MS) this.#lookAfterDisk(nowMs);
+      this.shrinker.tick(nowMs);
+      if (this.map.groups !== this.#followed) this.#followMap();
     }
     if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
     this.#tickedMs = nowMs;
@@ -348,7 +365,7 @@ export class Groups {
     for (const group of this.all) {
       group.state.scrub?.tick(nowMs);
       group.snapshots.dropUnused();
-      if (space.isLogLarge || space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
+      if (space.callsFor("truncate-log", group.id)) group.step({ kind: "shorten-log", keep: 0 });
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { NOBODY } from "../../../core/base/ids.ts";
 import { HEARTBEAT_MS } from "../../../core/base/limits.ts";
+import { isUnfit } from "../../../core/paxos/fitness.ts";
 import { SLOW_WRITE_MS } from "../../../core/paxos/leader/slow-disk.ts";
 import type { Progress } from "../../../core/paxos/messages.ts";
 
@@ -34,12 +35,13 @@ export class LeaderBalance {
    * not enough to tell: the member may still need a snapshot.
    */
   onProgress(
-    { learned, writeAgeMs }: Pick<Progress, "learned" | "writeAgeMs">,
+    { learned, writeAgeMs, fitness }: Pick<Progress, "learned" | "writeAgeMs" | "fitness">,
     chosen: Slot,
     nowMs: number,
   ): void {
     const keepsUp = learned >= this.#heard.chosen && nowMs - this.#heard.atMs <= LATELY_MS;
-    if (keepsUp && !(this.#hasResigned && writeAgeMs > SLOW_WRITE_MS)) this.#readyMs = nowMs;
+    if (keepsUp && !isUnfit(fitness) && !(this.#hasResigned && writeAgeMs > SLOW_WRITE_MS))
+      this.#readyMs = nowMs;
     this.#heard = { chosen, atMs: nowMs };
   }
 

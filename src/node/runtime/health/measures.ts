@@ -5,7 +5,7 @@ import type { NodeMeasures } from "../../../core/wire/status-messages.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
 import type { CommitTimer } from "../../storage/storage.ts";
 import type { NodeDeps } from "../node-deps.ts";
-import type { Space } from "./space.ts";
+import type { Space } from "../space/space.ts";
 
 /** Changes of the leader are remembered this long. */
 const LEADERS_MS = 10 * 60_000;

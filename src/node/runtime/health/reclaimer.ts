@@ -1,6 +1,5 @@
 import type { GroupContext } from "../group-context.ts";
 import { discardable, needsOf, warnOfOverride } from "../requests/writes/retention.ts";
-import { FREED_BYTES_MIN } from "./space.ts";
 
 /** Lets the node measure what one compaction has freed before it proposes the next. */
 const PAUSE_MS = 1_000;
@@ -35,33 +34,32 @@ export class Reclaimer {
 
   /** The revision up to which the leader should compact now. It takes the older half first, unless writes are waiting. */
   compactionDue(): number | undefined {
-    const { space, state, time, clock } = this.#context;
-    if (!space.isShort || !time.isLeading) return undefined;
+    const { space, group, state, time, clock } = this.#context;
+    if (!space.callsFor("compact", group) || !time.isLeading) return undefined;
     const { compacted } = state.machine;
-    const pauseMs = space.isAtLimit ? PAUSE_AT_LIMIT_MS : PAUSE_MS;
+    const pauseMs = space.callsFor("compact-all", group) ? PAUSE_AT_LIMIT_MS : PAUSE_MS;
     if (clock.nowMs() - this.#busyMs < pauseMs) return undefined;
     this.#busyMs = clock.nowMs();
     const last = this.#lastExpendable();
     if (last <= compacted) return undefined;
     warnOfOverride(this.#context, last, "the disk or its quota is full");
-    return space.isAtLimit ? last : Math.ceil((compacted + last) / 2);
+    return space.callsFor("compact-all", group) ? last : Math.ceil((compacted + last) / 2);
   }
 
   /** Hurries the next flush, since neither the history nor the log shrinks before it. */
   tick(): void {
-    const { space, state, clock, alarms } = this.#context;
-    if (space.isShort && state.space.isTrimWaiting)
+    const { space, group, state, clock, alarms } = this.#context;
+    if (space.callsFor("compact", group) && state.space.isTrimWaiting)
       alarms.raise(
         "no_room",
         "the disk has no room for discarding the compacted history: make room on it",
         "trim",
       );
     else alarms.clear("no_room", "trim");
-    if (!space.isShort) return;
+    if (!space.callsFor("compact", group)) return;
     const { isTrimming } = this;
-    if (isTrimming && !space.isAtLimit) this.#busyMs = clock.nowMs();
-    const isAwaited = space.isFreeing && state.space.unflushedBytes > FREED_BYTES_MIN;
-    if (isTrimming || isAwaited || space.isLogLarge) state.hurryTo(state.applied);
+    if (isTrimming && !space.callsFor("compact-all", group)) this.#busyMs = clock.nowMs();
+    if (isTrimming) state.hurryTo(state.applied);
   }
 
   /** Whether the changes up to this compacted revision have left the disk, but for those that share a row with later ones. */
@@ -76,9 +74,9 @@ export class Reclaimer {
 
   /** A backup loses changes only when all other expendable history has left the disk, and that was not enough. */
   #lastExpendable(): number {
-    const { space, state } = this.#context;
+    const { space, group, state } = this.#context;
     const needs = needsOf(this.#context);
-    if (!space.isAtLimit) return discardable({ kind: "short-space" }, needs);
+    if (!space.callsFor("compact-all", group)) return discardable({ kind: "short-space" }, needs);
     const harmless = discardable({ kind: "no-space" }, needs);
     const isFreeing = harmless > state.machine.compacted || (this.isTrimming && !state.space.isTrimWaiting);
     return isFreeing ? harmless : discardable({ kind: "last-resort" }, needs);

@@ -224,6 +224,9 @@ export class Router {
       return this.#relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (group === undefined) return this.#passOn(origin, request, rights);
+    // Another attempt at this node would only keep the front's caller from asking elsewhere.
+    if (origin.call !== undefined && request.kind !== "mutate" && group.isLeftBehind)
+      origin.call.isFinal = true;
     if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
     switch (request.kind) {
       case "mutate":

@@ -18,8 +18,7 @@ import type { LogReader } from "../../../core/paxos/log/log-reader.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import { scanFastPuts } from "../../../core/wire/fast-path/fast-commands.ts";
-import type { CommitTimer, Scrub, StateStorage, Storage } from "../../storage/storage.ts";
-import type { GroupSpace } from "../health/space.ts";
+import type { CommitTimer, Scrub, StateSpace, StateStorage, Storage } from "../../storage/storage.ts";
 import { Backlog } from "./backlog.ts";
 import { FlushMarks } from "./flush-marks.ts";
 import { Flusher } from "./flusher.ts";
@@ -31,6 +30,24 @@ export interface StateSources {
   /** Where values are read that were learned before the start. */
   readonly log: LogReader;
 }
+
+/**
+ * | life        | what happens to the state on disk                                  | applies slots | begins flushes |
+ * |-------------|--------------------------------------------------------------------|---------------|----------------|
+ * | `live`      | nothing; only now may a snapshot of it begin                       | yes           | yes            |
+ * | `shrinking` | it is copied into a smaller file                                   | yes           | yes            |
+ * | `draining`  | a fetched state is ready, and waits until this one's writes end    | yes           | no             |
+ * | `replacing` | the commit that switches to the fetched state is under way         | no            | no             |
+ */
+type Life = "live" | "shrinking" | "draining" | "replacing";
+
+/** Only `endReplacement` leads out of `replacing`. */
+const NEXT_LIVES: Readonly<Record<Life, readonly Life[]>> = {
+  live: ["live", "shrinking", "draining"],
+  shrinking: ["live"],
+  draining: ["draining", "live", "replacing"],
+  replacing: [],
+};
 
 type Totals = Pick<Machine, "hasBegun" | "revision" | "keyCount">;
 
@@ -67,8 +84,7 @@ export class State {
   /** Every slot below is in the state on disk. */
   #durable: Slot;
   #learnedDurable: Slot;
-  #isHeld = false;
-  #isReplaced = false;
+  #life: Life = "live";
 
   /** `learned`: the log on disk holds every chosen slot from the state's watermark to there. */
   constructor(group: GroupId, sources: StateSources, learned: Slot) {
@@ -121,7 +137,7 @@ export class State {
   }
 
   /** The state's part in what its group needs of the disk. */
-  get space(): Omit<GroupSpace, "group" | "proposedBytes" | "snapshotBytes" | "reclaimer"> {
+  get space(): StateSpace & { readonly unflushedBytes: number } {
     const { disk, overlay } = this.#loaded;
     return { unflushedBytes: overlay.bytes, ...(disk.space ?? { spareBytes: 0, rewrittenBytes: 0 }) };
   }
@@ -226,7 +242,7 @@ export class State {
 
   /** Begins the next flush, if one is due. `done` gets its watermark once it is durable. */
   flush(nowMs: number, done: (watermark: Slot) => void, rank = 0, timer?: CommitTimer): void {
-    if (this.#isReplaced || this.#isHeld) return;
+    if (!this.#mayFlush()) return;
     const { disk, flusher, marks, overlay } = this.#loaded;
     const flushBatch = flusher.next(nowMs, this.#learnedDurable, rank);
     if (flushBatch === undefined) return;
@@ -260,7 +276,7 @@ export class State {
    */
   trim(): void {
     const { disk, flusher } = this.#loaded;
-    if (!this.#isReplaced && !this.#isHeld) flusher.trimWith((done) => disk.trim?.(done) ?? false);
+    if (this.#mayFlush()) flusher.trimWith((done) => disk.trim?.(done) ?? false);
   }
 
   /** See `StateStorage.dropReplaced`. */
@@ -277,28 +293,27 @@ export class State {
     return this.#loaded.flusher.isFlushing;
   }
 
-  /** While it is held no new flush begins. */
-  hold(isHeld: boolean): void {
-    this.#isHeld = isHeld;
+  /** Whether a write of the state has been pending for seconds. */
+  get isStalled(): boolean {
+    return this.#loaded.disk.isStalled ?? false;
   }
 
-  /** Another state is about to take the place of the one on disk: from now on this one is only read. */
-  beginReplacement(): void {
-    assert(!this.isFlushing, "I19: no flush runs while the state is replaced");
-    this.#isReplaced = true;
+  get life(): Life {
+    return this.#life;
   }
 
-  get isReplaced(): boolean {
-    return this.#isReplaced;
+  enter(life: Life): void {
+    assert(NEXT_LIVES[this.#life].includes(life), "I19: a state is not shrunk and replaced at once");
+    assert(life !== "replacing" || !this.isFlushing, "I19: no flush runs while the state is replaced");
+    this.#life = life;
   }
 
   /** The other state is in place. The log holds every chosen slot from its watermark to `learned`. */
   endReplacement(learned: Slot): void {
-    assert(this.#isReplaced, "I19: a replacement begins before it ends");
+    assert(this.#life === "replacing", "I19: a replacement begins before it ends");
     this.#loaded = this.#load(learned);
     this.#durable = this.#loaded.disk.recovered.watermark;
-    this.#isReplaced = false;
-    this.#isHeld = false;
+    this.#life = "live";
   }
 
   *#applying(
@@ -330,8 +345,12 @@ export class State {
     );
   }
 
+  #mayFlush(): boolean {
+    return this.#life === "live" || this.#life === "shrinking";
+  }
+
   #isIdle(): boolean {
-    return this.#isReplaced || this.isLost;
+    return this.#life === "replacing" || this.isLost;
   }
 
   #load(learned: Slot): Loaded {

@@ -60,6 +60,7 @@ async function openDoor(
     hasLeader,
     ageMs: Number.NEGATIVE_INFINITY as number | undefined,
     sent: 0,
+    isLeftBehind: false,
     calls: [] as DoorCall[],
     faults: [] as unknown[],
   };
@@ -104,7 +105,11 @@ async function openDoor(
   const status = { id: 1, clusterId: new Uint8Array(32), ballot: "2.1", role: "leader", revision: 1 };
   const node = new LocalNode(
     async () =>
-      ({ status: { ...status, serving: world.hasLeader }, principalsAgeMs: world.ageMs }) as NodeView,
+      ({
+        status: { ...status, serving: world.hasLeader },
+        principalsAgeMs: world.ageMs,
+        isLeftBehind: world.isLeftBehind,
+      }) as NodeView,
     clock,
   );
   await node.look();
@@ -665,6 +670,26 @@ t.test("the streams of a silent node end with an error after which clients resum
   if (t.ok(world.calls[0]?.signal.aborted))
     await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: server stopped" });
 });
+
+t.test(
+  "a node that its disk has left behind ends its watches, and has gRPC repeat calls elsewhere",
+  async (t) => {
+    const { etcd, session, world, node, calls } = await openDoor(t);
+    const stream = etcd.stream("Watch.Watch");
+    await until("the call", async () => world.calls.length === 1);
+    world.isLeftBehind = true;
+    await node.look();
+    calls.sweep();
+    await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: server stopped" });
+    const put = session.request({
+      ":method": "POST",
+      ":path": "/etcdserverpb.KV/Put",
+      "content-type": "application/grpc",
+    });
+    const [[error]] = await Promise.all([once(put, "error"), once(session, "goaway")]);
+    t.match(error, { message: /REFUSED_STREAM/ });
+  },
+);
 
 t.test("a plain door serves nothing by a table that no leader has confirmed since the start", async (t) => {
   const { etcd, node, world, pending } = await openDoor(t, { hasLeader: false });

@@ -28,7 +28,7 @@ import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 
 const crypto = new SystemCrypto();
-const AMPLE_SPACE = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
+const AMPLE_SPACE = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0 };
 const LONG = { slots: 100_000, bytes: Number.POSITIVE_INFINITY };
 
 function fail(...reasons: readonly unknown[]): never {

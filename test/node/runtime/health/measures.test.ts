@@ -1,9 +1,9 @@
 import t from "tap";
 import { slot } from "../../../../src/core/base/ids.ts";
 import { countOf, quantileMs } from "../../../../src/core/base/time-buckets.ts";
-import type { PastSpace } from "../../../../src/node/runtime/health/free-space-trail.ts";
 import { Measures, RecentTimes, Timings } from "../../../../src/node/runtime/health/measures.ts";
-import type { SeenSpace } from "../../../../src/node/runtime/health/space.ts";
+import type { PastSpace } from "../../../../src/node/runtime/space/free-space-trail.ts";
+import type { SeenSpace } from "../../../../src/node/runtime/space/room.ts";
 
 function measured() {
   const now = { ms: 1_000 };

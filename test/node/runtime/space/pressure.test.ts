@@ -1,6 +1,6 @@
 import t from "tap";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
-import { Space } from "../../../../src/node/runtime/health/space.ts";
+import { assess } from "../../../../src/node/runtime/space/pressure.ts";
 
 const MIB = 2 ** 20;
 
@@ -14,6 +14,9 @@ const USUAL = {
   unflushed: 0,
   quota: 0,
   hasOldHistory: false,
+  isQuorumFull: false,
+  /** Free on a disk that has only the log. */
+  logDisk: undefined as number | undefined,
 };
 const AT_LIMIT = "bound-log compact compact-all shrink-snapshot";
 
@@ -58,12 +61,28 @@ const DECISIONS: readonly (readonly [string, Partial<typeof USUAL>, string, stri
     "freeing",
     `${AT_LIMIT} flush snapshot truncate-log`,
   ],
+  ["the followers lack space", { isQuorumFull: true }, "full", AT_LIMIT],
+  [
+    "the log's own disk is nearly full",
+    { logDisk: 99 },
+    "freeing",
+    `${AT_LIMIT} snapshot truncate-log truncate-without-snapshot`,
+  ],
+  ["a log elsewhere does not limit the state", { free: 40, stateSpare: 500, logDisk: 500 }, "none", ""],
 ];
 
 function decide(given: Partial<typeof USUAL>) {
-  const { free, log, state, logSpare, stateSpare, unflushed, quota, hasOldHistory } = { ...USUAL, ...given };
+  const { free, log, state, logSpare, stateSpare, unflushed, quota, hasOldHistory, isQuorumFull, logDisk } = {
+    ...USUAL,
+    ...given,
+  };
   const limits = { reserveBytes: 100 * MIB, quotaBytes: quota * MIB || undefined };
-  const disk = { freeBytes: free * MIB, totalBytes: 10_000 * MIB, logFileBytes: (log + logSpare) * MIB };
+  const disk = {
+    freeBytes: free * MIB,
+    totalBytes: 10_000 * MIB,
+    logFileBytes: (log + logSpare) * MIB,
+    ...(logDisk !== undefined && { logDisk: { freeBytes: logDisk * MIB, totalBytes: 1000 * MIB } }),
+  };
   const group = {
     group: HOME_GROUP,
     spareBytes: stateSpare * MIB,
@@ -71,34 +90,34 @@ function decide(given: Partial<typeof USUAL>) {
     rewrittenBytes: 0,
     proposedBytes: 0,
     snapshotBytes: 0,
+    isQuorumFull,
     reclaimer: { canFree: hasOldHistory },
   };
-  const alarms = { raise: () => undefined, clear: () => undefined };
-  const space = new Space(limits, { nowMs: () => 0, wallMs: () => 0 }, alarms as never, () => ({
-    ...disk,
-    stateFileBytes: 0,
-  }));
-  space.watch(() => [group]);
-  space.look({ logBytes: log * MIB, stateBytes: state * MIB });
-  const actions = {
-    "bound-log": !space.isLogCheap,
-    "truncate-log": space.isLogLarge || space.isLogInTheWay(HOME_GROUP),
-    snapshot: space.isLogShort || space.isLogLarge,
-    "truncate-without-snapshot": space.isLogInTheWay(HOME_GROUP),
-    "shrink-snapshot": space.isAtLimit,
-    flush: space.isShort && (space.isLogLarge || (space.isFreeing && unflushed > 0)),
-    compact: space.isShort,
-    "compact-all": space.isAtLimit,
-    "limit-votes": space.isLogOversized,
-  };
-  const pressure = space.isFreeing ? "freeing" : space.isAtLimit ? "full" : space.isShort ? "short" : "none";
-  return { pressure, actions };
+  return assess({ nowMs: 0, disk, logBytes: log * MIB, stateBytes: state * MIB, groups: [group] }, limits);
 }
 
 t.test("measurements decide the pressure and the actions", async (t) => {
   for (const [name, given, pressure, actions] of DECISIONS) {
     const decided = decide(given);
-    const due = Object.entries(decided.actions).flatMap(([action, isDue]) => (isDue ? [action] : []));
+    const due = Object.entries(decided.due.get(HOME_GROUP) ?? {}).flatMap(([action, isDue]) =>
+      isDue ? [action] : [],
+    );
     t.same([decided.pressure, due.sort().join(" ")], [pressure, actions.split(" ").sort().join(" ")], name);
   }
+});
+
+t.test("fitness follows the node's own disks and quota", async (t) => {
+  const levels = ["fit", "tight", "full", "critical", "exhausted"];
+  for (const disk of ["free", "logDisk"])
+    t.same(
+      [120, 100, 50, 25, 24].map((free) => decide({ [disk]: free }).fitness),
+      levels,
+      disk,
+    );
+  t.same(
+    [839, 840, 5000].map((state) => decide({ quota: 1000, state }).fitness),
+    ["fit", "tight", "full"],
+  );
+  t.equal(decide({ free: 400, state: 9000 }).fitness, "fit", "a small part of a large disk is enough");
+  t.equal(decide({ isQuorumFull: true }).fitness, "fit");
 });

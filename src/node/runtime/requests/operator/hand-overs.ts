@@ -48,6 +48,11 @@ export class HandOvers {
       return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
     }
     if (to === name) return replies.answer(origin, { kind: "handed-over", to });
+    if (target !== undefined && group.consensus.mustStepAside(target))
+      return this.#refuse(
+        origin,
+        `${to} cannot lead while its disk is nearly full or stalled; see kvadm status, or name another member`,
+      );
     this.#await(origin, timeoutMs, false);
     group.handOver(target);
   }

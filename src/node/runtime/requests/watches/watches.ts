@@ -368,10 +368,9 @@ export class Watches {
   }
 
   /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
-  #isStalled(): boolean {
-    const { consensus, space } = this.#context;
-    const { role, needed } = consensus.view;
-    return role === "follower" && (needed !== undefined || space.isExhausted);
+  #awaitsSnapshot(): boolean {
+    const { role, needed } = this.#context.consensus.view;
+    return role === "follower" && needed !== undefined;
   }
 
   #goLive(watch: Watch): void {
@@ -419,8 +418,8 @@ export class Watches {
     // A poll that only reads the past learns something true from any node.
     if (request.waitMs === 0 && page.revision > request.from) return replies.answer(origin, page.answer());
     // A node that is stalled or cut off would answer for ever that nothing has changed.
-    if (this.#isStalled()) {
-      const stalled = "this node waits for disk space or a snapshot, and may miss changes; try another node";
+    if (this.#awaitsSnapshot()) {
+      const stalled = "this node waits for a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));
     }
     if (consensus.view.leader !== NOBODY) return replies.answer(origin, page.answer());

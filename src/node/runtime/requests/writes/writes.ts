@@ -121,7 +121,7 @@ export class Writes {
         expiries: machine.expiries.size,
         principals: machine.principals.used,
         clusterVersion: isFinish ? this.#context.disks.commonVersion : this.#usableVersion(),
-        noSpace: space.refusal(this.#context.group),
+        noSpace: this.#spaceRefusal(),
       });
     // Until it has applied its log, a new leader offers clients its wall clock. A new deadline would be too far again.
     if (refusal?.code === "deadline_too_far" && !time.isLeading) return replies.refuse(origin, NOT_READY);
@@ -256,6 +256,18 @@ export class Writes {
     if (this.#wasEmpty && this.isGathering) return false;
     // The other half of the memory stays free for those writes.
     return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
+  }
+
+  /** Clients do not retry `no_space`, so they must not hear it from a leader that has a successor with space. */
+  #spaceRefusal(): Failure | undefined {
+    const { space, consensus, group } = this.#context;
+    const refusal = space.refusal(group, consensus.isQuorumFull);
+    if (refusal === undefined || consensus.isQuorumFull || !consensus.mustStepAside()) return refusal;
+    return failure(
+      "unavailable",
+      "not_applied",
+      "the leader is out of space, and is handing over; try again",
+    );
   }
 
   #isTimeAwaited(): boolean {

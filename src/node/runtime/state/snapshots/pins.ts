@@ -8,7 +8,7 @@ const FETCHING_MS = 10_000;
 /** A member that catches up from the log asks for its next page well within this time. */
 export const LOG_PIN_MS = 2_000;
 
-type Context = Pick<GroupContext, "consensus" | "space" | "roster" | "state">;
+type Context = Pick<GroupContext, "consensus" | "space" | "group" | "roster" | "state">;
 
 /** A member's claim on the snapshot and the log. */
 interface Pin {
@@ -48,11 +48,11 @@ export class Pins {
    * need one snapshot after the other. One that falls ever further behind is given up when a snapshot has become cheaper.
    */
   onLogFetch(from: NodeId, wanted: Slot, nowMs: number): void {
-    const { consensus, space } = this.#context;
+    const { consensus, space, group } = this.#context;
     // Two members that lack the same damaged slot would keep asking, and each would keep its log for the other.
     if (wanted < consensus.view.firstKept || consensus.view.damaged > 0) return;
     const { untilMs = 0, fetchingUntilMs = 0 } = this.#pins.get(from) ?? {};
-    const readingUntilMs = space.isLogCheap ? nowMs + LOG_PIN_MS : 0;
+    const readingUntilMs = space.callsFor("bound-log", group) ? 0 : nowMs + LOG_PIN_MS;
     this.#pins.set(from, { from: wanted, untilMs: Math.max(untilMs, readingUntilMs), fetchingUntilMs });
   }
 

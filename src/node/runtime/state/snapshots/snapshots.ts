@@ -35,12 +35,8 @@ export class Snapshots {
   /** Serves operators that save a snapshot. */
   readonly savers: SnapshotSavers;
   readonly #fetch: SnapshotFetch;
-  /** The state that was ready is taking the place of the present one. */
-  #isInstalling = false;
   /** An operator wants the state of the others in the place of the quarantined one. */
   #isRefetching = false;
-  /** The state is moving into a smaller file. */
-  #isShrinking = false;
   /** When the snapshot was last written or fetched, or else first seen. */
   #usedMs: number | undefined;
 
@@ -60,7 +56,7 @@ export class Snapshots {
 
   /** Whether the state is being copied, into a snapshot or into a smaller file. */
   get isWriting(): boolean {
-    return this.#context.snapshotStorage.isWriting || this.#isShrinking;
+    return this.#context.snapshotStorage.isWriting || this.#context.state.life === "shrinking";
   }
 
   get isRemoving(): boolean {
@@ -141,18 +137,18 @@ export class Snapshots {
   }
 
   get canShrinkState(): boolean {
-    return !this.isWriting && this.#hasOwnState();
+    return this.#context.state.life === "live" && !this.isWriting && this.#hasOwnState();
   }
 
   /** No snapshot is begun or installed meanwhile. */
   shrinkState(shrink: Shrink): void {
-    const { storage, group } = this.#context;
+    const { storage, group, state } = this.#context;
     assert(this.canShrinkState, "I19: a state shrinks between snapshots");
-    this.#isShrinking = true;
+    state.enter("shrinking");
     storage.shrinkState(group, {
       ...shrink,
       done: (outcome) => {
-        this.#isShrinking = false;
+        state.enter("live");
         shrink.done(outcome);
       },
     });
@@ -163,8 +159,12 @@ export class Snapshots {
    * short.
    */
   get isLogCheap(): boolean {
-    const { space, options } = this.#context;
-    return space.isLogCheap && options.tail.slots >= LOG_TAIL.slots && options.tail.bytes >= LOG_TAIL.bytes;
+    const { space, options, group } = this.#context;
+    return (
+      !space.callsFor("bound-log", group) &&
+      options.tail.slots >= LOG_TAIL.slots &&
+      options.tail.bytes >= LOG_TAIL.bytes
+    );
   }
 
   /** The first slot that the log must keep, if any. A snapshot may need it, or a member that is fetching the log. */
@@ -174,7 +174,10 @@ export class Snapshots {
     const { snapshotStorage, consensus, space } = this.#context;
     const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
     // Without space for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
-    if (this.#maker.lacksSpace && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
+    if (
+      this.#maker.lacksSpace &&
+      (own < consensus.view.firstKept || space.callsFor("truncate-without-snapshot", consensus.group))
+    )
       return asked;
     return asked !== undefined && asked < own ? asked : own;
   }
@@ -203,32 +206,24 @@ export class Snapshots {
   }
 
   tick(nowMs: number): void {
+    const { consensus, state, space, group } = this.#context;
     // The state that is being installed must stay until it is in place.
-    if (this.#isInstalling) return;
-    const { consensus, state, space } = this.#context;
+    if (state.life === "replacing") return;
     this.#fetch.tick(this.#isQuarantined() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
-    if (space.isLogShort || space.isLogLarge || this.#maker.savesSpace) this.#freeLog();
+    if (space.callsFor("snapshot", group) || this.#maker.savesSpace) this.#freeLog();
     // A node that was one of several voters may have no snapshot that its log continues.
     if (this.#isAlone() && consensus.view.firstKept > (this.#context.snapshotStorage.latest?.watermark ?? 1))
       this.#maker.want(consensus.view.firstKept);
-    if (space.isAtLimit && this.#maker.isOversized) this.#maker.want(state.durable);
+    if (space.callsFor("shrink-snapshot", group) && this.#maker.isOversized) this.#maker.want(state.durable);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
-    if (this.ready === undefined && !this.#isServed(nowMs) && !state.isLost && !this.#isShrinking)
+    if (this.ready === undefined && !this.#isServed(nowMs) && !state.isLost && state.life === "live")
       this.#maker.tick(nowMs, this.isKept);
     this.#reportSpace();
   }
 
-  /** Call when the install of the ready state begins. */
-  installing(): void {
-    assert(this.ready !== undefined && !this.isWriting, "I19: a built state is installed between snapshots");
-    this.#isInstalling = true;
-  }
-
   /** Call when the new state is in place. */
   installed(): void {
-    assert(this.#isInstalling, "I19: an install begins before it ends");
-    this.#isInstalling = false;
     this.#isRefetching = false;
     this.#fetch.installed();
     this.#context.alarms.clear("quarantined");
@@ -256,7 +251,10 @@ export class Snapshots {
   #hasOwnState(): boolean {
     const { state, consensus } = this.#context;
     return (
-      !state.isLost && !this.#isInstalling && this.ready === undefined && consensus.view.needed === undefined
+      !state.isLost &&
+      state.life !== "replacing" &&
+      this.ready === undefined &&
+      consensus.view.needed === undefined
     );
   }
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import { prefixEnd } from "../../../../../src/core/base/bytes.ts";
-import { HOME_GROUP, NOBODY, nodeId } from "../../../../../src/core/base/ids.ts";
+import { HOME_GROUP, NOBODY, nodeId, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
@@ -24,7 +24,7 @@ class Bench {
   readonly log = new EventLog();
   readonly answers = new Map<number, ReplyBody>();
   isLed = true;
-  readonly space = { isExhausted: false };
+  needed: Slot | undefined;
   readonly hub: Watches;
   #lastId = 0;
 
@@ -38,13 +38,12 @@ class Bench {
           refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
         },
         consensus: this,
-        space: this.space,
       }),
     );
   }
 
   get view() {
-    return { role: "follower" as const, leader: this.isLed ? nodeId(1) : NOBODY };
+    return { role: "follower" as const, needed: this.needed, leader: this.isLed ? nodeId(1) : NOBODY };
   }
 
   watch(request: Partial<WatchRequest>, nowMs = 0, link = LINK) {
@@ -302,7 +301,7 @@ t.test("nor does a node that hears its leader, but cannot take its entries", asy
   const bench = new Bench();
   const { id } = bench.watch({});
   bench.hub.run(0);
-  bench.space.isExhausted = true;
+  bench.needed = slot(9);
   bench.hub.expire(1000);
   t.equal(bench.told(id), "behind");
 });

@@ -7,7 +7,7 @@ import { fakeContext } from "../../fake-context.ts";
 const N2 = nodeId(2);
 
 function setUp() {
-  const space = { isLogCheap: true };
+  const space = { callsFor: (): boolean => false };
   const roster = { members: IDENTITY.genesis.members.map((member) => ({ ...member, id: N2 })) };
   const consensus = { view: { firstKept: slot(30) } };
   return { space, roster, pins: new Pins(fakeContext({ consensus, space, roster })) };
@@ -20,14 +20,14 @@ t.test("the log is kept under a member that reads it, while that is cheaper than
   pins.onLogFetch(N2, slot(30), 0);
   pins.onLogFetch(N2, slot(35), 100);
   t.equal(pins.neededFrom(100 + LOG_PIN_MS - 1), 35);
-  space.isLogCheap = false;
+  space.callsFor = () => true;
   pins.onLogFetch(N2, slot(36), 100 + LOG_PIN_MS - 1);
   t.equal(pins.neededFrom(100 + LOG_PIN_MS), undefined);
 });
 
 t.test("a member that has its snapshot gives the log after it up as it reads", async (t) => {
   const { pins, space } = setUp();
-  space.isLogCheap = false;
+  space.callsFor = () => true;
   pins.onServed(N2, slot(40), 0);
   pins.onLogFetch(N2, slot(70), 20_000);
   t.equal(pins.neededFrom(50_000), 70);

@@ -4,7 +4,7 @@ import { encodeShrink } from "../../../core/wire/members/shrink-codec.ts";
 import type { NodeContext } from "../node-context.ts";
 
 const REPEAT_MS = 100;
-/** A member listens this long before it begins, so that it hears of the others even if some messages are lost. */
+/** How long a member waits for the answers to its claim. A member that is down gives none, nor does one before 0.7.0. */
 const LISTEN_MS = 450;
 /** A member that has been silent for this long has lost its turn. */
 const SILENCE_MS = 5000;
@@ -13,8 +13,9 @@ type Context = Pick<NodeContext, "self" | "clock" | "roster" | "peers" | "transp
 
 /**
  * Lets one member at a time shrink its files, so that the disks of a majority have only their usual work. A member repeats
- * to all others that it waits or copies. It begins when no other copies, and none with a lower id waits. Members that cannot
- * hear each other may overlap. That costs only speed, since a member goes on serving while it copies.
+ * to all others that it waits or copies. It begins when all have answered, no other copies, and none with a lower id waits.
+ * Members that cannot hear each other may overlap. That costs only speed, since a member
+ * goes on serving while it copies.
  */
 export class ShrinkTurns {
   readonly #context: Context;
@@ -26,8 +27,8 @@ export class ShrinkTurns {
   }
 
   onHeard(from: NodeId, phase: ShrinkPhase): void {
-    if (phase === "idle") this.#others.delete(from);
-    else this.#others.set(from, { phase, heardMs: this.#context.clock.nowMs() });
+    this.#others.set(from, { phase, heardMs: this.#context.clock.nowMs() });
+    if (phase === "waiting" && this.#claim === undefined) this.#send(from, "idle");
   }
 
   /** Asks for the turn. True once this node has it; it keeps it until `release`. */
@@ -35,9 +36,13 @@ export class ShrinkTurns {
     const { self, clock, roster } = this.#context;
     const nowMs = clock.nowMs();
     this.#claim ??= { phase: "waiting", sinceMs: nowMs, toldMs: Number.NEGATIVE_INFINITY };
-    const hasListened = roster.members.length === 1 || nowMs - this.#claim.sinceMs >= LISTEN_MS;
+    const { sinceMs } = this.#claim;
+    const hasAnswered = (id: NodeId): boolean =>
+      id === self || (this.#others.get(id)?.heardMs ?? sinceMs) > sinceMs;
+    const hasListened = roster.members.every(({ id }) => hasAnswered(id)) || nowMs - sinceMs >= LISTEN_MS;
     const isBehind = [...this.#others].some(
-      ([id, { phase, heardMs }]) => nowMs - heardMs < SILENCE_MS && (phase === "copying" || id < self),
+      ([id, { phase, heardMs }]) =>
+        nowMs - heardMs < SILENCE_MS && (phase === "copying" || (phase === "waiting" && id < self)),
     );
     if (hasListened && !isBehind) this.#claim.phase = "copying";
     return this.#claim.phase === "copying";
@@ -56,10 +61,11 @@ export class ShrinkTurns {
   }
 
   #tell(phase: ShrinkPhase): void {
-    const { roster, peers, transport } = this.#context;
-    for (const { id } of roster.members) {
-      const link = peers.linkTo(id);
-      if (link !== undefined) transport.sendDatagram(link, encodeShrink({ phase }));
-    }
+    for (const { id } of this.#context.roster.members) this.#send(id, phase);
+  }
+
+  #send(to: NodeId, phase: ShrinkPhase): void {
+    const link = this.#context.peers.linkTo(to);
+    if (link !== undefined) this.#context.transport.sendDatagram(link, encodeShrink({ phase }));
   }
 }

@@ -1,6 +1,7 @@
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
 import type { ShrinkPhase, ShrinkProgress } from "../../../core/wire/disk-figures.ts";
 import type { Shrink, ShrinkOutcome } from "../../storage/storage.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { WASTE, type WasteBounds } from "../node-deps.ts";
@@ -11,10 +12,8 @@ const LOOKS = 6;
 const LOOK_MS_MIN = 1000;
 /** After a round that it began itself, the node pauses this many times as long, and as long as it waited before it. */
 const PAUSE_FACTOR = 10;
-/** A follower has learned what the operator did just before the request after this long. */
-const CATCH_UP_MS = 200;
-/** Every group that is awake has had a tick after this long, and has truncated more of its log if it can. */
-const TRUNCATION_MS = 150;
+/** A node that no leader answers may need the space too, so it goes on after this read has failed. */
+const BARRIER = { kind: "floor", id: 0, timeoutMs: 1000, consistency: { level: "linearizable" } } as const;
 /** On request a file is copied if that returns this part of its rows, and of the least waste. */
 const REQUESTED_PART = 1 / 16;
 
@@ -135,7 +134,7 @@ export class Shrinker {
     const startMs = clock.nowMs();
     const before = this.#trouble;
     this.#phase = "preparing";
-    yield* this.#sleep(CATCH_UP_MS);
+    if (round.isRequested) yield* this.#catchUp();
     let unusedBytes = 0;
     // The space that one file has returned may be enough for a trim, or for the copy of another file.
     for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
@@ -155,6 +154,16 @@ export class Shrinker {
     if (!round.isRequested) this.#pausedUntilMs = clock.nowMs() + PAUSE_FACTOR * tookMs + this.#waste.afterMs;
     this.#wastefulSinceMs = undefined;
     this.#phase = "idle";
+  }
+
+  /** Waits for a linearizable read in each group, because the operator may just have compacted at another node. */
+  *#catchUp(): Steps {
+    const unanswered = new Set(this.#groups.all);
+    for (const group of unanswered)
+      this.#groups
+        .wake(group.id)
+        ?.queries.read({ link: OWN_LINK, id: 0, onAnswer: () => unanswered.delete(group) }, BARRIER);
+    for (const group of unanswered) yield* this.#while(group, () => unanswered.has(group));
   }
 
   /** Waits until the state on disk has all that is chosen now, and none of the history that those slots have compacted. */
@@ -209,19 +218,12 @@ export class Shrinker {
 
   /** Waits until the logs are as short as they get, and the rows of their truncated slots are gone. */
   *#truncate(): Steps {
-    const logs = this.#groups.all.map((group) => ({ group, durable: group.state.durable }));
-    // Under load the logs move on for ever, so only the slots that are in the states now count.
-    const reached = (): number =>
-      logs.reduce((sum, { group, durable }) => sum + Math.min(durable, group.consensus.view.firstKept), 0);
-    for (let before = 0; reached() > before; ) {
-      before = reached();
-      for (const { group } of logs) this.#groups.wake(group.id);
-      // A slow tick may outlast the pause, and a new snapshot needs two to free the log.
-      yield;
-      yield;
-      yield* this.#sleep(TRUNCATION_MS);
+    for (const group of this.#groups.all) {
+      // Under load the log moves on for ever, so only the slots that are in the state now count.
+      const { durable } = group.state;
+      while (group.consensus.view.firstKept < durable && this.#groups.wake(group.id)?.truncateLog()) yield;
     }
-    for (const { group } of logs) {
+    for (const group of this.#groups.all) {
       const { firstKept } = group.consensus.view;
       while (this.#isHere(group) && !this.#context.storage.sweepLog(group.id, firstKept)) yield;
     }
@@ -245,15 +247,15 @@ export class Shrinker {
     begin: (shrink: Shrink) => void,
     group?: Group,
   ): Steps<ShrinkOutcome | undefined> {
-    const { space } = this.#context;
+    const fits = (bytes: number): boolean => this.#context.space.canSpare(bytes, group ? "data" : "log");
     if (!this.#isWorthCopying(round, usage())) return undefined;
     yield* this.#takeTurn();
     const copy = { copiedBytes: 0, totalBytes: usage().usedBytes };
     this.#copy = copy;
-    let outcome: ShrinkOutcome | undefined = space.canSpare(copy.totalBytes) ? undefined : "no-space";
+    let outcome: ShrinkOutcome | undefined = fits(copy.totalBytes) ? undefined : "no-space";
     if (outcome === undefined)
       begin({
-        fits: (bytes) => space.canSpare(bytes),
+        fits,
         onCopied: (bytes) => {
           copy.copiedBytes += bytes;
         },
@@ -298,11 +300,6 @@ export class Shrinker {
 
   #isHere(group: Group): boolean {
     return this.#groups.all.includes(group);
-  }
-
-  *#sleep(ms: number): Steps {
-    const { clock } = this.#context;
-    for (const endMs = clock.nowMs() + ms; clock.nowMs() < endMs; ) yield;
   }
 }
 

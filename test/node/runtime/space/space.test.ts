@@ -1,7 +1,8 @@
 import t from "tap";
 import { type GroupId, HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
-import { type GroupSpace, Space, type SpaceLimits } from "../../../../src/node/runtime/health/space.ts";
+import type { GroupSpace, SpaceLimits } from "../../../../src/node/runtime/space/room.ts";
+import { Space } from "../../../../src/node/runtime/space/space.ts";
 
 const MIB = 2 ** 20;
 
@@ -27,6 +28,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
     proposedBytes: 0,
     unflushedBytes: 0,
     snapshotBytes: 0,
+    isQuorumFull: false,
     reclaimer: { canFree: false },
   };
   const home: { -readonly [Name in keyof GroupSpace]?: GroupSpace[Name] } = {};
@@ -49,7 +51,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
     tick();
     return {
       code: space.refusal(HOME_GROUP)?.code,
-      exhausted: space.isExhausted,
+      exhausted: space.fitness === "exhausted",
       alarms: alarms.texts.length,
     };
   };
@@ -153,10 +155,10 @@ t.test(
   async (t) => {
     const { look, space, home } = watched({}, 200 * MIB);
     t.equal(look({ freeBytes: 9 * MIB }).code, "no_space");
-    t.notOk(space.isLogInTheWay(HOME_GROUP), "a shorter log would not help");
+    t.notOk(space.callsFor("truncate-log", HOME_GROUP), "a shorter log would not help");
     home.spareBytes = 90 * MIB;
     t.equal(look({}).code, undefined);
-    t.ok(space.isLogInTheWay(HOME_GROUP));
+    t.ok(space.callsFor("truncate-log", HOME_GROUP));
     t.same([space.hasSpaceFor(MIB), space.hasSpaceFor(5 * MIB)], [true, false]);
   },
 );

@@ -1,5 +1,5 @@
 import t from "tap";
-import { FreeSpaceTrail } from "../../../../src/node/runtime/health/free-space-trail.ts";
+import { FreeSpaceTrail } from "../../../../src/node/runtime/space/free-space-trail.ts";
 
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;

@@ -1,0 +1,32 @@
+import type { Fitness } from "../../../core/paxos/fitness.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { State } from "../state/state.ts";
+
+/** What a node's disks can do at present. All of its groups share them. */
+export interface DiskCondition {
+  readonly fitness: Fitness;
+  /** False while the disk has no room for entries, or while they would pile up in memory behind a stalled log. */
+  readonly storesEntries: boolean;
+}
+
+export const SOUND_DISK: DiskCondition = { fitness: "fit", storesEntries: true };
+
+/** Measures the free space, looks for stalled writes, and raises or clears the alarms of both. */
+export function examineDisks(
+  { space, storage, alarms }: Pick<NodeContext, "space" | "storage" | "alarms">,
+  states: readonly Pick<State, "bytes" | "isStalled">[],
+): DiskCondition {
+  space.look({ logBytes: storage.logBytes(), stateBytes: states.reduce((sum, { bytes }) => sum + bytes, 0) });
+  const isLogStalled = storage.isLogStalled();
+  const isStalled = isLogStalled || states.some((state) => state.isStalled);
+  if (isStalled)
+    alarms.raise(
+      "disk_stalled",
+      `the disk is stalled: a write of the ${isLogStalled ? "log" : "state"} has been pending for seconds; this node waits for up to disk.timeout`,
+    );
+  else alarms.clear("disk_stalled");
+  return {
+    fitness: isStalled ? "stalled" : space.fitness,
+    storesEntries: !isLogStalled && space.fitness !== "exhausted",
+  };
+}

@@ -1,0 +1,137 @@
+// The arithmetic of disk space. LMDB reuses the free pages of a file, so they count as free, but only for that file.
+// Writes that are still on their way to the disk count as if they had arrived.
+
+import type { GroupId } from "../../../core/base/ids.ts";
+import type { DiskSpace } from "../../../core/base/seams.ts";
+
+/** A value takes up to twice its size in LMDB, since one just above half a page gets a whole page. */
+export const PAGE_FACTOR = 2;
+/** Kept free on the disk by default, unless the disk is small. */
+export const RESERVE_BYTES = 256 * 1024 * 1024;
+const RESERVE_PART = 1 / 20;
+
+export interface SpaceLimits {
+  /** Bytes of the disk to be kept free; undefined: a twentieth of the disk and space for a flush, at most 256 MiB. */
+  readonly reserveBytes: number | undefined;
+  /** Bytes that log and state may use together; undefined: no limit. */
+  readonly quotaBytes: number | undefined;
+}
+
+/** What one group has on the disk, and what it is about to write. */
+export interface GroupSpace {
+  readonly group: GroupId;
+  /** Free inside the state's file. */
+  readonly spareBytes: number;
+  /** What one flush may rewrite. */
+  readonly rewrittenBytes: number;
+  /** Admitted, and not applied yet. */
+  readonly proposedBytes: number;
+  /** Applied, and not in the state's file yet. */
+  readonly unflushedBytes: number;
+  /** The rest of a snapshot that is being written. */
+  readonly snapshotBytes: number;
+  /** This node leads the group, and too few of its followers have space. */
+  readonly isQuorumFull: boolean;
+  /** Whether history that may go still takes space. The answer can cost a read, so it is asked only at the limit. */
+  readonly reclaimer: { readonly canFree: boolean };
+}
+
+export interface Measurements {
+  readonly nowMs: number;
+  readonly disk: DiskSpace;
+  /** In use inside the files. */
+  readonly logBytes: number;
+  readonly stateBytes: number;
+  readonly groups: readonly GroupSpace[];
+}
+
+/** The space on one disk. */
+export interface SeenSpace {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+  /** To be kept free. */
+  readonly reserveBytes: number;
+}
+
+export interface Room {
+  /** For the group that has the most. */
+  readonly data: SeenSpace;
+  /** For the log alone. */
+  readonly log: SeenSpace;
+  /** The disk that reaches its reserve first. */
+  readonly tightest: SeenSpace;
+  /** Free outside of all files. Negative if the pending writes might not fit. */
+  readonly unusedBytes: number;
+  /** What each group can still write, and the part of it that lies inside its state's file. */
+  readonly groups: ReadonlyMap<GroupId, { readonly freeBytes: number; readonly spareBytes: number }>;
+  readonly usedBytes: number;
+  /** Infinite without a quota. */
+  readonly quotaLeftBytes: number;
+  /** What is left until a reserve or the quota is reached. */
+  readonly marginBytes: number;
+}
+
+/** The space that is left once all pending writes are done. */
+export function roomOf({ disk, logBytes, stateBytes, groups }: Measurements, limits: SpaceLimits): Room {
+  const { logDisk } = disk;
+  const seen = (freeBytes: number, totalBytes: number, flushBytes = 0): SeenSpace => ({
+    freeBytes,
+    totalBytes,
+    reserveBytes: limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + flushBytes),
+  });
+  // A file takes its pending writes from its free pages first. If that leaves less than nothing, it has to grow.
+  const logLeft =
+    Math.max(0, disk.logFileBytes - logBytes) - PAGE_FACTOR * sum(groups, (one) => one.proposedBytes);
+  const logGrowth = logDisk === undefined ? Math.max(0, -logLeft) : 0;
+  const unusedBytes =
+    disk.freeBytes - logGrowth - sum(groups, (one) => one.snapshotBytes + Math.max(0, -stateLeftBytes(one)));
+  // A write needs space in the log too. The log is truncated as it grows, so it needs only half as much.
+  const loggedBytesMax = logDisk
+    ? Number.POSITIVE_INFINITY
+    : 2 * Math.max(0, logLeft) + Math.max(0, unusedBytes);
+  const ofGroups = groups.map((one) => {
+    const spareBytes = Math.max(0, stateLeftBytes(one));
+    return [
+      one.group,
+      { spareBytes, freeBytes: unusedBytes + Math.min(spareBytes, loggedBytesMax) },
+    ] as const;
+  });
+
+  const mostBytes = Math.max(0, ...ofGroups.map(([, { freeBytes }]) => freeBytes));
+  const data = seen(
+    mostBytes,
+    disk.totalBytes,
+    sum(groups, (one) => one.rewrittenBytes),
+  );
+  const log = logDisk
+    ? seen(Math.max(0, logDisk.freeBytes + logLeft), logDisk.totalBytes)
+    : { ...data, freeBytes: unusedBytes + Math.max(0, logLeft) };
+  const tightest =
+    logDisk && log.freeBytes * data.reserveBytes < data.freeBytes * log.reserveBytes ? log : data;
+  const usedBytes = logBytes + stateBytes;
+  const quotaLeftBytes = (limits.quotaBytes ?? Number.POSITIVE_INFINITY) - usedBytes;
+  const marginBytes = Math.min(tightest.freeBytes - tightest.reserveBytes, quotaLeftBytes);
+  return {
+    data,
+    log,
+    tightest,
+    unusedBytes,
+    groups: new Map(ofGroups),
+    usedBytes,
+    quotaLeftBytes,
+    marginBytes,
+  };
+}
+
+/** How far the pending writes may make the files grow. */
+export function pendingBytesOf(groups: readonly GroupSpace[]): number {
+  return sum(groups, (one) => PAGE_FACTOR * one.proposedBytes + Math.max(0, -stateLeftBytes(one)));
+}
+
+function stateLeftBytes({ spareBytes, proposedBytes, unflushedBytes }: GroupSpace): number {
+  return spareBytes - PAGE_FACTOR * (proposedBytes + unflushedBytes);
+}
+
+function sum(groups: readonly GroupSpace[], bytesOf: (group: GroupSpace) => number): number {
+  return groups.reduce((bytes, group) => bytes + bytesOf(group), 0);
+}

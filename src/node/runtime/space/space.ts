@@ -1,0 +1,212 @@
+import { type Failure, failure } from "../../../core/base/errors.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
+import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
+import type { Alarms } from "../health/alarms.ts";
+import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
+import {
+  type Assessment,
+  assess,
+  EXHAUSTED_PART,
+  hasGivenUp,
+  isDiskFull,
+  SHORT_PART,
+  type SpaceAction,
+  TIGHT_PART,
+} from "./pressure.ts";
+import {
+  type GroupSpace,
+  type Measurements,
+  PAGE_FACTOR,
+  pendingBytesOf,
+  type SeenSpace,
+  type SpaceLimits,
+} from "./room.ts";
+
+const LOOK_MS = 1_000;
+/** A follower admits nothing, so it looks sooner when writes at this rate could use up its space before that. */
+const BYTES_PER_MS_MAX = 512 * 1024;
+const LOOK_MS_MIN = 50;
+/** An alarm outlasts its cause by this time, so that it does not flap. A margin in bytes might never be reached. */
+const ALARM_LINGER_MS = 3_000;
+
+const DISK_FULL = failure(
+  "no_space",
+  "not_applied",
+  "the leader's disk is nearly full; delete keys and compact, or free space on it",
+);
+const QUORUM_FULL = failure(
+  "no_space",
+  "not_applied",
+  "too few members have disk space left; delete keys and compact, or free space on those that kvadm status names",
+);
+const QUOTA_USED_UP = failure(
+  "no_space",
+  "not_applied",
+  "the leader's quota is used up; delete keys and compact, or raise disk.quota",
+);
+const FREEING = failure(
+  "overloaded",
+  "not_applied",
+  "the leader is short of space, and is freeing some; try again",
+);
+
+/** Measures the node's disks, keeps the latest assessment (`pressure.ts`) for the other parts, and raises its alarms. */
+export class Space {
+  readonly #limits: SpaceLimits;
+  readonly #clock: Clock;
+  readonly #alarms: Pick<Alarms, "raise" | "clear">;
+  readonly #disk: () => DiskSpace;
+  readonly #trail = new FreeSpaceTrail();
+  #groups: () => readonly GroupSpace[] = () => [];
+  /** Undefined before the first look. */
+  #last: Assessment | undefined;
+  /** The space that was promised to writes since the last look. */
+  #promisedBytes = 0;
+  readonly #alarmUntilMs = { disk: Number.NEGATIVE_INFINITY, quota: Number.NEGATIVE_INFINITY };
+
+  constructor(
+    limits: SpaceLimits,
+    clock: Clock,
+    alarms: Pick<Alarms, "raise" | "clear">,
+    disk: () => DiskSpace,
+  ) {
+    this.#limits = limits;
+    this.#clock = clock;
+    this.#alarms = alarms;
+    this.#disk = disk;
+  }
+
+  /** Call before the first look. The groups are made after this object, because they use it. */
+  watch(groups: () => readonly GroupSpace[]): void {
+    this.#groups = groups;
+  }
+
+  get fitness(): Assessment["fitness"] {
+    return this.#last?.fitness ?? "fit";
+  }
+
+  /** Whether this action is due in this group. */
+  callsFor(action: SpaceAction, group: GroupId): boolean {
+    return this.#last?.due.get(group)?.[action] ?? false;
+  }
+
+  /** The disk that is nearest to its reserve. Undefined before the first look. */
+  get seen(): SeenSpace | undefined {
+    return this.#last?.room.tightest;
+  }
+
+  /** The bytes of log and state, and the number at which writes are refused. Undefined before the first look. */
+  get usage(): { readonly usedBytes: number; readonly usableBytes: number } | undefined {
+    if (this.#last === undefined) return undefined;
+    const { usedBytes, marginBytes } = this.#last.room;
+    return { usedBytes, usableBytes: Math.max(0, Math.floor(usedBytes + marginBytes)) };
+  }
+
+  /** What new files can take. The free pages inside other files do not count. */
+  get availableBytes(): number {
+    return Math.max(0, this.#last?.room.unusedBytes ?? 0);
+  }
+
+  /** Trims must leave this much space free. With a little less, the node would store no entries, not even deletes. */
+  get untouchedBytes(): number {
+    return (this.#last?.room.data.reserveBytes ?? 0) / 3;
+  }
+
+  /** The free space at this age, or at the greatest age that is remembered. */
+  freeBefore(ageMs: number): PastSpace | undefined {
+    return this.#trail.within(ageMs, this.#clock.nowMs());
+  }
+
+  /** Why a write to this group that needs space is refused; undefined while there is space. */
+  refusal(group: GroupId, isQuorumFull = false): Failure | undefined {
+    const last = this.#last;
+    if (last === undefined) return undefined;
+    const { room, pressure } = last;
+    const isOwnDiskFull = isDiskFull(room, group);
+    if (!isOwnDiskFull && !isQuorumFull && room.quotaLeftBytes > 0)
+      return isDiskFull(room, group, this.#promisedBytes) ? FREEING : undefined;
+    if (pressure !== "full") return FREEING;
+    // A client may have compacted since the last look.
+    if (!hasGivenUp(last) && this.#groups().some(({ reclaimer }) => reclaimer.canFree)) return FREEING;
+    if (isOwnDiskFull) return DISK_FULL;
+    return isQuorumFull ? QUORUM_FULL : QUOTA_USED_UP;
+  }
+
+  /** Call with the size of each command that is admitted. It will be in the log and in the state. */
+  onAdmitted(bytes: number): void {
+    this.#promisedBytes += 2 * PAGE_FACTOR * bytes;
+  }
+
+  /**
+   * Whether new files of so many bytes fit. Small ones may take a part of the reserve, because a disk that is nearly
+   * full needs them to return space.
+   */
+  hasSpaceFor(bytes: number): boolean {
+    if (this.#last === undefined) return true;
+    const { unusedBytes, data } = this.#last.room;
+    return bytes <= Math.max(unusedBytes - data.reserveBytes, unusedBytes * EXHAUSTED_PART);
+  }
+
+  /** Whether a snapshot or a copy may write so many bytes now, and still leave space for the pending writes. Asks the disk. */
+  canSpare(bytes: number, place: "data" | "log" = "data"): boolean {
+    const disk = this.#disk();
+    const { freeBytes } = (place === "log" && disk.logDisk) || disk;
+    const leftBytes = freeBytes - pendingBytesOf(this.#groups());
+    const reserveBytes = this.#last?.room[place].reserveBytes ?? 0;
+    return bytes <= Math.max(leftBytes - reserveBytes * EXHAUSTED_PART, leftBytes * EXHAUSTED_PART);
+  }
+
+  /** Whether it is time to look at the disk again. */
+  get isDue(): boolean {
+    if (this.#last === undefined) return true;
+    const { pressure, room, atMs } = this.#last;
+    const marginBytes = pressure === "freeing" || pressure === "full" ? 0 : room.marginBytes;
+    const periodMs = Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
+    return this.#clock.nowMs() - atMs >= periodMs || this.#promisedBytes > marginBytes / 2;
+  }
+
+  look(used: Pick<Measurements, "logBytes" | "stateBytes">): void {
+    const nowMs = this.#clock.nowMs();
+    const last = assess(
+      { ...used, nowMs, disk: this.#disk(), groups: this.#groups() },
+      this.#limits,
+      this.#last,
+    );
+    this.#last = last;
+    this.#promisedBytes = 0;
+    this.#trail.note(last.room.tightest.freeBytes, nowMs);
+    this.#reportDisk(last);
+    this.#reportQuota(last);
+  }
+
+  #reportDisk({ atMs, room, pressure, fitness }: Assessment): void {
+    const { freeBytes, reserveBytes } = room.tightest;
+    if (pressure === "full" && freeBytes < reserveBytes) this.#alarmUntilMs.disk = atMs + ALARM_LINGER_MS;
+    if (atMs >= this.#alarmUntilMs.disk && fitness !== "exhausted") return this.#alarms.clear("disk_full");
+    const disk = room.tightest === room.log ? "the disk of the log" : "the disk";
+    const what =
+      fitness === "exhausted"
+        ? "writes are refused, and this node accepts no more log entries"
+        : "writes are refused while this node leads";
+    // The text does not say how much is free now, since each change of it is a line in the log.
+    this.#alarms.raise("disk_full", `less than ${mebibytes(reserveBytes)} are free on ${disk}: ${what}`);
+  }
+
+  #reportQuota({ atMs, room, pressure }: Assessment): void {
+    const { quotaBytes } = this.#limits;
+    if (quotaBytes === undefined) return;
+    const quota = `the quota of ${mebibytes(quotaBytes)}`;
+    if (pressure === "full" && room.quotaLeftBytes <= 0) this.#alarmUntilMs.quota = atMs + ALARM_LINGER_MS;
+    const isUsedUp = atMs < this.#alarmUntilMs.quota;
+    if (isUsedUp)
+      this.#alarms.raise("quota_full", `${quota} is used up: writes are refused while this node leads`);
+    else this.#alarms.clear("quota_full");
+    const part = [TIGHT_PART, SHORT_PART].find((least) => room.usedBytes / quotaBytes >= least);
+    if (isUsedUp || part === undefined) this.#alarms.clear("quota_low");
+    else this.#alarms.raise("quota_low", `more than ${part * 100} % of ${quota} is used`);
+  }
+}
+
+function mebibytes(bytes: number): string {
+  return `${Math.ceil(bytes / 2 ** 20)} MiB`;
+}
