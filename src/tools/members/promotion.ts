@@ -6,23 +6,24 @@ import { pollMembers } from "../monitor/poll.ts";
 import { memberOfView } from "./change.ts";
 
 const POLL_MS = 200;
-/** The timeout of each poll. */
+/** The timeout of each poll, unless the caller has set a limit. */
 const ASK_MS = 5_000;
 
 /** Yields a line about the member's progress until it votes. `limitMs` ends only the wait: the member is still promoted. */
 export async function* untilVoter(client: Client, name: string, limitMs?: number): AsyncIterable<string> {
   const startMs = performance.now();
   for (;;) {
-    const view = await client.operator.members({ timeoutMs: ASK_MS });
+    const timeoutMs = Math.max(ASK_MS, startMs + (limitMs ?? 0) - performance.now());
+    const view = await client.operator.members({ timeoutMs });
     if (memberOfView(view, name).role === "voter" && view.settled) return;
-    yield await stateOf(client, name);
+    yield await stateOf(client, name, timeoutMs);
     if (limitMs !== undefined && performance.now() - startMs >= limitMs) throw lateError(name);
     await pause(POLL_MS);
   }
 }
 
-async function stateOf(client: Client, name: string): Promise<string> {
-  const polled = await pollMembers(client, ASK_MS);
+async function stateOf(client: Client, name: string, timeoutMs: number): Promise<string> {
+  const polled = await pollMembers(client, timeoutMs);
   const { status: own, copy } = polled.find((one) => one.name === name) ?? {};
   if (copy !== undefined) return `${name} ${copyText(copy)}`;
   if (own === undefined) return `waiting for ${name}, which does not answer yet`;

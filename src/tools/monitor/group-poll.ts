@@ -151,12 +151,13 @@ export async function askGroup(
   client: Client,
   { id, replicas }: Pick<PolledGroup, "id" | "replicas">,
   all: readonly PolledMember[],
+  timeoutMs?: number,
 ): Promise<AskedGroup> {
   if (id === HOME_GROUP) return { id, operator: client.operator, members: all };
   const operator = client.shards.operator(id);
   const own = all.filter(({ name }) => replicas.some((replica) => replica.name === name));
   // A node that has not opened the group yet passes the request on to another member.
-  const members = (await pollAgain(operator, own)).map((member) =>
+  const members = (await pollAgain(operator, own, timeoutMs)).map((member) =>
     member.status?.name === member.name ? member : { ...member, status: undefined },
   );
   return { id, operator, members };

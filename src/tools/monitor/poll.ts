@@ -5,6 +5,7 @@ import { figureOf } from "../../core/base/figures.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { silenceText } from "../../core/transport/echo.ts";
 import { copyTo, type SentCopy } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
@@ -48,16 +49,48 @@ const CLOCK_STEP_MS = 1;
 /** For a client's list of members, the one that a poll has found since. */
 const LATER_LISTS = new WeakMap<Client["members"], Client["members"]>();
 
-/** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
+/** Asks every member for its status, for a verb that only shows it. Ascending by name; rejects when no node answers at all. */
 export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
-  const nodeTimeoutMs = Math.min(timeoutMs, NODE_TIMEOUT_MS);
+  return pollOnce(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
+}
+
+/**
+ * Like `pollMembers`, for a verb that acts. It waits up to the whole timeout for members that may only be busy, unless
+ * the answers so far are enough for the verb.
+ */
+export async function awaitMembers(
+  client: Client,
+  timeoutMs: number,
+  isEnough: (members: readonly PolledMember[]) => boolean = () => false,
+): Promise<readonly PolledMember[]> {
+  const endMs = performance.now() + timeoutMs;
+  let members = await pollMembers(client, timeoutMs);
+  for (let waitMs = 2 * NODE_TIMEOUT_MS; members.some(mayBeBusy) && !isEnough(members); waitMs *= 2) {
+    const leftMs = endMs - performance.now();
+    // A very short poll would lose the answers that the last one had.
+    if (leftMs < NODE_TIMEOUT_MS || waitMs > 2 * timeoutMs) break;
+    members = await pollOnce(client, Math.min(waitMs, leftMs));
+  }
+  return members;
+}
+
+/** To wait is useless if a member's port is closed or unreachable, or while it fetches its first snapshot. */
+function mayBeBusy({ status, cause, copy }: PolledMember): boolean {
+  return status === undefined && copy === undefined && (cause === undefined || cause === silenceText("busy"));
+}
+
+export function hasLeader(members: readonly PolledMember[]): boolean {
+  return leaderOf(members) !== undefined;
+}
+
+async function pollOnce(client: Client, nodeTimeoutMs: number): Promise<readonly PolledMember[]> {
   const members = await withNewMembers(client, await askMembers(client, nodeTimeoutMs), nodeTimeoutMs);
   const isSettling =
     leaderOf(members) === undefined && members.some(({ status }) => status?.role === "leader");
   if (!isSettling) return askWitnesses(client, members);
   await pause(SETTLING_MS);
-  return askWitnesses(client, await pollAgain(client, members));
+  return askWitnesses(client, await pollAgain(client, members, nodeTimeoutMs));
 }
 
 /**
@@ -154,7 +187,7 @@ async function askWitnesses(
   const measured = await Promise.allSettled(
     witnesses.map(({ address }) => client.operator.measurePaths(address, limits)),
   );
-  // Only an admin may have paths measured. For other users, rely on whether the links are up.
+  // Only an admin or a backup may have paths measured. For other users, rely on whether the links are up.
   const isForbidden = measured.some(
     (one) =>
       one.status === "rejected" && one.reason instanceof KvdError && one.reason.failure.code === "forbidden",
@@ -196,10 +229,11 @@ export function compareNames(left: string, right: string): number {
 export function pollAgain(
   client: Pick<Client, "status">,
   before: readonly PolledMember[],
+  timeoutMs = NODE_TIMEOUT_MS,
 ): Promise<readonly PolledMember[]> {
   return Promise.all(
     before.map((member) =>
-      member.status === undefined ? member : ask(client, member.name, member.address, NODE_TIMEOUT_MS),
+      member.status === undefined ? member : ask(client, member.name, member.address, timeoutMs),
     ),
   ).then(withCopies);
 }

@@ -14,7 +14,7 @@ import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
 import { readPrivateFile, readSavedText } from "../../../system/io/private-file.ts";
 import { showDuration } from "../../../system/text/duration.ts";
-import { leaderOf, type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
+import { awaitMembers, leaderOf, type PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
@@ -50,7 +50,10 @@ export async function inheritanceOf(
   joiner: Joiner,
   isEncrypted: boolean,
 ): Promise<Inheritance> {
-  const others = (await pollMembers(client, timeoutOf(run))).filter(({ name }) => name !== joiner.name);
+  const polled = await awaitMembers(client, timeoutOf(run), (all) =>
+    all.every(({ name, status }) => status !== undefined || name === joiner.name),
+  );
+  const others = polled.filter(({ name }) => name !== joiner.name);
   if (!isEncrypted) return { ...changedDefaults(others), note: undefined };
   const model = others.find(({ status }) => hasFigure(status?.measures, "door_port"));
   const text = model === undefined ? "" : await client.operator.certificates(model.address);

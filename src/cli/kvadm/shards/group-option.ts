@@ -3,7 +3,7 @@ import { present } from "../../../core/base/assert.ts";
 import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import { knownGroup, parseGroup } from "../../../system/text/shard-text.ts";
 import { type AskedGroup, askGroup, groupPoll } from "../../../tools/monitor/group-poll.ts";
-import { pollMembers } from "../../../tools/monitor/poll.ts";
+import { awaitMembers, type PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 
@@ -15,10 +15,14 @@ export function groupOption({ args }: Run): GroupId {
   return parseGroup(args.optionalText("group") ?? "home");
 }
 
-/** Polls the members of the group that `--group` names. */
-export async function askNamedGroup(run: Run, client: Client): Promise<AskedGroup> {
+/** Polls the members of the group that `--group` names. It waits for busy members until the answers are enough; by default, for none. */
+export async function askNamedGroup(
+  run: Run,
+  client: Client,
+  isEnough: (members: readonly PolledMember[]) => boolean = () => true,
+): Promise<AskedGroup> {
   const id = groupOption(run);
-  const members = await pollMembers(client, timeoutOf(run));
+  const members = await awaitMembers(client, timeoutOf(run), isEnough);
   if (id === HOME_GROUP) return { id, operator: client.operator, members };
   const { map, groups } = groupPoll(await client.shards.view(), members);
   knownGroup(map, id);
@@ -29,5 +33,6 @@ export async function askNamedGroup(run: Run, client: Client): Promise<AskedGrou
       "a poll has every group",
     ),
     members,
+    timeoutOf(run),
   );
 }

@@ -4,7 +4,7 @@ import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.t
 import { GROUP_SIZE } from "../../../core/kv/shards/plans.ts";
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
 import { groupPoll, nodeName } from "../../../tools/monitor/group-poll.ts";
-import { type PolledMember, pollMembers } from "../../../tools/monitor/poll.ts";
+import { awaitMembers, type PolledMember } from "../../../tools/monitor/poll.ts";
 import { dueMoves, showMove } from "../../../tools/shards/due-moves.ts";
 import {
   refuseNodesWithoutRepairs,
@@ -43,7 +43,7 @@ export const SIZE_OPTION = {
 export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[] | Repair): Promise<Result> {
   const isDryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
-    let members = await pollMembers(client, timeoutOf(run));
+    let members = await awaitMembers(client, timeoutOf(run));
     refuseOlderNodes(members);
     const planned = (before: ShardView): Edit => editOf(before, members, plan);
     let edit = planned(await client.shards.view());
@@ -51,7 +51,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
     if (repair !== undefined && !isDryRun && !run.args.flag("yes")) {
       await confirm(run, edit);
       // A group may have come back while the operator was reading.
-      members = await pollMembers(client, timeoutOf(run));
+      members = await awaitMembers(client, timeoutOf(run));
     }
     if (!isDryRun)
       await client.shards.change((view) => {

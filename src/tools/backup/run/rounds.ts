@@ -6,11 +6,12 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../core/kv/shards/map.ts";
 import {
+  awaitMembers,
+  hasLeader,
   leaderOf,
   NODE_TIMEOUT_MS,
   noLeaderError,
   type PolledMember,
-  pollMembers,
 } from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
@@ -365,7 +366,7 @@ export class Rounds {
     const { client, timeoutMs, job, writer } = this.#context;
     // This request waits for an election to end.
     await client.operator.watermark({ signal: job.signal });
-    const members = await pollMembers(client, timeoutMs);
+    const members = await awaitMembers(client, timeoutMs, hasLeader);
     this.#answering = members.filter((member) => member.status !== undefined);
     const leader = leaderOf(members);
     const status = leader?.status;

@@ -8,7 +8,7 @@ import { entryFor, type Scope, shardsIn } from "../../../core/kv/shards/shard.ts
 import type { ShardView } from "../../../core/wire/clients/shard-codec.ts";
 import { showScope } from "../../../system/text/shard-text.ts";
 import { askGroup, groupPoll } from "../../monitor/group-poll.ts";
-import { pollMembers } from "../../monitor/poll.ts";
+import { awaitMembers, hasLeader } from "../../monitor/poll.ts";
 import { type Part, type Parts, partsOf } from "./joined-snapshot.ts";
 import type { KeptSnapshots } from "./kept-snapshots.ts";
 import { type Fetching, fetchSnapshot, type RemoteSnapshot } from "./snapshot-fetch.ts";
@@ -36,7 +36,7 @@ export async function fetchParts(
     const { gaps } = parts.cover;
     if (gaps.length === 0) return parts;
     if (round === ROUNDS_MAX) throw uncovered(gaps);
-    const members = await pollMembers(client, timeoutMs);
+    const members = await awaitMembers(client, timeoutMs, hasLeader);
     const { map, groups } = groupPoll(await viewOf(client), members);
     const wanted = ownersOf(map, gaps);
     // Only the target group knows whether released shards have changed since.
@@ -47,7 +47,10 @@ export async function fetchParts(
       async (group) => {
         // A node makes no new snapshot while it keeps one.
         kept.release(group.id);
-        return kept.add(group.id, await fetchSnapshot(await askGroup(client, group, members), recent));
+        return kept.add(
+          group.id,
+          await fetchSnapshot(await askGroup(client, group, members, timeoutMs), recent),
+        );
       },
     );
     for (const part of fetched)

@@ -3,7 +3,7 @@ import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
-import { pollMembers } from "../../monitor/poll.ts";
+import { awaitMembers, hasLeader } from "../../monitor/poll.ts";
 import { fetchParts } from "./fetched-parts.ts";
 import { joinedSnapshot } from "./joined-snapshot.ts";
 import { KeptSnapshots, SnapshotGoneError } from "./kept-snapshots.ts";
@@ -51,7 +51,7 @@ async function wholeSnapshot(
   fetching: Fetching,
 ): Promise<Whole> {
   const { client, timeoutMs, job } = fetching;
-  const members = await pollMembers(client, timeoutMs);
+  const members = await awaitMembers(client, timeoutMs, hasLeader);
   const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
   const { manifest, servedBy: node } = home;
   if (new OwnedShards(HOME_GROUP, manifest.machine.sharding).isWhole)

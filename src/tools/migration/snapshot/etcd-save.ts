@@ -2,7 +2,7 @@ import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { type Fetching, fetchSnapshot } from "../../backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
-import { pollMembers } from "../../monitor/poll.ts";
+import { awaitMembers, hasLeader } from "../../monitor/poll.ts";
 import { boltSnapshot } from "../bolt/bolt-writer.ts";
 import { etcdBuckets, refuseSharded } from "./kvd-to-etcd.ts";
 import { receivedStream } from "./row-pages.ts";
@@ -12,7 +12,7 @@ import { Stage } from "./stage.ts";
 /** Saves a cluster as a snapshot of etcd. `directory` is for a temporary file. The result has the size and hash of etcd's file. */
 export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<Saved> {
   const { client, timeoutMs, job } = fetching;
-  const members = await pollMembers(client, timeoutMs);
+  const members = await awaitMembers(client, timeoutMs, hasLeader);
   const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
   refuseSharded(home.manifest);
   const manifest = { ...home.manifest, bytes: 0 };

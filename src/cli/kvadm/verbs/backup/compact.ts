@@ -9,7 +9,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
-import { withClient } from "../../../shared/session/session.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 import { compactFiles } from "./compact-files.ts";
 import { compactHistory, NOW, refuseMalformed, savedRevision } from "./compact-history.ts";
@@ -70,10 +70,13 @@ async function compact(run: Run): Promise<ExitCode> {
 
 /** The group that is named, or else home and all groups with shards. */
 async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]> {
-  const first = await askNamedGroup(run, client);
+  const first = await askNamedGroup(run, client, () => false);
   const poll = run.args.has("group") ? undefined : await pollGroups(client, first.members);
   const others = poll === undefined ? [] : groupsInUse(poll);
-  return [first, ...(await Promise.all(others.map((group) => askGroup(client, group, first.members))))];
+  return [
+    first,
+    ...(await Promise.all(others.map((group) => askGroup(client, group, first.members, timeoutOf(run))))),
+  ];
 }
 
 /** Resets all groups, because a move of shards carries the time from one to another. */

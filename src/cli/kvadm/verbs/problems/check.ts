@@ -15,7 +15,7 @@ import {
   isSharded,
   pollGroups,
 } from "../../../../tools/monitor/group-poll.ts";
-import { type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
+import { type PolledMember, awaitMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -57,13 +57,13 @@ interface Checked extends Comparison {
 
 function check(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
-    const members = await pollMembers(client, timeoutOf(run));
+    const members = await awaitMembers(client, timeoutOf(run));
     const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
     const home = await compare(run, { id: HOME_GROUP, operator: client.operator, members }, endMs);
     const poll = await pollGroups(client, members);
     const others: Checked[] = [];
     for (const group of poll === undefined ? [] : groupsInUse(poll))
-      others.push(await compare(run, await askGroup(client, group, members), endMs));
+      others.push(await compare(run, await askGroup(client, group, members, timeoutOf(run)), endMs));
     if (poll !== undefined || !isSharded(members)) return resultOf(home, others);
     print(run, {
       note: "kvadm: only home was checked, because the other groups do not answer while it has no leader\n",

@@ -27,7 +27,7 @@ async function refetch(run: Run): Promise<Result> {
   const timeoutMs = timeoutOf(run);
   const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
   const isDone = await withClient(run, async (client) => {
-    const { operator, members } = await askNamedGroup(run, client);
+    const { operator, members } = await askNamedGroup(run, client, () => false);
     const { address } = memberNamed(members, name);
     const [found] = disagreements(members);
     if (found !== undefined) {

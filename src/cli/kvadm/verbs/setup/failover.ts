@@ -6,6 +6,8 @@ import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import {
+  hasLeader,
+  hasMajority,
   leaderOf,
   NODE_TIMEOUT_MS,
   outageOf,
@@ -79,9 +81,15 @@ async function withOutage(run: Run, client: Client, error: unknown): Promise<nev
   throw new KvdError({ ...error.failure, message: `${outage}; kvadm doctor names the way out` });
 }
 
+/** Waits for the member that is to lead, but not for others: a stalled member is often the reason for a failover. */
+function awaitSides(run: Run, client: Client, to: string, isReady: typeof hasLeader) {
+  const isSilent = ({ name, status }: PolledMember): boolean => name === to && status === undefined;
+  return askNamedGroup(run, client, (members) => isReady(members) && !members.some(isSilent));
+}
+
 /** Throws if the node is certainly unreachable, and only warns if that is likely. */
 async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> {
-  const { operator, members } = await askNamedGroup(run, client);
+  const { operator, members } = await awaitSides(run, client, to, hasLeader);
   const leader = leaderOf(members);
   const doubt = leader && (await doubtOf(run, operator, { members, leader, to }));
   if (doubt !== undefined && !run.args.flag("quiet")) {
@@ -113,7 +121,7 @@ async function doubtOf(
 
 /** Returns the new leader, or undefined for a dry run. */
 async function force(run: Run, client: Client, to: string): Promise<string | undefined> {
-  const { operator, members } = await askNamedGroup(run, client);
+  const { operator, members } = await awaitSides(run, client, to, hasMajority);
   const outage = outageOf(members);
   if (outage === undefined) {
     const message =
@@ -136,7 +144,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
 }
 
 async function describeHandOver(run: Run, client: Client, to: string): Promise<undefined> {
-  const { operator, members } = await askNamedGroup(run, client);
+  const { operator, members } = await awaitSides(run, client, to, hasLeader);
   const leader = leaderOf(members);
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {

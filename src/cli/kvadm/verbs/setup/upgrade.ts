@@ -6,7 +6,7 @@ import { ProgramError, usageError } from "../../../../core/base/program-error.ts
 import { FORMAT_VERSION } from "../../../../node/storage/format/schema.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { titledText } from "../../../../system/text/table.ts";
-import { type PolledMember, pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
+import { awaitMembers, type PolledMember, pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
 import {
   jsonUpgrade,
   membersBefore,
@@ -106,7 +106,7 @@ function demandFinishable(upgrade: Upgrade): void {
 }
 
 async function finish(run: Run, client: Client): Promise<Result> {
-  const poll = (): Promise<readonly PolledMember[]> => pollMembers(client, timeoutOf(run));
+  const poll = (): Promise<readonly PolledMember[]> => awaitMembers(client, timeoutOf(run));
   const members = await poll();
   const upgrade = upgradeOf(members);
   const isDry = run.args.flag("dry-run");

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
@@ -143,6 +144,41 @@ t.test("an age is turned into the last revision that is surely so old", async (t
     t.match(await kvadm("compact", `--history=${wrong}`), { status: 2 });
   }
   t.match(await kvadm("compact", "--keep", "some"), { status: 2 });
+});
+
+t.test("it says what the history holds, and frees that once no backup needs it", async (t) => {
+  const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+  t.teardown(() => own.close());
+  await own.operator.markSideLog();
+  for (let at = 0; at < 4; at++) await own.put("large", new Uint8Array(1_048_000));
+  t.match(await kvadmAt(alone, "compact"), {
+    stderr: /1\.\dM +data\n +3\.\dM +history.*by itself within 1h.*kvadm compact --history now\n$/s,
+  });
+  t.match(await kvadmAt(alone, "compact", "--history", "now", "--dry-run"), {
+    status: 0,
+    stderr: /keeps 4 revisions that a backup.*--force/,
+  });
+  t.match(await kvadmAt(alone, "compact", "--force"), { status: 2 });
+  const { stdout, stderr } = await kvadmAt(alone, "compact", "--history", "now", "--force", "-o", "json");
+  t.match(stderr, /^warning: --force discards 4 revisions/);
+  const [history, files] = stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  t.has(history, { unsaved_revisions: 4 });
+  t.equal(files.nodes[0].history_bytes, 0);
+  t.ok(files.nodes[0].bytes > 3_000_000, stdout);
+});
+
+t.test("it waits for a busy member as long as --timeout allows", async (t) => {
+  const { leader } = await client.status(cluster.addresses()[0]!);
+  const { pid } = cluster.list().find(({ id }) => id !== leader?.name)!;
+  process.kill(pid!, "SIGSTOP");
+  const [done] = await Promise.all([
+    kvadm("compact", "--dry-run"),
+    sleep(2500).then(() => process.kill(pid!, "SIGCONT")),
+  ]);
+  t.match(done, { status: 0 });
 });
 
 t.test("a silent member is reported, and the others shorten their logs", async (t) => {
