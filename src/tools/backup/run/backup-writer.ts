@@ -45,6 +45,12 @@ export class BackupWriter {
     return new BackupWriter(path, disk);
   }
 
+  /** Whether a folder has as many files as this last record of it implies. That is much cheaper than to read them. */
+  hasAllFiles({ folder, index }: BackupRecord): boolean {
+    const path = join(this.path, folder);
+    return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
+  }
+
   /** The directory as it is now. */
   read(): BackupDirectory {
     return new BackupDirectory(this.path, this.#disk);

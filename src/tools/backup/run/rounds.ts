@@ -50,6 +50,8 @@ const FULL_COPY_PAUSE_MS = 5 * 60_000;
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
 /** A run that follows spends at most this share of its time on checking its files again. */
 const CHECK_SHARE = 0.02;
+/** A check reads the whole newest folder, and costs far more than a round. It is this rare, unless a file is missing. */
+const ROUNDS_PER_CHECK = 10;
 
 export interface BackupSettings {
   readonly recipients: readonly string[];
@@ -108,6 +110,7 @@ export class Rounds {
   #isFirstRound = true;
   /** When the files of the chain are checked next, by the monotonic clock. */
   #checkDueMs = Number.NEGATIVE_INFINITY;
+  #uncheckedRounds = 0;
   /** The members that answered the last poll. */
   #answering: readonly PolledMember[] = [];
   /** The cluster's wall clock at the last poll. */
@@ -185,7 +188,9 @@ export class Rounds {
   async #checkFiles(): Promise<void> {
     const { clock, writer, settings, job } = this.#context;
     const startMs = clock.nowMs();
-    if (startMs < this.#checkDueMs) return;
+    const seemsWhole = "last" in this.#chain && writer.hasAllFiles(this.#chain.last);
+    if ((seemsWhole && ++this.#uncheckedRounds < ROUNDS_PER_CHECK) || startMs < this.#checkDueMs) return;
+    this.#uncheckedRounds = 0;
     this.#chain = await chainIn(writer.read(), settings.recipients, job);
     this.#checkDueMs = startMs + (clock.nowMs() - startMs) / CHECK_SHARE;
   }

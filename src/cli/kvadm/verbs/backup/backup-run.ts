@@ -6,6 +6,7 @@ import { ProgramError, usageError } from "../../../../core/base/program-error.ts
 import { sizeBytes } from "../../../../core/base/text/size.ts";
 import { HOLD_RENEWAL_MS } from "../../../../core/kv/backup-holds.ts";
 import { diskSpace } from "../../../../system/io/disk-space.ts";
+import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
 import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
@@ -36,6 +37,8 @@ const NO_KEEP_RULE =
   "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
 /** A stopped run has this long for its last round, which is well within the time that systemd allows. */
 const LAST_ROUND_MS = 30_000;
+/** Before a shorter pause, it is not worth the time to return memory. */
+const LONG_PAUSE_MS = 10_000;
 const PERIODS_MAX = 10_000;
 
 export const runBackup: Command = {
@@ -204,7 +207,9 @@ async function follow(
   everyMs: number,
   { job, writer }: BackupContext,
 ): Promise<never> {
+  const memory = new IdleMemory();
   for (let isFailing = false; ; ) {
+    if (everyMs >= LONG_PAUSE_MS) await memory.release();
     await pause(everyMs, job.signal);
     try {
       const round = await next();
