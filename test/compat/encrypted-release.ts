@@ -5,7 +5,7 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { CLUSTER_0_5 } from "../../src/core/base/cluster-version.ts";
+import { CLUSTER_0_5, type ClusterVersion } from "../../src/core/base/cluster-version.ts";
 import { formatEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { until } from "../until.ts";
 import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.ts";
@@ -16,6 +16,12 @@ import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.t
  */
 interface Release {
   readonly format: number;
+  /** The version that the cluster has, or reaches by itself; that of 0.5.0 by default. */
+  readonly clusterVersion?: ClusterVersion;
+  /** A key with three changes in the history; `app/item-3` by default. */
+  readonly changedKey?: string;
+  /** More than 1 if the release has left a gap in the backup. */
+  readonly backupSpans?: number;
   /** The values of `after/crash` and `users/9/after`. */
   readonly lastWrites: readonly [number, number];
   /** Their earlier values, if the snapshot and the backup have these keys. */
@@ -39,10 +45,9 @@ interface RunningRelease {
 const linesOf = (text: string) => withoutTtl(text).trimEnd().split("\n");
 
 function withWrites(exported: string, writes?: readonly [number, number]): string[] {
-  const added = ["after/crash", "users/9/after"].map(
-    (key, at) => `{"key":"${key}","value":"${writes?.[at]}"}`,
-  );
-  return [...linesOf(exported), ...(writes === undefined ? [] : added)].sort();
+  const keys = writes === undefined ? [] : ["after/crash", "users/9/after"];
+  const others = linesOf(exported).filter((line) => !keys.includes(JSON.parse(line).key));
+  return [...others, ...keys.map((key, at) => `{"key":"${key}","value":"${writes?.[at]}"}`)].sort();
 }
 
 export function opensWhole(t: Test, release: Release): Promise<void> {
@@ -59,7 +64,10 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
 
     await t.test("the data directories", async (t) => {
       t.same(linesOf((await admin(KVCLI, "export")).stdout), latest);
-      t.equal((await admin(KVCLI, "history app/item-3")).stdout.match(/admin/g)?.length, 3);
+      t.equal(
+        (await admin(KVCLI, `history ${release.changedKey ?? "app/item-3"}`)).stdout.match(/admin/g)?.length,
+        3,
+      );
       t.match((await admin(KVCLI, "lease ls")).stdout, new RegExp(`^${release.leaseId} `, "m"));
       t.match((await admin(KVADM, "audit")).stdout, /gone\//);
       t.match(await admin(KVCLI, "incr users/9/after -o value"), {
@@ -73,7 +81,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       await release.checkMore(t, { client, withKey });
       await until(
         "the cluster version rises",
-        async () => (await client.status(first)).clusterVersion === CLUSTER_0_5,
+        async () => (await client.status(first)).clusterVersion === (release.clusterVersion ?? CLUSTER_0_5),
       );
       t.match(await admin(KVADM, "check"), { status: 0 });
     });
@@ -120,7 +128,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       });
       t.match(JSON.parse((await admin(KVADM, `backup verify ${backup} -o json`)).stdout), {
         restored_keys: latest?.length,
-        spans: { length: 1 },
+        spans: { length: release.backupSpans ?? 1 },
       });
     });
   });

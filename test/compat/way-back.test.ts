@@ -10,9 +10,9 @@ import { admissionRefusal, type Load } from "../../src/node/runtime/requests/wri
 import { command } from "../core/kv/test-state.ts";
 import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
 
-const RELEASED: StoredForms = JSON.parse(
-  gunzipSync(readFileSync("test/compat/stored-0.5.0.json.gz")).toString(),
-);
+const storedBy = (release: string): StoredForms =>
+  JSON.parse(gunzipSync(readFileSync(`test/compat/stored-${release}.json.gz`)).toString());
+const RELEASED = { "0.5.0": storedBy("0.5.0"), "0.6.0": storedBy("0.6.0") };
 
 const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };
 /** Each name that 0.5.0 lacks, with an operation that stores it. */
@@ -34,7 +34,7 @@ const UNFINISHED: Load = {
 
 t.test("every kind of command and row that 0.5.0 does not know waits for the finish", async (t) => {
   t.strictSame(
-    [...storedNames()].filter((name) => !RELEASED.names.includes(name)).sort(),
+    [...storedNames()].filter((name) => !RELEASED["0.5.0"].names.includes(name)).sort(),
     Object.keys(AFTER_FINISH).sort(),
   );
   for (const [name, operation] of Object.entries(AFTER_FINISH)) {
@@ -44,12 +44,20 @@ t.test("every kind of command and row that 0.5.0 does not know waits for the fin
   }
 });
 
-t.test("under the rules of 0.5.0, a log gives the very rows that 0.5.0 has stored", async (t) => {
-  const digests = storedDigests(RELEASED.batches);
-  t.ok(digests.length >= 1000);
-  t.equal(
-    digests.find((digest, at) => digest !== RELEASED.digests[at]),
-    undefined,
-    "no slot differs",
+t.test("0.6.0 knows every kind of command and row", async (t) => {
+  t.strictSame(
+    [...storedNames()].filter((name) => !RELEASED["0.6.0"].names.includes(name)),
+    [],
   );
 });
+
+for (const [release, stored] of Object.entries(RELEASED))
+  t.test(`under the rules of ${release}, a log gives the very rows that ${release} has stored`, async (t) => {
+    const digests = storedDigests(stored.batches);
+    t.ok(digests.length >= 1000);
+    t.equal(
+      digests.find((digest, at) => digest !== stored.digests[at]),
+      undefined,
+      "no slot differs",
+    );
+  });

@@ -7,6 +7,7 @@ import {
   CLUSTER_0_3,
   CLUSTER_0_4,
   CLUSTER_AUTOMATIC_MAX,
+  CLUSTER_LATEST,
   type ClusterVersion,
 } from "../../src/core/base/cluster-version.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
@@ -180,7 +181,9 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
       async () => void (await admin.compact((await admin.get("any")).revision)),
     );
     await stage("upgrade finished", () => nodes.finish());
-    await stage("the old release is refused", () => nodes.expectRefusal("n1"));
+    if (oldVersion === CLUSTER_LATEST)
+      await stage("n1 gone back, since the rules are the same", () => nodes.restart("n1", "old"));
+    else await stage("the old release is refused", () => nodes.expectRefusal("n1"));
     await stage("shards moved", () => spread(2));
     if (!LARGE.value.equals((await app.get(LARGE.key)).record?.value ?? Buffer.of()))
       faults.push("the old client did not read the large value");

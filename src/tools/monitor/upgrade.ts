@@ -1,6 +1,7 @@
 import { unreachable } from "../../core/base/assert.ts";
 import {
   CLUSTER_AUTOMATIC_MAX,
+  CLUSTER_LATEST,
   type ClusterVersion,
   laterVersion,
   releaseOf,
@@ -12,6 +13,8 @@ import { compareNames, type PolledMember } from "./poll.ts";
 /** Whether a node can return to the release before. */
 export type WayBack =
   | { readonly kind: "open"; readonly release: string }
+  /** The later release has the same rules and format, so there is nothing to finish. */
+  | { readonly kind: "lasting"; readonly release: string }
   /** No member is ahead of the cluster's rules. */
   | { readonly kind: "none" }
   /** A finish is in the log of a member, and takes effect if a leader finds it there. */
@@ -55,6 +58,7 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
 function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): WayBack {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };
+  if (oldest === releaseOf(CLUSTER_LATEST)) return { kind: "lasting", release: oldest };
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
 }
 
@@ -85,6 +89,8 @@ export function wayBackText({ wayBack, newest }: Upgrade): string {
   switch (wayBack.kind) {
     case "open":
       return `any node can go back to ${wayBack.release} until you run kvadm upgrade finish`;
+    case "lasting":
+      return `any node can go back to ${wayBack.release}, which has the same rules and data format; there is nothing to finish`;
     case "none":
       return `a node that runs ${newest} cannot go back to an earlier release`;
     case "closing":
@@ -102,6 +108,6 @@ export function jsonUpgrade(upgrade: Upgrade): Readonly<Record<string, unknown>>
     releases: Object.fromEntries(releases),
     silent,
     cluster_version: clusterVersion === undefined ? null : releaseOf(clusterVersion),
-    can_go_back_to: wayBack.kind === "open" ? wayBack.release : null,
+    can_go_back_to: "release" in wayBack ? wayBack.release : null,
   };
 }

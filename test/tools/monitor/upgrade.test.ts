@@ -31,6 +31,11 @@ t.test(
   },
 );
 
+t.test("a release without new rules leaves the way back open for good", async (t) => {
+  t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.7.0").wayBack, { kind: "lasting", release: "0.6.0" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.7.0", "0.7.0").wayBack, { kind: "open", release: "0.5.0" });
+});
+
 t.test("nothing is promised of a release that this one does not know", async (t) => {
   const seen = upgrade(CLUSTER_0_6, "0.10.0", undefined, "0.6.0", "0.10.0");
   t.strictSame(seen.wayBack, { kind: "unknown" });

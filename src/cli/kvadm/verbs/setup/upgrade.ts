@@ -3,6 +3,7 @@ import { CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version
 import { KvdError } from "../../../../core/base/errors.ts";
 import { figureOf } from "../../../../core/base/figures.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { VERSION } from "../../../../core/base/version.ts";
 import { FORMAT_VERSION } from "../../../../node/storage/format/schema.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { titledText } from "../../../../system/text/table.ts";
@@ -28,9 +29,9 @@ const ENABLED = [
   `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
-const PLAN = `All members run ${RELEASE}. Finishing the upgrade enables:
-${ENABLED_TEXT}It cannot be undone. No node can go back afterwards, and an earlier kvadm can no longer
-save or restore the cluster's snapshots. Save a snapshot first.
+const PLAN = `All members run ${RELEASE} or later. Finishing the upgrade enables:
+${ENABLED_TEXT}It cannot be undone. No node can go back to a release before ${RELEASE} afterwards, and such a kvadm
+can no longer save or restore the cluster's snapshots. Save a snapshot first.
 `;
 const CONFIRM_MS = 10_000;
 const POLL_MS = 50;
@@ -92,7 +93,7 @@ function obstacleOf(upgrade: Upgrade): string | undefined {
   const { silent, newest, wayBack } = upgrade;
   if (wayBack.kind === "unknown") return `use the kvadm of ${newest}, which a member runs`;
   const older = membersBefore(CLUSTER_LATEST, upgrade);
-  if (older.length > 0) return `install ${RELEASE} on ${older.join(", ")}`;
+  if (older.length > 0) return `install ${VERSION} on ${older.join(", ")}`;
   if (silent.length > 0)
     return `start or remove ${silent.join(", ")}: the release of every member must be known`;
   return undefined;
@@ -116,7 +117,10 @@ async function finish(run: Run, client: Client): Promise<Result> {
     text,
   });
   if (upgrade.clusterVersion === CLUSTER_LATEST)
-    return result(false, `the upgrade to ${RELEASE} is finished already\n`);
+    return result(
+      false,
+      `the upgrade to ${RELEASE} is finished already, and ${VERSION} needs no further step\n`,
+    );
   demandFinishable(upgrade);
   if (isDry) return result(false, PLAN);
   if (!run.args.flag("yes")) {
@@ -130,7 +134,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
   await client.operator.finishUpgrade().catch(explainDoubt);
   for (const { name } of await unconfirmed(client, members))
     print(run, {
-      note: `kvadm: ${name} has not confirmed the finish yet; it must go on running ${RELEASE}\n`,
+      note: `kvadm: ${name} has not confirmed the finish yet; it must go on running ${RELEASE} or later\n`,
     });
   return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${ENABLED_TEXT}`);
 }

@@ -99,7 +99,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   const lines = [
     ...(isBrief ? alarmLines(members) : []),
     ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
-    ...(upgrade.wayBack.kind === "none"
+    ...(upgrade.wayBack.kind === "none" || (upgrade.wayBack.kind === "lasting" && upgrade.releases.size === 1)
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     `${verdict}: ${reason}\n`,
