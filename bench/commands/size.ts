@@ -1,17 +1,25 @@
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { KEYS_MAX } from "../load/keys.ts";
-import { etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
+import { type Contender, etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
 import { type Figure, LargeStore, STEPS } from "../recovery/large-store.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
 import { enterNetwork } from "../systems/network.ts";
+import { pageFaults } from "../systems/page-faults.ts";
 import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const MTU = 1500;
 
 type SystemName = (typeof SYSTEMS)[number];
+
+async function takeCensus({ cluster, dataDirectories }: Contender): Promise<void> {
+  for (const server of dataDirectories.keys()) await cluster.killServer(server);
+  const faults = await pageFaults(dataDirectories);
+  if (faults.length > 0) throw new Error(faults.join("\n"));
+  console.error("every page of kvd's files is in use or free");
+}
 
 await runCommand(async () => {
   const options = commandLine(
@@ -48,6 +56,7 @@ await runCommand(async () => {
       console.error(`${what}: ${system} ${textOf(value)}`);
       rows.set(what, { what, ...rows.get(what), [system]: value });
     }
+    if (system === "kvd") await takeCensus(contender);
     await contender.cluster.remove();
   }
   report.add({

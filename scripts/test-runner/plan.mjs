@@ -13,6 +13,7 @@ const SLOW = new RegExp(
     "cli/kvd/start",
     "cli/shared/program/flag-words",
     "storage/(?:durability|snapshots|state/state-jobs)",
+    "^engine/",
     "migration/round-trip",
     "bench/command",
     "hosts/",

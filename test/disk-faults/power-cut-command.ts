@@ -11,6 +11,7 @@ import {
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import koffi from "koffi";
+import { pageFaults } from "../../bench/systems/page-faults.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
@@ -23,7 +24,8 @@ const USAGE = `npm run check -- power-cut [--cuts 20] [--seed S]
 A cluster of one node runs on ext4 on a loop device. Under writes, the file system is shut down without
 writing anything more. It is mounted again, the node starts, and every key must hold what was
 acknowledged last, or what was tried after that. Every other cut comes while the node shrinks its
-files, and every fourth while it starts. The check needs root.`;
+files, and every fourth while it starts. After each cut, every page of the files must be in use or
+free. The check needs root.`;
 
 /** ioctl_xfs_goingdown(2), which ext4 has too. This mode drops all data and metadata that were not synced. */
 const FS_IOC_SHUTDOWN = 0x8004587d;
@@ -143,6 +145,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise
     startArguments: START_ARGUMENTS,
   });
   const allowed: Allowed = new Map();
+  const wrongPages: string[] = [];
   let lostUnsynced = 0;
   const start = (): void => {
     cluster.start("n1");
@@ -155,6 +158,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise
     await disk.unmount();
     disk.mount();
     if (disk.hasLostUnsynced) lostUnsynced++;
+    wrongPages.push(...(await pageFaults([join(cluster.dir, "n1")])));
     start();
   };
   try {
@@ -174,7 +178,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise
       const reader = await openClient(cluster.access);
       const faults = await compare(reader, allowed).finally(() => reader.close());
       console.log(`cut ${round}: ${changes} changes were acknowledged, ${allowed.size} keys compared`);
-      if (faults.length > 0) return faults;
+      if (faults.length + wrongPages.length > 0) return [...faults, ...wrongPages];
     }
     return lostUnsynced > 0 ? [] : ["no cut has lost an unsynced file, so the cuts prove nothing"];
   } finally {

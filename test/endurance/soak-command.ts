@@ -1,4 +1,5 @@
 import { cpus } from "node:os";
+import { pageFaults } from "../../bench/systems/page-faults.ts";
 import { onScratchCluster, positive, runCheck, TEXT, whole } from "../long-check.ts";
 import type { Course } from "./flatness.ts";
 import { type SoakResult, soak } from "./soak.ts";
@@ -10,7 +11,7 @@ ranges, histories, keys and leases that end, locks, watches, HTTP, and clients t
 and snapshots are kept short, so that all of them go round many times. Every ten seconds the use of memory,
 files and descriptors of each node goes into FILE (JSON lines; soak-SEED.jsonl by default). At the end the
 second quarter of the run is compared with the last, every checked key with what its writer was told, and the
-replicas with each other.`;
+replicas with each other. Every page of their files must be in use or free.`;
 
 /** So small that each window is full, and each snapshot replaced, some minutes after the start. */
 const START_ARGUMENTS = [
@@ -61,7 +62,12 @@ await runCheck({ usage: USAGE, options }, ({ minutes, seed, rate, file = `soak-$
       console.log(`seed ${seed}, nodes in ${directory}, samples in ${file}`);
       const result = await soak(cluster, { minutes, seed, rate, file, report: (line) => console.log(line) });
       print(result, minutes);
-      return [...result.failures, ...result.violations];
+      await cluster.down();
+      return [
+        ...result.failures,
+        ...result.violations,
+        ...(await pageFaults(cluster.list().map(({ dir }) => dir))),
+      ];
     },
   ),
 );

@@ -1,11 +1,13 @@
 import t from "tap";
-import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
-import type { RowOperation } from "../../../src/node/storage/format/record.ts";
-import { undoKey } from "../../../src/node/storage/format/schema.ts";
-import { withTrees } from "../../../src/node/storage/lmdb/lmdb-check.ts";
-import { createEnvironment, LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
-import { pageCensus } from "./page-census.ts";
-import { scratch } from "./scratch.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { RowOperation } from "../../src/node/storage/format/record.ts";
+import { undoKey } from "../../src/node/storage/format/schema.ts";
+import { withTrees } from "../../src/node/storage/lmdb/lmdb-check.ts";
+import { createEnvironment, LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
+import { pageCensus } from "../node/storage/page-census.ts";
+import { scratch } from "../node/storage/scratch.ts";
+
+t.setTimeout(300_000);
 
 const KEYS = 4000;
 const BYTES = new Uint8Array(200_000);

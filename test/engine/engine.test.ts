@@ -1,0 +1,27 @@
+import t from "tap";
+import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
+import { DEFECTS, MENDED_ENGINE, PUBLISHED_ENGINE, reproduce, stress } from "./stress.ts";
+
+const MENDED = {
+  skip: whyUnmended !== undefined && "needs the mended engine, and so a C++ compiler",
+  timeout: 300_000,
+};
+
+for (const defect of DEFECTS)
+  t.test(
+    `the published binary has the defect ${defect}, and the mended engine has not`,
+    MENDED,
+    async (t) => {
+      t.match(await reproduce(defect, PUBLISHED_ENGINE), /MDB_|Assertion|signal/);
+      t.equal(await reproduce(defect, MENDED_ENGINE), undefined);
+    },
+  );
+
+for (const [load, seeds] of [
+  ["dense", 8],
+  ["rough", 3],
+  ["purge", 1],
+] as const)
+  t.test(`no row and no page is lost under the load ${load}`, MENDED, async (t) => {
+    t.strictSame(await stress(load, 1, seeds), []);
+  });

@@ -1,0 +1,45 @@
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { endOf } from "../e2e/programs.ts";
+import { withDirectory } from "../e2e/with-cluster.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
+import type { LoadName } from "./loads.ts";
+
+export const DEFECTS = ["kept-list", "stale-cursor", "half-changed-tree"];
+export const MENDED_ENGINE = join(REPOSITORY, "build/programs/engine");
+/** The folder in which lmdb looks for its binary by default. */
+export const PUBLISHED_ENGINE = join(REPOSITORY, "node_modules/lmdb");
+
+/** A defect may end the process by a signal, so each program has its own. */
+async function run(program: string, args: readonly string[], engine = "") {
+  const words = ["-c", 'ulimit -c 0; exec "$@"', "sh", process.execPath, join(REPOSITORY, program), ...args];
+  const env = { ...process.env, LMDB_PREBUILD: engine };
+  const { status, stdout, stderr } = await endOf(
+    spawn("sh", words, { env, stdio: ["ignore", "pipe", "pipe"] }),
+  );
+  const failure = /^\w*Error\b.*|Assertion .*/m.exec(stderr)?.[0] ?? "the process ended by a signal";
+  return { stdout, failure: status === 0 ? undefined : failure };
+}
+
+/** How the reproduction of a defect fails on the engine in this folder; undefined if it passes. */
+export async function reproduce(defect: string, engine: string): Promise<string | undefined> {
+  return (await run("scripts/engine/reproduce.mjs", [defect], engine)).failure;
+}
+
+/** Runs seeds on the engine that a node would load, and returns a line for each that fails. */
+export async function stress(load: LoadName, first: number, last: number): Promise<string[]> {
+  const faults: string[] = [];
+  await withDirectory(async (directory) => {
+    for (let seed = first; seed <= last; seed++) {
+      const { stdout, failure } = await run("build/test/engine/stress-child.js", [
+        load,
+        directory,
+        `${seed}`,
+        `${last}`,
+      ]);
+      seed += stdout.split("\n").length - 1;
+      if (failure !== undefined) faults.push(`${load}, seed ${seed}: ${failure}`);
+    }
+  });
+  return faults;
+}
