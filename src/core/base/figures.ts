@@ -21,6 +21,8 @@ const FIGURES = {
   /** The last good backup has all changes up to this time. */
   backup_until_ms: "time",
   data_format: "code",
+  /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this figure. */
+  engine_mended: "flag",
   /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not go back a release then. */
   finish_pending: "flag",
   snapshot_slot: "code",

@@ -1,6 +1,7 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf } from "../../core/wire/disk-figures.ts";
+import { engineOf } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
 import { copyLeftMs } from "./copy-text.ts";
 import type { PolledMember } from "./poll.ts";
@@ -61,6 +62,7 @@ export function jsonMember({
     start_count: node.startCount,
     damaged: node.damaged,
     version: node.version,
+    engine: engineOf(node),
     ...(node.doorUrl !== undefined && { etcd_url: node.doorUrl }),
     alarms: node.alarms,
     voters: node.voters,

@@ -1,9 +1,11 @@
 import { allFigures, figureOf, firstClientExpiry, hasFigure } from "../../core/base/figures.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf, shrinkOf } from "../../core/wire/disk-figures.ts";
+import { UNMENDED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
+import { compareNames } from "./poll.ts";
 import { formatBytes } from "./status-table.ts";
 
 /** A leader hands over at 75 ms. A third of that already deserves advice. */
@@ -27,6 +29,7 @@ const WASTE_BYTES_MIN = 32 * 1024 * 1024;
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
+const FIRST_MENDED_RELEASE = "0.7.0";
 const DAY_MS = 24 * 3_600_000;
 const EXPIRES_SOON_MS = 30 * DAY_MS;
 /** The warning about an authority comes earlier, because every client needs its new certificate. */
@@ -51,6 +54,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
   return [
+    ...unmendedEngine(member, measures),
     ...slowDisk(member, measures),
     ...stalls(member, measures),
     ...smallBuffers(member, measures),
@@ -65,6 +69,18 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...frontFindings(member),
     ...expiries(member, measures),
   ];
+}
+
+function unmendedEngine({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const finding = {
+    ...UNMENDED_ENGINE,
+    subject: name,
+    evidence: "its storage engine is lmdb's published binary, which has known defects",
+  };
+  // Only advice, so that a script which asks the doctor between the steps of an upgrade can go on.
+  if (compareNames(status.version, FIRST_MENDED_RELEASE) < 0)
+    return [{ ...finding, severity: "advice", remedy: `upgrade it to kvd ${FIRST_MENDED_RELEASE} or later` }];
+  return figureOf(measures, "engine_mended") === 0 ? [{ ...finding, severity: "warning" }] : [];
 }
 
 function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Finding[] {

@@ -30,6 +30,12 @@ t.test("an old snapshot is no finding while the next one waits on purpose", asyn
   t.same(found(figures({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
 });
 
+t.test("an unmended engine is a warning, and an older release gets the advice to upgrade", async (t) => {
+  t.same(found(figures({ engine_mended: 1 })), []);
+  t.match(found(figures({ engine_mended: 0 })), [{ severity: "warning", remedy: /compiler/ }]);
+  t.match(found({}, { version: "0.6.0" }), [{ severity: "advice", remedy: /upgrade/ }]);
+});
+
 t.test("a door without TLS is a warning, unless it is on loopback", async (t) => {
   const door = (reach: string) => ({
     settings: new Map(Object.entries({ "etcd.plain_http": "on", "etcd.listen": reach })),

@@ -1,3 +1,4 @@
+import { VERSION } from "../../../src/core/base/version.ts";
 import type { NodeMeasures, NodeStatus, PathStatus } from "../../../src/core/wire/status-messages.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
 
@@ -15,6 +16,7 @@ export function polled(
     const name = `n${index + 1}`;
     const said = {
       name,
+      version: VERSION,
       chosen: 0,
       firstKept: 0,
       stateDurable: 0,

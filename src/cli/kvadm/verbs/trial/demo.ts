@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { openClient } from "../../../../client/open.ts";
+import { whyUnmended } from "../../../../system/io/lmdb-engine.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { END_SIGNALS, onSignals } from "../../../../system/processes/signals.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
@@ -14,6 +15,10 @@ import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
+const ENGINE_TEXT =
+  whyUnmended === undefined
+    ? "The nodes run on the mended storage engine."
+    : `The nodes run on the unmended storage engine: ${whyUnmended}.\nThat will do for a demo. For real data, kvadm doctor gives the remedy.`;
 const REFRESH_MS = 1_000;
 const POLL_MS = 2_000;
 
@@ -63,6 +68,8 @@ The console shows the cluster in a browser: ${cluster.urls()[0]}/
 The leader dies, and another node takes over; then the dead one comes back:
   ${kvadm} dev kill $(${kvadm} leader -o value) --dir ${cluster.dir}
   ${kvadm} dev restart --dir ${cluster.dir}
+
+${ENGINE_TEXT}
 
 Ctrl-C ends it all and removes the data.
 

@@ -67,7 +67,7 @@ t.test("a cluster that is well says so in every form", async (t) => {
 
 /** How busy this machine and its disk are is no fault of the cluster's. */
 const ofTheMachine = ({ evidence }: { readonly evidence: string }): boolean =>
-  /recent commits|syncs|stalled|socket's|round trip|are free|packets were lost/.test(evidence);
+  /storage engine|recent commits|syncs|stalled|socket's|round trip|are free|packets were lost/.test(evidence);
 
 /** How many packets each node knows to have reached each other. */
 async function arrivals(): Promise<readonly number[]> {

@@ -1,0 +1,15 @@
+import { figureOf } from "../base/figures.ts";
+import type { NodeStatus } from "./status-messages.ts";
+
+/** What the log and `kvadm doctor` say about an engine without kvd's patch. */
+export const UNMENDED_ENGINE = {
+  consequence:
+    "after a large delete a commit can fail, which ends the node and may end the other members too",
+  remedy:
+    "install a package of kvd that was built for this platform; or install a C++ compiler, and run npm ci in a clone; then restart the node",
+} as const;
+
+/** The storage engine that a node runs on. */
+export function engineOf({ measures }: Pick<NodeStatus, "measures">): "mended" | "unmended" {
+  return figureOf(measures, "engine_mended") === 1 ? "mended" : "unmended";
+}
