@@ -25,6 +25,7 @@ export const MESSAGE_TYPE = {
   chunk: 23,
   rest: 24,
   shrinking: 25,
+  alarms: 26,
   sideLogRequest: 31,
   mutateRequest: 32,
   getRequest: 33,
@@ -86,7 +87,7 @@ export const MESSAGE_TYPE = {
   refused: 99,
 } as const;
 
-export type PayloadKind = "peer" | "snapshot" | "rest" | "shrinking" | "request" | "reply";
+export type PayloadKind = "peer" | "snapshot" | "rest" | "shrinking" | "alarms" | "request" | "reply";
 
 /** Tells by the first byte which codec reads a payload; undefined for an unknown type. */
 export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
@@ -95,6 +96,7 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type >= MESSAGE_TYPE["snapshot-ask"] && type <= MESSAGE_TYPE.chunk) return "snapshot";
   if (type === MESSAGE_TYPE.rest) return "rest";
   if (type === MESSAGE_TYPE.shrinking) return "shrinking";
+  if (type === MESSAGE_TYPE.alarms) return "alarms";
   if (type >= MESSAGE_TYPE.sideLogRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
   return undefined;

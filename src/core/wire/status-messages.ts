@@ -1,5 +1,6 @@
 import type { ClusterVersion } from "../base/cluster-version.ts";
 import type { GroupId, NodeId, Slot } from "../base/ids.ts";
+import type { Alarm } from "./alarm.ts";
 
 export interface LeaderHint {
   readonly name: string;
@@ -80,7 +81,10 @@ export interface NodeStatus {
   readonly version: string;
   /** As of `applied`. Absent from nodes before 0.4.0, and until all members run 0.3.0. */
   readonly clusterVersion?: ClusterVersion;
+  /** The texts of this node's own alarms. */
   readonly alarms: readonly string[];
+  /** The alarms of this node and of the members to which it has a link. Absent if there are none, and before 0.7.0. */
+  readonly clusterAlarms?: readonly Alarm[];
   /** Names of the members that have a vote, as far as the node knows. */
   readonly voters: readonly string[];
   readonly peers: readonly PeerStatus[];

@@ -6,6 +6,7 @@ const PREFIX = {
   snapshot: "message:",
   rest: "message:",
   shrinking: "message:",
+  alarms: "message:",
   request: "request:",
   reply: "reply:",
 } as const;

@@ -1,4 +1,5 @@
 import { toHex } from "../../core/base/bytes.ts";
+import type { Figures } from "../../core/base/figures.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
@@ -9,7 +10,7 @@ import type { Member } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
-import { directoryBytes, diskGauge } from "../../system/io/disk-space.ts";
+import { diskGauge } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
@@ -50,6 +51,7 @@ import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
 import { provideBackupKey } from "./backup-key.ts";
 import { findPageDamage } from "./census-thread.ts";
+import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { FrontSetup } from "./front-messages.ts";
 import { FrontSupervisor } from "./front-supervisor.ts";
 import { isJournalStream } from "./journal.ts";
@@ -185,14 +187,21 @@ async function finish({ log, output, records }: LastWords): Promise<never> {
 /** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */
 function gauges(
   directory: string,
-  machine: () => ReadonlyMap<string, number>,
+  machine: () => Figures,
   log: Log,
-): Pick<NodeDeps, "disk" | "machine"> {
+): Pick<NodeDeps, "disk" | "machine" | "directorySize"> {
   const disk = diskGauge(directory);
-  const figures = () => new Map(machine()).set("disk_files_bytes", directoryBytes(directory));
+  const directorySize = new DirectorySize(
+    () => directoryBytes(directory),
+    new SystemClock(),
+    new SystemTimers(),
+  );
+  // The first status then has a size to fall back on.
+  void directorySize.bytes("starting");
   return {
     disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
-    machine: survivable(figures, new Map(), { log, event: "machine_not_measured" }),
+    directorySize,
+    machine: survivable(machine, new Map(), { log, event: "machine_not_measured" }),
   };
 }
 

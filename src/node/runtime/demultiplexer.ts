@@ -2,6 +2,7 @@ import { HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
+import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
 import { decodeShrink } from "../../core/wire/members/shrink-codec.ts";
@@ -62,6 +63,7 @@ export class Demultiplexer {
     if (from === undefined) return this.#drop("peer_message_from_stranger");
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
     if (kind === "peer") return this.#onPeerMessage(from, payload);
+    if (kind === "alarms") return this.#onAlarms(from, link, payload);
     if (kind === "shrinking") return this.#onShrinking(from, payload);
     const decoded = kind === "rest" ? decodeQuiescence(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
@@ -78,6 +80,12 @@ export class Demultiplexer {
     const hasRequest = this.#arrival !== undefined;
     this.#arrival = undefined;
     return hasRequest;
+  }
+
+  #onAlarms(from: NodeId, link: LinkId, payload: Uint8Array): undefined {
+    const decoded = decodeAlarms(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    this.#members.alarms.onHeard(from, link, decoded);
   }
 
   #onShrinking(from: NodeId, payload: Uint8Array): undefined {

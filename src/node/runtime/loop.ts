@@ -209,6 +209,7 @@ export class Loop {
     lifetimes?.tick(nowMs);
     members.peers.tick(nowMs);
     members.vouching.tick(nowMs);
+    members.alarms.tick(nowMs);
     members.disks.save(nowMs);
     group.tick();
     this.change(members.founding.tick());

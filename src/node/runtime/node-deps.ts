@@ -62,7 +62,9 @@ export interface NodeDeps {
   /** The free space on the disk that `storage` is on. */
   readonly disk: () => DiskSpace;
   /** Figures of the machine and the process, for status: name and value. */
-  readonly machine?: (() => ReadonlyMap<string, number>) | undefined;
+  readonly machine?: (() => Figures) | undefined;
+  /** For the status. It answers soon also if the disk stalls. Absent where the storage has no directory. */
+  readonly directorySize?: { bytes(shrinkPhase: string): Promise<number | undefined> };
   /** Absent, the node's links are plain. */
   readonly keys?: NodeKeys | undefined;
   /** Puts changed keys in the place of those on disk; they are there when it returns. */

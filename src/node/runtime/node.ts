@@ -104,7 +104,7 @@ export class KvdNode {
     this.#context = context;
     this.#members = members;
     this.#groups = groups;
-    this.#status = new Status(context, groups);
+    this.#status = new Status(context, groups, members.alarms, () => this.#loop.scheduleIteration());
     const router = new Router(context, groups, new Relay(context, groups), this.#status);
     this.#router = router;
     this.#lifetimes = keyring && new LinkLifetimes(keyring, transport, peers, options.linkAgeMsMax);

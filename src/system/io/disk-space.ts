@@ -2,8 +2,6 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
 import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
-const STAT_BLOCK_BYTES = 512;
-
 /** The free space for this process on the file system of a directory. */
 export function diskSpace(directory: string): FileSystemSpace {
   const { bavail, blocks } = statfsSync(directory);
@@ -33,20 +31,6 @@ export function diskGauge(dataDirectory: string): () => DiskSpace {
       ...(elsewhere.includes(log) && { logDisk: diskSpace(log) }),
     };
   };
-}
-
-/** What `du` says of a directory. A file that is deleted meanwhile counts for nothing. */
-export function directoryBytes(path: string): number {
-  try {
-    const stats = statSync(path);
-    const names = stats.isDirectory() ? readdirSync(path) : [];
-    return names.reduce(
-      (sum, name) => sum + directoryBytes(`${path}/${name}`),
-      STAT_BLOCK_BYTES * stats.blocks,
-    );
-  } catch {
-    return 0;
-  }
 }
 
 const blockBytesByDirectory = new Map<string, number>();

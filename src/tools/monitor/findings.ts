@@ -1,8 +1,10 @@
 import { equalBytes } from "../../core/base/bytes.ts";
+import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
+import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { copyText } from "./copy-text.ts";
-import { hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
+import { alarmsOf, hasMajority, linkOf, outageOf, type PolledMember } from "./poll.ts";
 import { refusedMembers, upgradeOf, wayBackText } from "./upgrade.ts";
 
 /**
@@ -30,9 +32,6 @@ export interface Answered extends PolledMember {
 /** The tolerated lag. A busy group chooses several thousand slots a second. */
 export const LAG_SLOTS_MAX = 10_000;
 
-/** The alarm of a node that has found another's log to differ from its own. */
-const DISAGREEMENT = /^(group \d+: )?disagreement: ([^;]*)/;
-
 /** Finds the problems that the members' statuses show, worst first. */
 export function diagnose(members: readonly PolledMember[]): readonly Finding[] {
   const answered = answeredOf(members);
@@ -42,6 +41,7 @@ export function diagnose(members: readonly PolledMember[]): readonly Finding[] {
     ...members.filter(({ status }) => status === undefined).map((member) => silent(member, isEnough)),
     ...strangers(answered),
     ...disagreements(answered),
+    ...alarmsOf(members).flatMap(alarmFindings),
     ...answered.flatMap((member) => ownFindings(member, answered)),
     ...mixedVersions(answered),
   ];
@@ -138,7 +138,9 @@ function strangers(answered: readonly Answered[]): readonly Finding[] {
 export function disagreements(members: readonly PolledMember[]): readonly Finding[] {
   const answered = answeredOf(members);
   return answered.flatMap(({ name, status }, index) => {
-    const told = status.alarms.flatMap((text) => DISAGREEMENT.exec(text)?.slice(1).join("") ?? []);
+    const told = ownAlarmsOf(status)
+      .filter(({ kind }) => kind === "disagreement")
+      .map(observationIn);
     const other = answered.slice(0, index).find((one) => one.status.chosen === status.chosen);
     const isOfCluster = other !== undefined && equalBytes(other.status.clusterId, status.clusterId);
     if (told.length === 0 && isOfCluster && other.status.digest !== status.digest)
@@ -156,17 +158,20 @@ export function disagreements(members: readonly PolledMember[]): readonly Findin
   });
 }
 
-function ownFindings(member: Answered, answered: readonly Answered[]): readonly Finding[] {
-  return [...alarms(member), ...damage(member), ...lag(member, answered), ...partitions(member, answered)];
+/** The text of the alarm without its title and its advice, which a finding gives in its own words. */
+function observationIn({ kind, text }: Alarm): string {
+  return text.replace(`${kind}: `, "").replace(/;.*/, "");
 }
 
-function alarms({ name, status }: Answered): readonly Finding[] {
-  const others = status.alarms.filter((text) => !DISAGREEMENT.test(text));
-  return others.map((text) => {
-    if (text.startsWith("overloaded by ")) return overloaded(name, text);
-    const quarantine = /^(?:group (\d+): )?fenced: /.exec(text);
-    return quarantine === null ? alarm(name, text) : quarantined(name, text, quarantine[1]);
-  });
+function ownFindings(member: Answered, answered: readonly Answered[]): readonly Finding[] {
+  return [...damage(member), ...lag(member, answered), ...partitions(member, answered)];
+}
+
+function alarmFindings(alarm: Alarm): readonly Finding[] {
+  const { kind, member, group, text } = alarm;
+  if (kind === "disagreement") return [];
+  if (kind === "overloaded") return [overloaded(member, text)];
+  return [kind === "quarantined" ? quarantined(member, text, group) : otherAlarm(alarm)];
 }
 
 function overloaded(subject: string, evidence: string): Finding {
@@ -181,20 +186,20 @@ function overloaded(subject: string, evidence: string): Finding {
   };
 }
 
-function quarantined(subject: string, evidence: string, group: string | undefined): Finding {
+function quarantined(subject: string, evidence: string, group: GroupId): Finding {
   return {
     severity: "critical",
     subject,
     evidence,
     consequence: "it votes but serves no clients: reads may fail if another member goes down",
-    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}${group === undefined ? "" : ` --group ${group}`}`,
+    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}${group === HOME_GROUP ? "" : ` --group ${group}`}`,
   };
 }
 
-function alarm(subject: string, text: string): Finding {
+function otherAlarm({ severity, member, text }: Alarm): Finding {
   return {
-    severity: "warning",
-    subject,
+    severity,
+    subject: member,
     evidence: text,
     consequence: "the node raised this alarm and keeps it until the cause is gone",
     remedy: "docs/TROUBLESHOOTING.md; journalctl -u kvd shows when it began",

@@ -1,5 +1,6 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
+import { clusterAlarmsOf } from "../../core/wire/alarm.ts";
 import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import { engineOf } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
@@ -65,6 +66,7 @@ export function jsonMember({
     engine: engineOf(node),
     ...(node.doorUrl !== undefined && { etcd_url: node.doorUrl }),
     alarms: node.alarms,
+    cluster_alarms: clusterAlarmsOf(node),
     voters: node.voters,
     peers: node.peers.map((peer) => ({
       node: peer.name,

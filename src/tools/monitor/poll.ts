@@ -6,6 +6,7 @@ import { hinted, ProgramError, usageError } from "../../core/base/program-error.
 import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { silenceText } from "../../core/transport/echo.ts";
+import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import { copyTo, type SentCopy } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
@@ -274,6 +275,17 @@ export function memberNamed<Member extends Pick<PolledMember, "name">>(
   );
 }
 
+/** The alarms of all members. For a member that has not answered, they are those that another one has heard from it. */
+export function alarmsOf(members: readonly PolledMember[]): readonly Alarm[] {
+  const heard = members.map(({ status }) => status?.clusterAlarms ?? []);
+  return members.flatMap(({ name, status }) => {
+    if (status !== undefined) return ownAlarmsOf(status).map((alarm) => ({ ...alarm, member: name }));
+    return (
+      heard.map((all) => all.filter(({ member }) => member === name)).find(({ length }) => length > 0) ?? []
+    );
+  });
+}
+
 /** The serving leader. If two members claim to lead, the higher ballot wins. */
 export function leaderOf(members: readonly PolledMember[]): PolledMember | undefined {
   const leaders = members.filter(({ status }) => status?.role === "leader" && status.serving);
@@ -330,7 +342,9 @@ export function outageOf(members: readonly PolledMember[]): string | undefined {
   const majority = Math.floor(voters.length / 2) + 1;
   if (!hasMajority(members)) return `no majority: ${answering}, and ${majority} are needed`;
   if (leaderNameOf(members) !== undefined) return undefined;
-  const copy = members.find(({ status }) => status?.alarms.some((text) => text.startsWith("copied: ")));
+  const copy = members.find(
+    ({ status }) => status && ownAlarmsOf(status).some(({ kind }) => kind === "copied"),
+  );
   if (copy !== undefined)
     return `no leader: ${copy.name} runs from a copy and does not vote yet; see its alarm`;
   return `no leader: ${answering}; a majority elects a leader once the election_timeout of each has passed`;

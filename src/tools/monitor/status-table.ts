@@ -3,7 +3,7 @@ import { diskUseOf } from "../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { formatTable } from "../../system/text/table.ts";
-import { absenceOf, leaderOf, type PolledMember } from "./poll.ts";
+import { absenceOf, alarmsOf, leaderOf, type PolledMember } from "./poll.ts";
 
 const HEADER = [
   "NODE",
@@ -53,9 +53,7 @@ export function briefStatusTable(members: readonly PolledMember[], columns: numb
 
 /** A line for the first alarm of each member and kind. */
 export function alarmLines(members: readonly PolledMember[]): readonly string[] {
-  const alarms = members.flatMap(({ name, status }) =>
-    (status?.alarms ?? []).map((text) => ({ member: name, kind: text, text })),
-  );
+  const alarms = alarmsOf(members);
   return alarms.flatMap((alarm) => {
     const [first, ...others] = alarms.filter(
       ({ member, kind }) => member === alarm.member && kind === alarm.kind,

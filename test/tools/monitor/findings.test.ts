@@ -1,4 +1,5 @@
 import t from "tap";
+import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { diagnose } from "../../../src/tools/monitor/findings.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
@@ -123,3 +124,21 @@ t.test("an overload is reported with its sender, and with the command that shows
     { severity: "warning", evidence: "overloaded by web", remedy: /^kvadm top/ },
   ]);
 });
+
+t.test(
+  "the alarm of a member that does not answer is reported once, as the others have heard it",
+  async (t) => {
+    const alarm = {
+      kind: "disk_stalled",
+      member: "n3",
+      group: HOME_GROUP,
+      severity: "warning",
+      text: "stalled",
+    } as const;
+    const found = diagnose(members({ clusterAlarms: [alarm] }, { clusterAlarms: [alarm] }, undefined));
+    t.match(
+      found.filter(({ evidence }) => evidence === "stalled"),
+      [{ subject: "n3" }],
+    );
+  },
+);

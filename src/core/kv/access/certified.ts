@@ -6,18 +6,6 @@ import { isKeyOnly, type Principal } from "./principal.ts";
 
 const UNIT = /^kvd key ([0-9a-f]+)$/;
 
-/** Begins the name of a node's figure for the expiry of a client certificate. The common name follows. */
-export const CLIENT_EXPIRY_FIGURE = "client_expiry_ms:";
-
-/** The client certificate in use at a node that expires first. */
-export function firstClientExpiry(
-  figures: Iterable<readonly [string, number]> = [],
-): { readonly name: string; readonly expiryMs: number } | undefined {
-  const all = [...figures].filter(([figure]) => figure.startsWith(CLIENT_EXPIRY_FIGURE));
-  const [first] = all.sort((one, other) => one[1] - other[1]);
-  return first && { name: first[0].slice(CLIENT_EXPIRY_FIGURE.length), expiryMs: first[1] };
-}
-
 /** The subject of a client certificate that TLS has verified. An attribute that occurs twice is a list. */
 export interface Subject {
   readonly CN?: string | readonly string[] | undefined;

@@ -27,6 +27,7 @@ import {
   usedBallotField,
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
+import { alarmsField } from "../members/alarm-codec.ts";
 import type { AnswerOf } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
@@ -157,6 +158,7 @@ export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   logBytes: count("log bytes"),
   stateBytes: count("state bytes"),
   alarms: (alarms) => listed(alarms, LIST_MAX).map(text("alarm", TEXT_CHARACTERS_MAX)),
+  clusterAlarms: optional(alarmsField),
   voters: (voters) => listed(voters, LIST_MAX).map(text("voter")),
   peers: (peers) => listed(peers, LIST_MAX).map(PEER.read),
   clusterVersion: optional(sharedVersion),

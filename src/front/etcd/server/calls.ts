@@ -11,6 +11,7 @@ import type {
 import { CallCounts } from "../metrics/call-counts.ts";
 import type { DoorCall, Services } from "../services/service.ts";
 import { isSerializable } from "../services/txn.ts";
+import { HealthChecks } from "./alarms.ts";
 import type { Callers } from "./callers.ts";
 import type { HttpExchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
@@ -55,6 +56,7 @@ export class Calls {
   readonly #open = new Set<OpenCall>();
   /** The open calls that have shown no principal, oldest first. */
   readonly #strangers = new Set<OpenCall>();
+  readonly #healthChecks = new HealthChecks();
   #isStopping = false;
 
   constructor(options: CallsOptions) {
@@ -195,6 +197,7 @@ export class Calls {
 
   /** A refusal has changed nothing. It is final only if the caller has not just got new rights through another door. */
   async #answer(call: OpenCall, handler: Handler, request: unknown): Promise<Fields> {
+    call.isHealthCheck = this.#healthChecks.see(call.exchange.peer, call.exchange.method.name, request);
     const attempt = (): Promise<Fields> => {
       if (call.rights?.role === "none" && needsRoot(call.exchange.method.name, request))
         throw etcdError("permissionDenied");

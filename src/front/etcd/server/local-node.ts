@@ -1,7 +1,9 @@
+import { HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
+import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";
 import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -139,6 +141,6 @@ export function isLearner({ status, members }: NodeView): boolean {
 }
 
 /** Whether the node has found its state to be wrong. */
-export function isQuarantined({ alarms }: NodeStatus): boolean {
-  return alarms.some((text) => text.startsWith("fenced"));
+export function isQuarantined(status: NodeStatus): boolean {
+  return ownAlarmsOf(status).some(({ kind, group }) => kind === "quarantined" && group === HOME_GROUP);
 }

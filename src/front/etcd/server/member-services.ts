@@ -2,11 +2,11 @@ import type { Timers } from "../../../core/base/seams.ts";
 import { pause } from "../../../core/calls/pause.ts";
 import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import type { NodeView } from "../../../node/daemon/front-messages.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { readable } from "../services/floor.ts";
 import { hashKeys } from "../services/hash.ts";
 import type { DoorCall, Service } from "../services/service.ts";
+import { etcdAlarms, ownEtcdAlarms } from "./alarms.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
 
 const SHRINK_POLL_MS = 100;
@@ -55,7 +55,7 @@ export function maintenanceService(
         downgradeInfo: { enabled: false },
         errors: [
           ...(leader === undefined ? [etcdError("noLeader").message] : []),
-          ...alarmsOf(view).map(({ memberID, alarm }) => `memberID:${memberID} alarm:${alarm} `),
+          ...ownEtcdAlarms(view).map(({ memberID, alarm }) => `memberID:${memberID} alarm:${alarm} `),
         ],
       };
     },
@@ -66,8 +66,9 @@ export function maintenanceService(
           "kvd: a node raises and clears its alarms itself; see kvadm status",
         );
       const view = await node.look();
-      const isListed = action === "GET" && alarm !== "CORRUPT";
-      return { header: call.header(view.status.revision), alarms: isListed ? alarmsOf(view) : [] };
+      const raised = call.isHealthCheck ? ownEtcdAlarms(view) : etcdAlarms(view);
+      const wanted = raised.filter((one) => alarm === "NONE" || one.alarm === alarm);
+      return { header: call.header(view.status.revision), alarms: action === "GET" ? wanted : [] };
     },
     Hash: (_request, call) => hashKeys(0, call),
     HashKV: ({ revision }, call) => hashKeys(revision, call),
@@ -125,10 +126,6 @@ async function shrink(call: DoorCall, timers: Timers): Promise<NodeStatus> {
     if (shrinkOf(status).phase === "idle") return status;
     await pause(timers, SHRINK_POLL_MS);
   }
-}
-
-function alarmsOf({ isFull, status }: NodeView): readonly { memberID: bigint; alarm: "NOSPACE" }[] {
-  return isFull ? [{ memberID: BigInt(status.id), alarm: "NOSPACE" }] : [];
 }
 
 export function healthService(node: LocalNode): Service<"Health"> {

@@ -44,6 +44,7 @@ const incomplete = (): EtcdError => invalid("the request is incomplete");
 
 /** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
 export class OpenCall implements DoorCall, Requester {
+  isHealthCheck = false;
   readonly exchange: HttpExchange;
   readonly deadlineMs: number | undefined;
   caller: DoorCaller;

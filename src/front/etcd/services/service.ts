@@ -17,6 +17,8 @@ export interface Door {
 export interface DoorCall {
   /** Undefined if the door asks for no login. */
   readonly rights: Rights | undefined;
+  /** Whether this request for alarms belongs to `etcdctl endpoint health`. */
+  readonly isHealthCheck?: boolean;
   /** The caller's IP address. */
   readonly source: string;
   /** Asks with `options`. */

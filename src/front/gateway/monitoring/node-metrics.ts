@@ -1,10 +1,18 @@
 import { toHex } from "../../../core/base/bytes.ts";
-import { firstClientExpiry } from "../../../core/kv/access/certified.ts";
-import { exposition, histogram, type Metric, type NodeStatus, scalar, timingOf } from "./exposition.ts";
+import { figuresIn, firstClientExpiry } from "../../../core/base/figures.ts";
+import {
+  exposition,
+  histogram,
+  type Metric,
+  measured,
+  type NodeStatus,
+  scalar,
+  timingOf,
+} from "./exposition.ts";
 
 type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
 
-interface Figure<Status = NodeStatus> {
+interface Series<Status = NodeStatus> {
   /** Ends in `_total` when the value only rises. */
   readonly name: string;
   readonly help: string;
@@ -17,15 +25,7 @@ const counted =
   ({ counters }: NodeStatus): number =>
     counters.get(name) ?? 0;
 
-/** A time comes in seconds. */
-const measured =
-  (name: string) =>
-  ({ measures }: NodeStatus): number | undefined => {
-    const value = measures?.figures.get(name);
-    return value !== undefined && name.endsWith("_ms") ? value / 1000 : value;
-  };
-
-const FIGURES: readonly Figure[] = [
+const FIGURES: readonly Series[] = [
   { name: "kvd_is_leader", help: "1 while this node leads", value: ({ role }) => Number(role === "leader") },
   {
     name: "kvd_has_leader",
@@ -123,7 +123,7 @@ const FIGURES: readonly Figure[] = [
   {
     name: "kvd_audit_dropped_total",
     help: "entries that the audit trail has dropped to stay within its limit",
-    value: ({ measures }) => measures?.figures.get("audit_dropped") ?? 0,
+    value: measured("audit_dropped"),
   },
   {
     name: "kvd_front_restarts_total",
@@ -138,7 +138,7 @@ const FIGURES: readonly Figure[] = [
 ];
 
 /** One series for each group at the node, home as group 0. An unsharded cluster has none of these series. */
-const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] = [
+const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] = [
   {
     name: "kvd_group_is_leader",
     help: "1 while this node leads the group",
@@ -181,10 +181,7 @@ const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] 
   },
 ];
 
-/**
- * The figures of the etcd door; a node without one has none of these series. With a `label`, `figure` is the beginning of
- * several names, and the rest becomes the label's value.
- */
+/** A node without an etcd door has none of these series. */
 const DOOR_FIGURES = [
   { figure: "etcd_up", name: "up", help: "1 while the etcd door listens and is not frozen" },
   { figure: "etcd_restarts", name: "restarts_total", help: "times that the door ended unexpectedly" },
@@ -198,9 +195,12 @@ const DOOR_FIGURES = [
   { figure: "etcd_held_bytes", name: "held_bytes", help: "bytes of the requests and responses under way" },
   { figure: "etcd_rss_bytes", name: "resident_memory_bytes", help: "memory of the door's process" },
   { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "processor time of the door's process" },
-  { figure: "etcd_calls_", name: "calls_total", help: "calls, by method", label: "method" },
-  { figure: "etcd_failures_", name: "failures_total", help: "failed calls, by gRPC's code", label: "code" },
-];
+] as const;
+
+const DOOR_FAMILIES = [
+  { family: "etcd_calls_*", name: "calls_total", help: "calls, by method", label: "method" },
+  { family: "etcd_failures_*", name: "failures_total", help: "failed calls, by gRPC's code", label: "code" },
+] as const;
 
 /**
  * Families of counters: the beginning of a counter's name decides its family, and the rest becomes the
@@ -268,7 +268,7 @@ const EVENTS = [
 /** A node's figures in the text format of Prometheus. Durations are seconds, sizes bytes. */
 export function nodeMetrics(status: NodeStatus): Promise<string> {
   const { name: node, version, clusterId, groups = [] } = status;
-  const client = firstClientExpiry(status.measures?.figures);
+  const client = firstClientExpiry(status.measures);
   return exposition([
     scalar("kvd_info", "always 1; the labels say which node this is", [
       [{ node, version, cluster: toHex(clusterId) }, 1],
@@ -290,10 +290,23 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
         groups.map((group) => [{ group: `${group.id}` }, value({ ...group, node })]),
       ),
     ),
+    clusterAlarmMetric(status),
     ...histograms(status),
     ...doorMetrics(status),
     ...peerMetrics(status),
     ...counterFamilies(status),
+  ]);
+}
+
+/** Alarms of one kind can share their labels, as those about several links do, so each series is a count. */
+function clusterAlarmMetric({ clusterAlarms = [] }: NodeStatus): Metric {
+  const series = new Map<string, readonly [Record<string, string>, number]>();
+  for (const { member, kind, severity } of clusterAlarms) {
+    const key = `${member} ${kind}`;
+    series.set(key, [{ member, kind, severity }, (series.get(key)?.[1] ?? 0) + 1]);
+  }
+  return scalar("kvd_cluster_alarms", "active alarms of all members that this node hears", [
+    ...series.values(),
   ]);
 }
 
@@ -314,14 +327,18 @@ function histograms(status: NodeStatus): readonly Metric[] {
 }
 
 function doorMetrics(status: NodeStatus): readonly Metric[] {
-  return DOOR_FIGURES.map(({ figure, name, help, label }) => {
-    const keys = [...(status.measures?.figures.keys() ?? [])].filter((key) => key.startsWith(figure));
-    return scalar(
-      `kvd_etcd_${name}`,
-      help,
-      keys.map((key) => [label ? { [label]: key.slice(figure.length) } : {}, measured(key)(status)]),
-    );
-  });
+  return [
+    ...DOOR_FIGURES.map(({ figure, name, help }) =>
+      scalar(`kvd_etcd_${name}`, help, measured(figure)(status)),
+    ),
+    ...DOOR_FAMILIES.map(({ family, name, help, label }) =>
+      scalar(
+        `kvd_etcd_${name}`,
+        help,
+        figuresIn(status.measures, family).map(([key, count]) => [{ [label]: key }, count]),
+      ),
+    ),
+  ];
 }
 
 function peerMetrics({ peers }: NodeStatus): readonly Metric[] {

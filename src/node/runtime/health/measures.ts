@@ -1,4 +1,4 @@
-import { type Figure, knownFigures } from "../../../core/base/figures.ts";
+import { type Figure, type Figures, knownFigures } from "../../../core/base/figures.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { countsTogether, Durations } from "../../../core/base/time-buckets.ts";
 import type { NodeMeasures } from "../../../core/wire/status-messages.ts";
@@ -86,7 +86,7 @@ export class Measures {
     return { wallMs: clock.wallMs(), figures: this.#figures(phase), settings, timings };
   }
 
-  #figures({ isFounded, isSnapshotPaused }: Phase): ReadonlyMap<string, number> {
+  #figures({ isFounded, isSnapshotPaused }: Phase): Figures {
     const { clock, machine, certificates } = this.#deps;
     const space = this.#space;
     const nowMs = clock.nowMs();

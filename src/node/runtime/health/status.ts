@@ -5,9 +5,10 @@ import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
 import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-figures.ts";
-import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
+import type { NodeMeasures, NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
+import type { ClusterAlarms } from "../members/cluster-alarms.ts";
 import type { NodeContext } from "../node-context.ts";
 import { HiddenHistory } from "./history-size.ts";
 
@@ -16,10 +17,19 @@ export class Status {
   readonly #context: NodeContext;
   readonly #groups: Groups;
   readonly #hidden = new HiddenHistory();
+  readonly #clusterAlarms: Pick<ClusterAlarms, "all">;
+  readonly #scheduleIteration: () => void;
 
-  constructor(context: NodeContext, groups: Groups) {
+  constructor(
+    context: NodeContext,
+    groups: Groups,
+    clusterAlarms: Pick<ClusterAlarms, "all">,
+    scheduleIteration: () => void,
+  ) {
     this.#context = context;
     this.#groups = groups;
+    this.#clusterAlarms = clusterAlarms;
+    this.#scheduleIteration = scheduleIteration;
   }
 
   /** With the figures of one group. One literal, since the lab asks thousands of times a second. */
@@ -28,6 +38,7 @@ export class Status {
     const { state, time, consensus, replies } = group;
     const { view } = consensus;
     const { machine } = state;
+    const clusterAlarms = this.#clusterAlarms.all;
     return {
       name,
       version: options.version,
@@ -59,11 +70,24 @@ export class Status {
       stateBytes: group === this.#groups.home ? this.#groups.stateBytes : state.bytes,
       startCount: identity.startCount,
       damaged: view.damaged,
+      ...(clusterAlarms.length > 0 && { clusterAlarms }),
     };
   }
 
-  /** The same with all that is measured. */
-  measured(group: Group): NodeStatus {
+  /** Answers a request for the status. The answer may come after this iteration, because it waits for the size of the directory. */
+  report(group: Group, answer: (status: NodeStatus) => void): void {
+    const status = this.measured(group);
+    const { directorySize } = this.#context;
+    if (directorySize === undefined) return answer(status);
+    void directorySize.bytes(this.#groups.shrinker.progress.phase).then((bytes) => {
+      const figures = new Map([...status.measures.figures, ...knownFigures({ disk_files_bytes: bytes })]);
+      answer({ ...status, measures: { ...status.measures, figures } });
+      this.#scheduleIteration();
+    });
+  }
+
+  /** The status with all that is measured, except the size of the directory. */
+  measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
     const { founding, options, load } = this.#context;
     const { doorUrl } = options;
     const groups = this.#groups;

@@ -2,6 +2,7 @@ import { HostNames } from "../../../core/transport/host-names.ts";
 import { PinnedKeys } from "../access/pinned-keys.ts";
 import type { GroupCore } from "../group-context.ts";
 import type { MembersView, NodeContext } from "../node-context.ts";
+import { ClusterAlarms } from "./cluster-alarms.ts";
 import { Founding } from "./founding.ts";
 import { Handshakes } from "./handshakes.ts";
 import { PeerDisks } from "./peer-disks.ts";
@@ -17,6 +18,7 @@ export class Members {
   readonly founding: Founding;
   readonly upkeep: MembershipUpkeep;
   readonly handshakes: Handshakes;
+  readonly alarms: ClusterAlarms;
 
   constructor(context: Omit<NodeContext, keyof MembersView | "rights" | "sources">, home: GroupCore) {
     const { clock, keys, lookup } = context;
@@ -27,5 +29,6 @@ export class Members {
     this.founding = new Founding(context, home.consensus, this.peers, this.disks);
     this.upkeep = new MembershipUpkeep(context, home.consensus);
     this.handshakes = new Handshakes(context, this.peers, home);
+    this.alarms = new ClusterAlarms(context, this.peers);
   }
 }

@@ -64,7 +64,7 @@ export class Router {
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
     ShrinkRequests;
   readonly #relay: Relay;
-  readonly #status: Pick<Status, "measured">;
+  readonly #status: Pick<Status, "report">;
   readonly #readVotes: ReadVotes;
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
@@ -76,7 +76,7 @@ export class Router {
     context: NodeContext,
     groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> & ShrinkRequests,
     relay: Relay,
-    status: Pick<Status, "measured">,
+    status: Pick<Status, "report">,
   ) {
     this.#context = context;
     this.#groups = groups;

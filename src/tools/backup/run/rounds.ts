@@ -1,6 +1,7 @@
 import { toHex } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_4, CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
+import { figureOf } from "../../../core/base/figures.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Clock } from "../../../core/base/seams.ts";
@@ -391,9 +392,7 @@ export class Rounds {
     const hasGroupLogs = map.nextGroup > EMPTY_MAP.nextGroup && (status.clusterVersion ?? 0) >= CLUSTER_0_5;
     this.#map = hasGroupLogs ? map : undefined;
     // An earlier leader, or another group's leader, may have stamped changes with a clock that is a little ahead.
-    const changesMs = members.flatMap(
-      (member) => member.status?.measures?.figures.get("change_time_ms") ?? [],
-    );
+    const changesMs = members.flatMap((member) => figureOf(member.status?.measures, "change_time_ms") ?? []);
     this.#changesMs = Math.max(0, ...changesMs);
     const facts = {
       cluster_id: clusterId,

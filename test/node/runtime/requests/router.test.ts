@@ -156,7 +156,7 @@ class Bench {
       wake: () => group,
     };
     this.router = new Router(context, groups, new Relay(context, groups), {
-      measured() {
+      report() {
         note("status")();
         return {} as NodeStatus;
       },

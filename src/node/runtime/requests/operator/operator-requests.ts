@@ -52,7 +52,7 @@ export interface ShrinkRequests {
 export class OperatorRequests {
   readonly #context: GroupContext;
   readonly #group: Group;
-  readonly #status: Pick<Status, "measured">;
+  readonly #status: Pick<Status, "report">;
   readonly #shrinker: ShrinkRequests["shrinker"];
   readonly #handOvers: HandOvers;
   readonly #memberChanges: MemberChanges;
@@ -60,7 +60,7 @@ export class OperatorRequests {
   constructor(
     group: Group,
     groups: Pick<Groups, "map" | "answering"> & ShrinkRequests,
-    status: Pick<Status, "measured">,
+    status: Pick<Status, "report">,
   ) {
     this.#context = group.context;
     this.#group = group;
@@ -73,13 +73,12 @@ export class OperatorRequests {
   begin(origin: Origin, request: OperatorRequest): void {
     const { storage } = this.#context;
     const group = this.#group;
-    const status = this.#status;
     const { writes, consensus, replies } = group;
     if (group.id !== HOME_GROUP && (request.kind === "members" || request.kind === "change-members"))
       return this.#refuse(origin, "only home changes its members; see kvadm group members");
     switch (request.kind) {
       case "status":
-        return replies.answer(origin, { kind: "status", status: status.measured(group) });
+        return this.#status.report(group, (status) => replies.answer(origin, { kind: "status", status }));
       case "members":
         return this.#memberChanges.tell(origin);
       case "change-members":

@@ -1,0 +1,50 @@
+import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { type AlarmKind, clusterAlarmsOf } from "../../../core/wire/alarm.ts";
+import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
+
+// An alarm of etcd stops the whole cluster, and so its tools call every member unhealthy that lists one. An alarm of kvd
+// concerns only its member. So the door lists all alarms to an operator, but only its own to a check of its health.
+
+/** etcd has no name for the other kinds. */
+const ETCD_ALARMS: Partial<Record<AlarmKind, AlarmMember["alarm"]>> = {
+  disk_full: "NOSPACE",
+  quota_full: "NOSPACE",
+  quarantined: "CORRUPT",
+};
+
+const HEALTH_KEY = Buffer.from("health");
+
+/** The alarms of all members, in etcd's terms. The door serves only the home group. */
+export function etcdAlarms({ status, members, isFull }: NodeView): readonly AlarmMember[] {
+  const alarms = clusterAlarmsOf(status).filter(({ group }) => group === HOME_GROUP);
+  return members.flatMap(({ id, name }) => {
+    const raised = new Set(
+      alarms.flatMap(({ member, kind }) => (member === name && ETCD_ALARMS[kind]) || []),
+    );
+    // An alarm outlasts its cause by a few seconds. Of its own node, the door knows whether it refuses writes now.
+    if (id === status.id && isFull) raised.add("NOSPACE");
+    else if (id === status.id) raised.delete("NOSPACE");
+    return [...raised].map((alarm) => ({ memberID: BigInt(id), alarm }));
+  });
+}
+
+export function ownEtcdAlarms(view: NodeView): readonly AlarmMember[] {
+  return etcdAlarms(view).filter(({ memberID }) => memberID === BigInt(view.status.id));
+}
+
+/**
+ * `etcdctl endpoint health` sends the same request for alarms as `etcdctl alarm list`. The only difference is that it first
+ * reads the key `health` over the same connection.
+ */
+export class HealthChecks {
+  readonly #connections = new WeakSet<object>();
+
+  /** Call for each unary request. True if it is the request for alarms that ends a check of health. */
+  see(connection: object, method: string, request: unknown): boolean {
+    if (method !== "Range") return method === "Alarm" && this.#connections.delete(connection);
+    const { key } = request as RangeRequest;
+    if (key.length === HEALTH_KEY.length && HEALTH_KEY.equals(key)) this.#connections.add(connection);
+    return false;
+  }
+}

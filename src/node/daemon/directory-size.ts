@@ -1,0 +1,59 @@
+import { readdir, stat } from "node:fs/promises";
+import type { Clock, Timers } from "../../core/base/seams.ts";
+
+const STAT_BLOCK_BYTES = 512;
+/** A status waits this long for a new measurement, and then takes the last one. So a node with a stalled disk still answers. */
+const WAIT_MS = 400;
+/** A measurement is reused for this many times as long as it took, so that walks take at most a tenth of the time. */
+const REUSE_FACTOR = 10;
+const REUSE_MS_MAX = 5000;
+
+/** The size of the data directory, for the status. It is measured only when somebody asks, and requests share a measurement. */
+export class DirectorySize {
+  readonly #walk: () => Promise<number>;
+  readonly #system: { readonly clock: Pick<Clock, "nowMs">; readonly timers: Pick<Timers, "after"> };
+  #bytes: number | undefined;
+  #latest: { readonly phase: string; readonly ready: Promise<void>; expiresMs: number } | undefined;
+
+  constructor(walk: () => Promise<number>, clock: Pick<Clock, "nowMs">, timers: Pick<Timers, "after">) {
+    this.#walk = walk;
+    this.#system = { clock, timers };
+  }
+
+  /** A measurement from another `phase` is not reused: whoever sees that a shrink has ended expects the new size. */
+  async bytes(phase: string): Promise<number | undefined> {
+    if (this.#latest?.phase !== phase || this.#system.clock.nowMs() >= this.#latest.expiresMs)
+      this.#measure(phase);
+    await this.#latest?.ready;
+    return this.#bytes;
+  }
+
+  #measure(phase: string): void {
+    const { clock, timers } = this.#system;
+    const startMs = clock.nowMs();
+    const ready = new Promise<void>((resolve) => {
+      const timer = timers.after(WAIT_MS, resolve);
+      void this.#walk().then((bytes) => {
+        timer.cancel();
+        resolve();
+        if (this.#latest?.ready !== ready) return;
+        this.#bytes = bytes;
+        this.#latest.expiresMs =
+          clock.nowMs() + Math.min(REUSE_MS_MAX, REUSE_FACTOR * (clock.nowMs() - startMs));
+      });
+    });
+    this.#latest = { phase, ready, expiresMs: Number.POSITIVE_INFINITY };
+  }
+}
+
+/** What `du` says of a directory. Node's pool of threads makes the system calls. A file that is deleted meanwhile counts as empty. */
+export async function directoryBytes(path: string): Promise<number> {
+  try {
+    const stats = await stat(path);
+    const names = stats.isDirectory() ? await readdir(path) : [];
+    const sizes = await Promise.all(names.map((name) => directoryBytes(`${path}/${name}`)));
+    return sizes.reduce((sum, bytes) => sum + bytes, STAT_BLOCK_BYTES * stats.blocks);
+  } catch {
+    return 0;
+  }
+}
