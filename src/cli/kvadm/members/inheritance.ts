@@ -8,6 +8,7 @@ import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import { HISTORY_WINDOW } from "../../../node/runtime/requests/writes/compaction.ts";
+import { COPIED_SETTINGS } from "../../../node/settings/inheritance-table.ts";
 import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
@@ -24,9 +25,6 @@ export const PAIR_OPTIONS = {
   key: { type: "string", describe: "the private key of that certificate" },
 } as const;
 
-/** The members report these in the form of their settings, unlike the addresses. */
-const COPIED =
-  /^(?:election_timeout$|history\.|disk\.quota$|tls\.(?:allowed_hosts|trust_roots)$|etcd\.(?!.*listen$))/;
 /** Without a door, a member inherits only these, and only if they were set. Most node files then keep their older format. */
 const DEFAULTS: Readonly<Record<string, string>> = {
   election_timeout: showDuration(ELECTION_TIMEOUT_MS),
@@ -71,7 +69,7 @@ export async function inheritanceOf(
   const { members } = (await client.operator.members()).membership;
   const obstacle = doorObstacle(joiner, members, theirs !== undefined && tls === undefined);
   const settings = {
-    ...Object.fromEntries(reported.filter(([name, value]) => COPIED.test(name) && value !== "none")),
+    ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
     ...(obstacle === undefined && doorOf(model, joiner.address)),
     // Named like this, the file's authorities authenticate no clients.
     ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
