@@ -18,6 +18,7 @@ const MACHINE = [
   "files",
   "certificates",
   "monitor",
+  "load",
   "members",
   "backup",
   "migration",
@@ -85,6 +86,19 @@ export const BANS: readonly Ban[] = [
     name: "any",
     pattern: /[\w)\]]\??:\s*any\b|\bas\s+any\b|<any\b|\bany\[/g,
     instead: "use unknown and narrow it",
+  },
+  {
+    name: "a comparison with a cluster version",
+    pattern: /(?<!=)[<>]=?\s*CLUSTER_\d|\bCLUSTER_\d\w*\s*[<>]/g,
+    instead: "name the rule in base/cluster-version.ts, and ask hasRule",
+    // The lab's model states the rules independently.
+    allowedIn: ["lab"],
+  },
+  {
+    name: "an unchecked name of a figure",
+    pattern: /\.figures\s*\.\s*(?:get|has)\(/g,
+    instead: "read it with base/figures.ts",
+    allowedIn: ["base"],
   },
   { name: "a default export", pattern: /\bexport\s+default\b|\bas\s+default\b/g, instead: "name the export" },
   { name: "an enum", pattern: /\benum\s+\w+\s*\{/g, instead: "use a union of strings" },

@@ -1,5 +1,5 @@
 import { toHex } from "../../../core/base/bytes.ts";
-import { CLUSTER_0_4, CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
 import { figureOf } from "../../../core/base/figures.ts";
 import type { Job } from "../../../core/base/job.ts";
@@ -387,9 +387,10 @@ export class Rounds {
     const { principals } = await client.principals({ signal: job.signal });
     const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
     this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
-    this.#hasSideLog = (status.clusterVersion ?? 0) >= CLUSTER_0_4;
+    this.#hasSideLog = hasRule(status.clusterVersion, "side-log");
     const { map } = await client.shards.view({ signal: job.signal });
-    const hasGroupLogs = map.nextGroup > EMPTY_MAP.nextGroup && (status.clusterVersion ?? 0) >= CLUSTER_0_5;
+    const hasGroupLogs =
+      map.nextGroup > EMPTY_MAP.nextGroup && hasRule(status.clusterVersion, "group-side-logs");
     this.#map = hasGroupLogs ? map : undefined;
     // An earlier leader, or another group's leader, may have stamped changes with a clock that is a little ahead.
     const changesMs = members.flatMap((member) => figureOf(member.status?.measures, "change_time_ms") ?? []);
