@@ -1,3 +1,5 @@
+import type { Loop, LoopResult } from "../../src/tools/load/loop.ts";
+
 /** A put, a linearizable get, a sequential get, or a mix of puts and linearizable gets. */
 export const OPS = ["put", "get", "sget", "mix"] as const;
 export type Op = (typeof OPS)[number];
@@ -44,22 +46,12 @@ export function keysFor(valueBytes: number): number {
   return Math.min(DEFAULT_LOAD.keys, Math.floor(DATA_BYTES_MAX / valueBytes));
 }
 
-export interface Timing {
-  readonly warmUpMs: number;
-  readonly windowMs: number;
-}
+export type Timing = Pick<Loop, "warmUpMs" | "windowMs">;
 
-/** A generator's result of one window. Latencies are in ms. */
-export interface LoadResult {
+/** A generator's result of one window. */
+export interface LoadResult extends Omit<LoopResult, "firstError"> {
   /** The changes that watches reported within the window. ZooKeeper's generator has no watches. */
   readonly watchEvents?: number;
-  readonly secs: number;
-  readonly ops: number;
-  readonly errors: number;
-  /** Only etcd's generator tells them apart. */
+  /** Only etcd's generator tells the errors apart. */
   readonly errorsByCode?: Readonly<Record<string, number>>;
-  readonly p50: number;
-  readonly p99: number;
-  readonly p999: number;
-  readonly max: number;
 }

@@ -2,11 +2,11 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client, GetOptions, GetReply, Watch } from "../../src/client/open.ts";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
-import { runClosedLoop } from "./closed-loop.ts";
+import { runClosedLoop } from "../../src/tools/load/closed-loop.ts";
+import type { Loop } from "../../src/tools/load/loop.ts";
+import { runOpenLoop } from "../../src/tools/load/open-loop.ts";
 import { indexDraw, keyAt, prefixFor } from "./keys.ts";
 import type { Load, LoadResult, Timing } from "./load.ts";
-import type { Loop } from "./loop.ts";
-import { runOpenLoop } from "./open-loop.ts";
 
 /** Values differ, so that no layer gains from a repetition. */
 const VALUES = 64;

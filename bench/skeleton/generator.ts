@@ -2,7 +2,7 @@
 
 import { createInterface } from "node:readline";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
-import { runClosedLoop } from "../load/closed-loop.ts";
+import { runClosedLoop } from "../../src/tools/load/closed-loop.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { batchOf, KEY_BYTES, KIND, openLink } from "./link.ts";
 

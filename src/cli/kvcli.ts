@@ -1,4 +1,5 @@
 import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
+import { benchCommand } from "./kvcli/verbs/bench.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
 import { duCommand } from "./kvcli/verbs/du.ts";
@@ -28,19 +29,11 @@ import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
-  Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, duCommand],
-  Write: [
-    putCommand,
-    delCommand,
-    mputCommand,
-    incrCommand,
-    appendCommand,
-    casCommand,
-    rmwCommand,
-    txnCommand,
-  ],
+  "Everyday use": [getCommand, putCommand, delCommand, lsCommand, watchCommand, benchCommand],
+  "Read many keys": [mgetCommand, rangeCommand, countCommand, duCommand],
+  "Change keys atomically": [mputCommand, incrCommand, appendCommand, casCommand, rmwCommand, txnCommand],
   "Look back and undo": [historyCommand, diffCommand, restoreCommand, kubeCommand],
-  "Follow and test keys": [watchCommand, waitCommand, assertCommand],
+  "Test keys in scripts": [waitCommand, assertCommand],
   "Let keys expire": [ttlCommand, touchCommand, leaseCommand],
   "Coordinate programs": [lockCommand, electCommand],
   "Copy data": [exportCommand, importCommand],

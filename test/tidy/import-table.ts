@@ -214,6 +214,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["papaparse", "zod", "node:crypto"],
   },
   processes: { folders: ["base", "io"], outside: ["node:*"] },
+  load: { folders: ["base", "io", "client", "text"], outside: ["node:*"] },
   monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
   members: {
     folders: ["base", "paxos", "wire", "io", "client", "monitor"],
@@ -372,6 +373,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "migration",
       "kube",
       "import",
+      "load",
       "members",
       "shards",
       "processes",

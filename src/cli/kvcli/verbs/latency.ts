@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import type { Client } from "../../../client/client.ts";
-import { present } from "../../../core/base/assert.ts";
 import { concatBytes } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { EndSignals } from "../../../system/processes/signals.ts";
 import { formatTable } from "../../../system/text/table.ts";
+import { Latencies } from "../../../tools/load/loop.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -102,19 +102,17 @@ async function measure(
   const rows: string[][] = [];
   try {
     for (const [what, ask] of questions) {
-      const times: number[] = [];
-      while (times.length <= count) {
+      const latencies = new Latencies();
+      for (let done = 0; done <= count; done++) {
         if (signal?.aborted) throw interrupted();
-        progress.show(times.length / count, what);
+        progress.show(done / count, what);
         const startMs = performance.now();
         await ask();
-        times.push(performance.now() - startMs);
+        // The first answer also opens a link, and does not count.
+        if (done > 0) latencies.record(performance.now() - startMs);
       }
-      // The first answer also opens a link, and does not count.
-      const sorted = times.slice(1).sort((a, b) => a - b);
-      const at = (share: number) =>
-        present(sorted[Math.max(0, Math.ceil(share * count) - 1)], "it was measured");
-      rows.push([what, ...[0, 0.5, 0.99, 1].map((share) => at(share).toFixed(3))]);
+      const { p50, p99, max } = latencies.percentiles();
+      rows.push([what, ...[latencies.minMs, p50, p99, max].map((ms) => ms.toFixed(3))]);
     }
     return rows;
   } finally {

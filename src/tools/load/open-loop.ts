@@ -6,21 +6,20 @@ const DRAIN_MS = 2000;
 export interface OpenLoop extends Loop {
   /** Requests per second. */
   readonly rate: number;
-  /** Resolves after about a millisecond. */
-  readonly tick: () => Promise<void>;
+  /** Resolves after about a millisecond at most. It is told how soon the next request is due. */
+  readonly tick: (dueInMs: number) => Promise<void>;
 }
 
 /**
  * Sends requests on a fixed schedule. Every request that is due within the window gets a latency, counted
  * from its due time even if it was sent late, failed or was never sent: there is no coordinated omission.
- * `ops` counts the answers that arrive within the window.
+ * `ops` counts the answers that arrive within the window. `signal` ends the window early, and nothing more is sent.
  */
-export async function runOpenLoop(loop: OpenLoop): Promise<LoopResult> {
-  const { clock, request } = loop;
-  const latencies = new Latencies();
+export async function runOpenLoop(loop: OpenLoop, signal?: AbortSignal): Promise<LoopResult> {
+  const { clock, request, latencies = new Latencies() } = loop;
   const originMs = clock.nowMs();
   const startMs = originMs + loop.warmUpMs;
-  const endMs = startMs + loop.windowMs;
+  let endMs = startMs + loop.windowMs;
   let [sent, inFlight, ops, errors] = [0, 0, 0, 0];
   let firstError: unknown;
   const nextDueMs = (): number => originMs + (sent * 1000) / loop.rate;
@@ -45,15 +44,18 @@ export async function runOpenLoop(loop: OpenLoop): Promise<LoopResult> {
   };
   const sendDue = (): Promise<void> => {
     const untilMs = Math.min(clock.nowMs(), endMs);
-    while (inFlight < loop.outstanding && nextDueMs() < untilMs) void send(nextDueMs());
-    return loop.tick();
+    while (inFlight < loop.outstanding && nextDueMs() < untilMs && !signal?.aborted) void send(nextDueMs());
+    if (signal?.aborted) endMs = untilMs;
+    return loop.tick(nextDueMs() - clock.nowMs());
   };
   while (clock.nowMs() < startMs) await sendDue();
-  loop.onStart();
+  loop.onStart?.();
   while (clock.nowMs() < endMs) await sendDue();
-  loop.onEnd();
-  while (nextDueMs() < endMs && clock.nowMs() < endMs + DRAIN_MS) await sendDue();
-  while (inFlight > 0) await loop.tick();
-  for (; nextDueMs() < endMs; sent++) fail(nextDueMs());
-  return { secs: loop.windowMs / 1000, ops, errors, ...latencies.percentiles(), firstError };
+  loop.onEnd?.();
+  const isOwing = (): boolean => nextDueMs() < endMs && !signal?.aborted;
+  while (isOwing() && clock.nowMs() < endMs + DRAIN_MS) await sendDue();
+  while (inFlight > 0) await loop.tick(Number.POSITIVE_INFINITY);
+  for (; isOwing(); sent++) fail(nextDueMs());
+  const secs = (signal?.aborted ? Math.max(0, endMs - startMs) : loop.windowMs) / 1000;
+  return { secs, ops, errors, ...latencies.percentiles(), firstError };
 }

@@ -1,4 +1,5 @@
-import { setImmediate as nextPass, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextPass } from "node:timers/promises";
+import { pause } from "../../system/io/system-timers.ts";
 import { Latencies, type Loop, type LoopResult } from "./loop.ts";
 
 /**
@@ -8,14 +9,13 @@ import { Latencies, type Loop, type LoopResult } from "./loop.ts";
  * `signal` ends the window early.
  */
 export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<LoopResult> {
-  const { clock, request } = loop;
-  const latencies = new Latencies();
+  const { clock, request, latencies = new Latencies() } = loop;
   let phase: "warm-up" | "window" | "over" = "warm-up";
   let [ops, errors] = [0, 0];
   let firstError: unknown;
   const ask = async (lane: number): Promise<void> => {
     let sentMs = clock.nowMs();
-    while (phase !== "over") {
+    while (phase !== "over" && !signal?.aborted) {
       try {
         await request(lane);
         const nowMs = clock.nowMs();
@@ -32,14 +32,14 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
     }
   };
   const askers = Array.from({ length: loop.outstanding }, (_, lane) => ask(lane));
-  await sleep(loop.warmUpMs);
-  loop.onStart();
+  if (loop.warmUpMs > 0) await pause(loop.warmUpMs);
+  loop.onStart?.();
   const startMs = clock.nowMs();
   phase = "window";
-  await sleep(loop.windowMs, undefined, { signal }).catch(() => undefined);
+  await pause(loop.windowMs, signal).catch(() => undefined);
   phase = "over";
   const secs = (clock.nowMs() - startMs) / 1000;
-  loop.onEnd();
+  loop.onEnd?.();
   await Promise.all(askers);
   return { secs, ops, errors, ...latencies.percentiles(), firstError };
 }

@@ -1,6 +1,6 @@
 import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
-import { runOpenLoop } from "../../bench/load/open-loop.ts";
+import { runOpenLoop } from "../../../src/tools/load/open-loop.ts";
 
 /** Offers 1,000 requests in one simulated second to a server that answers at the times that `answers` allows. */
 function offer(answers: (nowMs: number) => boolean) {

@@ -1,6 +1,6 @@
 import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
-import { runClosedLoop } from "../../bench/load/closed-loop.ts";
+import { runClosedLoop } from "../../../src/tools/load/closed-loop.ts";
 
 /** A clock that moves one ms at each reading. */
 function steppingClock() {

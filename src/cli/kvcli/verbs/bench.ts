@@ -1,0 +1,151 @@
+import { randomBytes } from "node:crypto";
+import { concatBytes } from "../../../core/base/bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { sizeBytes } from "../../../core/base/text/size.ts";
+import { EndSignals } from "../../../system/processes/signals.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
+import { columnsOf } from "../../../system/text/table.ts";
+import { Bench, type BenchPlan, type Phase } from "../../../tools/load/bench.ts";
+import { benchJson, benchText } from "../../../tools/load/bench-report.ts";
+import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { print, printResult } from "../../shared/program/output.ts";
+import { interrupted, ownPrefix, withClient } from "../../shared/session/session.ts";
+import { keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { wrapped } from "../../shared/terminal/physical-lines.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+
+const CLIENTS = 16;
+const CLIENTS_MAX = 1024;
+const RATE_MAX = 200_000;
+/** A tenth of the revisions that the history keeps by default, so that a run does not push out what undo needs. */
+const SETS = 100_000;
+const WRITTEN_BYTES = 64 * 2 ** 20;
+/** With fewer sets for each client, the limit would be reached before the first answers. */
+const SETS_PER_CLIENT_MIN = 4;
+
+/** `kvcli bench`: status 1 if a measured call has failed. */
+export const benchCommand: Command = {
+  usage: "bench",
+  describe: "measure the rate and latency of sets and gets, with keys of its own",
+  options: {
+    clients: { type: "string", describe: `the number of calls under way at once [${CLIENTS}]` },
+    size: { type: "string", describe: "the size of a value, such as 100 or 4KiB [256]" },
+    duration: { type: "string", describe: "how long to measure, half for sets and half for gets [10s]" },
+    rate: {
+      type: "string",
+      describe: "calls a second; a latency then counts from when its call was due [as many as possible]",
+    },
+    "max-sets": {
+      type: "string",
+      describe: `end the sets after this many, since each stays in the history [${SETS}, or 64 MiB of values]`,
+    },
+    prefix: { type: "string", describe: "make the folder kvcli-bench/ under this prefix [that of your key]" },
+  },
+  examples: [
+    ["$0 bench", "ten seconds of load; the keys are deleted afterwards"],
+    ["$0 bench --clients 1", "the latency of one call at a time"],
+    ["$0 bench --rate 500 --size 4KiB", "the latency under the load that you expect"],
+  ],
+  run: bench,
+};
+
+function planOf(args: Arguments): BenchPlan {
+  const size = args.optionalText("size") ?? "256";
+  const valueBytes = sizeBytes(size);
+  if (valueBytes === undefined || valueBytes > VALUE_BYTES_MAX)
+    throw usageError(
+      `--size: '${size}' is not a size of up to ${VALUE_BYTES_MAX / 1024}KiB; write it as 100 or 4KiB`,
+    );
+  const setsMax =
+    args.integer("max-sets", SETS_PER_CLIENT_MIN, 1e9) ??
+    Math.min(SETS, Math.floor(WRITTEN_BYTES / valueBytes));
+  const clientsMax = Math.floor(setsMax / SETS_PER_CLIENT_MIN);
+  const clients = args.integer("clients", 1, CLIENTS_MAX) ?? Math.min(CLIENTS, clientsMax);
+  if (clients > clientsMax)
+    throw usageError(
+      `the limit of ${setsMax} sets is too low for ${clients} clients; lower --clients, or raise --max-sets`,
+    );
+  const durationMs = parseDuration(args.optionalText("duration") ?? "10s", "--duration", {
+    msMin: 100,
+    msMax: 3_600_000,
+  });
+  return { clients, valueBytes, durationMs, setsMax, rate: args.integer("rate", 1, RATE_MAX) };
+}
+
+async function bench(run: Run): Promise<ExitCode> {
+  const plan = planOf(run.args);
+  const typed = run.args.optionalText("prefix");
+  const base =
+    typed === undefined
+      ? await withClient(run, (client) => ownPrefix(run, client))
+      : keyBoundOf(run.args, typed);
+  // The random part keeps the keys apart from the user's, and from those of other runs.
+  const prefix = concatBytes([base, Buffer.from(`kvcli-bench/${randomBytes(6).toString("hex")}/`)]);
+  const signals = new EndSignals();
+  try {
+    const { phases, sets } = await measure(run, plan, prefix, signals.signal);
+    if (run.session?.interrupt.aborted) throw interrupted();
+    if (phases.length > 0) report(run, plan, phases, sets);
+    return (
+      signals.status ?? (phases.some(({ errors }) => errors > 0) ? EXIT_CODES.negative : EXIT_CODES.done)
+    );
+  } finally {
+    signals.release();
+  }
+}
+
+function measure(run: Run, plan: BenchPlan, prefix: Uint8Array, ended: AbortSignal) {
+  const signal = AbortSignal.any([ended, run.session?.interrupt ?? ended]);
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  const onCall = (operation: Phase["operation"], calls: number, elapsedMs: number): void =>
+    progress.show((operation === "get" ? 0.5 : 0) + elapsedMs / plan.durationMs, `${calls} ${operation}s`);
+  return withClient(run, async (client) => {
+    const bench = new Bench(client, plan, { prefix, signal, onCall });
+    let mayHaveKeys = true;
+    try {
+      return { phases: await bench.run(), sets: bench.sets };
+    } catch (error) {
+      if (!(error instanceof KvdError)) throw error;
+      mayHaveKeys = bench.sets > 1 || error.failure.outcome === "unknown";
+      // The user has no reason to repeat this set, so the error leaves out its request id.
+      throw signal.aborted ? interrupted(error) : new KvdError(error.failure);
+    } finally {
+      progress.clear();
+      if (mayHaveKeys) await removeKeys(run, prefix);
+    }
+  });
+}
+
+/** It takes a client of its own, because Ctrl-C at the prompt closes those of the session. */
+async function removeKeys({ session: _, ...run }: Run, prefix: Uint8Array): Promise<void> {
+  try {
+    await withClient(run, (client) => client.deleteRange({ prefix }));
+  } catch (error) {
+    if (!(error instanceof KvdError)) throw error;
+    run.terminal.err(
+      `kvcli: the keys of the bench may remain: ${error.message}\nkvcli: delete them with: kvcli del --prefix '${Buffer.from(prefix)}'\n`,
+    );
+  }
+}
+
+function report(run: Run, plan: BenchPlan, phases: readonly Phase[], sets: number): void {
+  const columns = columnsOf(run.terminal);
+  const note = (text: string): void => print(run, { note: wrapped(`kvcli: ${text}\n`, columns) });
+  printResult(run, {
+    kind: "bench",
+    json: benchJson(plan, phases, sets),
+    text: benchText(plan, phases, columns),
+  });
+  if (sets === plan.setsMax) note(`the sets ended early, at their limit of ${sets}; --max-sets raises it`);
+  for (const { operation, errors, firstError } of phases) {
+    if (firstError instanceof Error)
+      note(`${errors} ${operation}s failed, the first with: ${firstError.message}`);
+    else if (errors > 0)
+      note(
+        `${errors} ${operation}s were never sent, because all clients were busy; lower --rate, or raise --clients`,
+      );
+  }
+}
