@@ -49,6 +49,7 @@ async function typeBlock(site: Site, block: string | undefined): Promise<void> {
 async function followReadme(site: Site): Promise<void> {
   for (const block of documented("README.md", "Run one node")) await typeBlock(site, block);
   await site.expectSound(["n1"]);
+  assert.match(await site.run("n1", "kvadm status -o json"), /"engine":"mended"/);
   await assert.rejects(site.run("n1", "kvadm member add n2 10.0.0.2"), /kvadm cluster secure --address/);
 
   const [encrypt, ...joins] = documented("README.md", "Grow to three machines");

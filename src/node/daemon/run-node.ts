@@ -253,14 +253,16 @@ function warnOfDamage(log: Log, storage: Storage): void {
 
 function leaveContact(
   directory: string,
-  { name }: Member,
+  { name, address }: Member,
   { storage, network, log }: Pick<NodeDeps, "storage" | "log"> & { readonly network: UdpNetwork },
 ): void {
-  const [endpoint, clusterId] = [formatEndpoint(reachable(network.local)), toHex(storage.identity.clusterId)];
+  const local = reachable(network.local);
+  const isEverywhere = local.host !== network.local.host && local.port === address.port;
   survivable(writeContact, undefined, { log, event: "contact_not_written" })(directory, {
     name,
-    endpoint,
-    clusterId,
+    endpoint: formatEndpoint(local),
+    clusterId: toHex(storage.identity.clusterId),
+    address: formatEndpoint(isEverywhere ? address : local),
   });
 }
 

@@ -6,7 +6,7 @@ const CONTACT_FILE = "contact";
 
 /**
  * What a node tells the programs on its own machine. It writes this into its data directory at each start, as one line
- * of three words. The package's script schedule-backup reads that line too.
+ * of four words. The package's script schedule-backup reads that line too.
  */
 export interface Contact {
   readonly name: string;
@@ -14,17 +14,19 @@ export interface Contact {
   readonly endpoint: string;
   /** In hexadecimal digits. */
   readonly clusterId: string;
+  /** HOST:PORT in the membership if the node listens on all addresses, and else the same as `endpoint`. */
+  readonly address: string;
 }
 
-export function writeContact(directory: string, { name, endpoint, clusterId }: Contact): void {
-  const text = `${name} ${endpoint} ${clusterId}\n`;
+export function writeContact(directory: string, { name, endpoint, clusterId, address }: Contact): void {
+  const text = `${name} ${endpoint} ${clusterId} ${address}\n`;
   if (textIn(directory) !== text) replaceFile(directory, CONTACT_FILE, text);
 }
 
 /** Undefined if no node has started from this directory, or if this user may not read it. */
 export function readContact(directory: string): Contact | undefined {
-  const [name, endpoint, clusterId] = textIn(directory).trim().split(" ");
-  return name && endpoint && clusterId ? { name, endpoint, clusterId } : undefined;
+  const [name, endpoint, clusterId, address] = textIn(directory).trim().split(" ");
+  return name && endpoint && clusterId && address ? { name, endpoint, clusterId, address } : undefined;
 }
 
 function textIn(directory: string): string {

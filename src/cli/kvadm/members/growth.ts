@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
-import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
@@ -11,7 +10,7 @@ import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import { Arguments, type Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
+import { isOwnAddress, PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
 import { configOf } from "../../shared/settings/config-options.ts";
 import { typedAddress, unreachableReason } from "../../shared/syntax/member-address.ts";
 import { certifiedHost } from "../secrets/certificate-options.ts";
@@ -70,8 +69,7 @@ async function refuseObstacles(run: Run, file: string): Promise<void> {
 
 /** Only a warning, because a NAT may forward that address. */
 function warnOfForeign(run: Run, { host }: Address): void {
-  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  if (isIP(host) === 0 || own.some(({ address }) => address === certifiedHost(host))) return;
+  if (isIP(host) === 0 || isOwnAddress(certifiedHost(host))) return;
   const note = `warning: this machine does not have the address ${host}; if it is wrong, run kvadm member update after the restart\n`;
   print(run, { note });
 }

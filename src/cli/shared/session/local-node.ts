@@ -1,4 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 export const SETTINGS_DIRECTORY = "/etc/kvd";
@@ -24,7 +26,16 @@ export async function localNodeOf({ environment }: Terminal): Promise<LocalNode 
   const { readContact } = await import("../../../node/settings/contact.ts");
   const { secretsPath } = await import("../../../node/storage/directory/text-files.ts");
   const contact = readContact(directory);
-  return contact && { ...contact, keysPath: secretsPath(directory) };
+  if (contact === undefined) return undefined;
+  const { name, endpoint, address } = contact;
+  // Reports show the address that the client has used, and the member's address tells the reader more than loopback.
+  const isHere = address !== endpoint && isOwnAddress(parseEndpoint(address)?.host ?? "");
+  return { name, endpoint: isHere ? address : endpoint, keysPath: secretsPath(directory) };
+}
+
+/** Whether this machine has that IP address now. */
+export function isOwnAddress(host: string): boolean {
+  return Object.values(networkInterfaces()).some((own) => own?.some(({ address }) => address === host));
 }
 
 async function directoryIn(settings: string): Promise<string | undefined> {
