@@ -9,9 +9,11 @@ import { VERSION } from "../../core/base/version.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
+import { UNMENDED_ENGINE } from "../../core/wire/engine-status.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
 import { diskGauge } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
+import { whyUnmended } from "../../system/io/lmdb-engine.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
@@ -110,6 +112,8 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
+  if (whyUnmended !== undefined)
+    log("warning", "engine_unmended", { reason: whyUnmended, ...UNMENDED_ENGINE });
   holdYoungGeneration();
   const storage = await openDirectory(config, { timers, crypto, fatal, ...storageNotices(log) });
   warnOfDamage(log, storage);

@@ -1,0 +1,57 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { present } from "../../src/core/base/assert.ts";
+import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
+import { runAt } from "../cli/run-at.ts";
+import { PUBLISHED_ENGINE } from "../engine/stress.ts";
+import { rewriteFreeList, WRONG_LISTS } from "../node/storage/free-list-damage.ts";
+import { until } from "../until.ts";
+import { withCluster } from "./with-cluster.ts";
+
+t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
+  withCluster(async (cluster, client) => {
+    const { dir, log } = present(cluster.list()[0], "there is a node");
+    const kvadm = (...args: string[]) => runAt(cluster, KVADM, args, "60s");
+    const engine = async () => JSON.parse((await kvadm("status", "-o", "json")).stdout).nodes[0].engine;
+    const value = Buffer.alloc(1_200_000, "v");
+    await client.put("large", value, { timeoutMs: 60_000 });
+
+    await t.test("it names its engine, and warns of an unmended one", async (t) => {
+      t.equal(await engine(), whyUnmended === undefined ? "mended" : "unmended");
+      process.env["LMDB_PREBUILD"] = PUBLISHED_ENGINE;
+      await cluster.restart("n1").finally(() => delete process.env["LMDB_PREBUILD"]);
+      t.equal(await engine(), "unmended");
+      t.match(readFileSync(log, "utf8"), /engine_unmended .*LMDB_PREBUILD.*compiler/);
+      t.match(await kvadm("doctor"), { status: 7, stdout: /warning +n1: its storage engine .*compiler/s });
+    });
+
+    await t.test(
+      "check and inspect find a wrong list of free pages, and the next start repairs it",
+      async (t) => {
+        t.match(await kvadm("check"), { status: 0 });
+        // The next commit does not load the newest record yet, so the damage cannot spread.
+        await until("the state is flushed", async () => {
+          const { applied, stateDurable } = await client.status(
+            present(cluster.addresses()[0], "there is a node"),
+          );
+          return stateDurable === applied;
+        });
+        rewriteFreeList(join(dir, "state-1"), WRONG_LISTS["free and in use"]);
+        await runAt(cluster, KVADM, ["check"], "5s");
+        await until("the node has ended", async () => cluster.list()[0]?.state === "stopped");
+        t.match(readFileSync(log, "utf8"), /state-1\/data\.mdb lists page \d+ as free.*start the node again/);
+        t.match(await kvadm("inspect", dir), {
+          status: 7,
+          stdout: /lists page \d+ as free.*the next start repairs/,
+        });
+        await cluster.restart("n1");
+        t.match(readFileSync(log, "utf8"), /repairing_free_pages/);
+        t.ok(value.equals((await client.get("large", { timeoutMs: 60_000 })).record?.value ?? Buffer.of()));
+        await cluster.down();
+        t.match(await kvadm("inspect", dir), { status: 0, stdout: /\d+ pages are in use/ });
+      },
+    );
+  }, 1),
+);
