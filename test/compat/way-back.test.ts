@@ -5,7 +5,11 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
 import { CLUSTER_0_5, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { ballot, nodeId } from "../../src/core/base/ids.ts";
+import type { BackupProgress } from "../../src/core/kv/backup-holds.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
+import { encodeBindings } from "../../src/core/kv/exactly-once/bindings.ts";
+import { encodeBatch, encodeCommand } from "../../src/core/wire/commands/command-codec.ts";
 import { admissionRefusal, type Load } from "../../src/node/runtime/requests/writes/writes.ts";
 import { command } from "../core/kv/test-state.ts";
 import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
@@ -21,6 +25,15 @@ const AFTER_FINISH: Readonly<Record<string, Operation>> = {
   "operation 24 field 1 count": FINISH,
 };
 
+/** These optional fields only guide a leader. Earlier releases skip them, so they must change no row. */
+const HINTS = [
+  "operation 11 field 2 mark",
+  "operation 11 field 3 positiveIfAny",
+  "operation 30 field 2 positiveIfAny",
+  "operation 30 field 3 positiveIfAny",
+  "operation 30 field 4 positiveIfAny",
+];
+
 const UNFINISHED: Load = {
   commandBytes: 0,
   timeMs: 1_000_000,
@@ -35,7 +48,7 @@ const UNFINISHED: Load = {
 t.test("every kind of command and row that 0.5.0 does not know waits for the finish", async (t) => {
   t.strictSame(
     [...storedNames()].filter((name) => !RELEASED["0.5.0"].names.includes(name)).sort(),
-    Object.keys(AFTER_FINISH).sort(),
+    [...Object.keys(AFTER_FINISH), ...HINTS].sort(),
   );
   for (const [name, operation] of Object.entries(AFTER_FINISH)) {
     const asked = command(operation, { sequence: 1 });
@@ -44,10 +57,10 @@ t.test("every kind of command and row that 0.5.0 does not know waits for the fin
   }
 });
 
-t.test("0.6.0 knows every kind of command and row", async (t) => {
+t.test("0.6.0 knows every kind of command and row, and skips the hints", async (t) => {
   t.strictSame(
     [...storedNames()].filter((name) => !RELEASED["0.6.0"].names.includes(name)),
-    [],
+    HINTS,
   );
 });
 
@@ -61,3 +74,29 @@ for (const [release, stored] of Object.entries(RELEASED))
       "no slot differs",
     );
   });
+
+t.test("a release that skips the hints for the leader stores the same rows", async (t) => {
+  const digestsWith = (mark: BackupProgress, compaction: { force?: true; wanted?: number }) => {
+    const operations: readonly Operation[] = [
+      { kind: "advance-revision", to: 9 },
+      { kind: "note-backup", untilMs: 0, ...mark },
+      { kind: "compact", revision: 5, ...compaction },
+    ];
+    const bindings = encodeBindings([{ principal: "", hash: "h".repeat(32) }]);
+    const head = {
+      stampMs: 1,
+      wallMs: 1,
+      stampBallot: ballot(1, nodeId(1)),
+      clusterVersion: CLUSTER_0_5,
+      bindings,
+    } as const;
+    const batches = operations.map((operation, at) =>
+      encodeBatch(head, [encodeCommand(command(operation, { sequence: at + 1 }).identity, operation)]),
+    );
+    return storedDigests(batches.map((bytes) => Buffer.from(bytes).toString("base64")));
+  };
+  const plain = digestsWith({}, {});
+  t.match(plain, [/advance-revision/, /note-backup/, /compact/]);
+  for (const compaction of [{ wanted: 8 }, { force: true } as const])
+    t.strictSame(digestsWith({ backup: 1, needsFrom: 2, mapEpoch: 3 }, compaction), plain);
+});
