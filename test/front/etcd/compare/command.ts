@@ -5,9 +5,9 @@ import { Comparison, Difference } from "./comparison.ts";
 
 const USAGE = `npm run check -- etcd-compare [--requests 100000] [--seed 1] [--lanes 4]
 
-Sends the same random requests to etcd and to kvd's door, with compactions, leases and watches, and compares
-every reply and every event. Half of them come from users whose rights keep changing. Half travel as JSON,
-with 64-bit integers as numbers or as text.
+Sends the same random requests to etcd and to kvd's door, with compactions, defragmentations, leases and
+watches, and compares every reply and every event. Half of them come from users whose rights keep changing.
+Half travel as JSON, with 64-bit integers as numbers or as text.
 Each lane has its own two servers, and takes the next seed. The same seed gives
 the same requests. With TMPDIR=/dev/shm neither server waits for a disk. It needs etcd (Debian: etcd-server).`;
 

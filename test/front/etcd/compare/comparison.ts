@@ -55,6 +55,8 @@ export class Comparison {
   async run(count: number): Promise<void> {
     const { version } = await this.#etcd.client.call("Maintenance.Status", {});
     this.#minor = Number(version.split(".")[1]);
+    this.#requests.keepsDeletesAtFloor =
+      this.#minor >= 6 || (this.#minor === 5 && Number(version.split(".")[2]) >= 16);
     this.#requests.hidesLeases = this.#minor >= 7;
     try {
       // This also tells the revision.
@@ -107,6 +109,7 @@ export class Comparison {
     if (draw < 184) return this.#both("Lease.LeaseRevoke", { ID: requests.lease() });
     if (draw < 188) return this.#both("Lease.LeaseKeepAlive", { ID: requests.lease() });
     if (draw < 193) return this.#both("Lease.LeaseTimeToLive", { ID: requests.lease(), keys: draw < 191 });
+    if (draw === 193 && this.#random.isLucky(0.2)) return this.#defragment();
     if (draw < 195) return this.#both("Lease.LeaseLeases", {});
     return draw < 199 ? this.#watch() : this.#compact();
   }
@@ -140,11 +143,18 @@ export class Comparison {
     const request = this.#requests.compaction();
     const answer = await this.#both("KV.Compact", request);
     if (!(answer instanceof EtcdError)) this.#requests.floor = request.revision ?? 0;
+    if (this.#random.isLucky(0.5)) await this.#defragment();
   }
 
-  async #watch(): Promise<void> {
+  /** A defragmentation changes nothing that clients see, not even at the revision of the last compaction. */
+  async #defragment(): Promise<void> {
+    await this.#both("Maintenance.Defragment", {});
+    await this.#both("KV.Range", { ...this.#requests.range(), revision: this.#requests.floor });
+    await this.#watch(this.#requests.watch(this.#requests.floor));
+  }
+
+  async #watch(request = this.#requests.watch()): Promise<void> {
     if (this.#watches.length === WATCHES_MAX) return;
-    const request = this.#requests.watch();
     const logs = [
       new WatchLog(this.#etcd.client, request),
       new WatchLog(this.#door.client, request),
@@ -223,6 +233,8 @@ async function ask<Name extends MethodName>(
           isBare: form === "JSON with numbers",
           timeoutMs: TIMEOUT_MS,
         }))) as { readonly TTL?: number };
+    // etcd sends no header here.
+    if (name === "Maintenance.Defragment") return {};
     // The time that is left of a lease depends on the clock.
     return name === "Lease.LeaseTimeToLive" ? { ...reply, TTL: Math.sign(reply.TTL ?? 0) } : reply;
   } catch (error) {

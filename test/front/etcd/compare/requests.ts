@@ -26,6 +26,8 @@ export class Requests {
   floor = 0;
   /** From 3.7 on, etcd leaves the leases out of a range of keys only, unless it sorts that range by value. */
   hidesLeases = false;
+  /** Before 3.5.16, a compaction also drops the deletes of its own revision. */
+  keepsDeletesAtFloor = false;
   readonly #random: SeededRandom;
 
   constructor(random: SeededRandom) {
@@ -99,14 +101,13 @@ export class Requests {
     return this.#random.pick(this.#random.isLucky(0.05) ? FOREIGN_LEASES : LEASES);
   }
 
-  watch(): Sparse<WatchCreateRequest> & { readonly key: Uint8Array } {
+  watch(start?: number): Sparse<WatchCreateRequest> & { readonly key: Uint8Array } {
     const random = this.#random;
-    const from = random.pick([0, this.#past(), this.#past(), this.revision + 2]);
+    const from = start ?? random.pick([0, this.#past(), this.#past(), this.revision + 2]);
     return {
       ...this.#keys(0.7),
       key: random.pick(KEYS),
-      // At the revision of a compaction, etcd has lost the deletes and the previous values.
-      startRevision: from === this.floor ? 0 : from,
+      startRevision: from === this.floor && !this.keepsDeletesAtFloor ? 0 : from,
       prevKv: random.isLucky(0.5),
       filters: random.pick([[], [], ["NOPUT"], ["NODELETE"]] as const),
     };
