@@ -21,7 +21,7 @@ export async function sharedCluster(size: number): Promise<SharedCluster> {
   await withClient(cluster, async (client) => {
     for (const { id } of (await client.leases()).leases) await client.revokeLease(id).catch(unlessExpired);
     const { revision } = await client.deleteRange({ start: Uint8Array.of(0) });
-    await client.compact(revision);
+    await client.compact(revision, { force: true });
   });
   return cluster;
 }

@@ -100,7 +100,7 @@ async function deleteAndRestore({ site, kvd, kubectl }: Story): Promise<void> {
   assert.doesNotMatch(changes, /event\/|pod\/|status\./);
   assert.ok(changes.split("\n").length <= 24, `the story fits a screen:\n${changes}`);
   const { revision } = JSON.parse(await kvd.run("kvcli put mark 1 -o json"));
-  await kvd.run(`kvadm compact --history ${revision}`);
+  await kvd.run(`kvadm compact --history ${revision} --force`);
   await assert.rejects(kvd.run("kvcli kube restore namespace/archive --yes"), /is encrypted.*--identity/);
   await kvd.run("kvcli kube restore namespace/archive --identity backup.key --yes");
   site.say("a namespace is back from an encrypted backup, after its history has gone");

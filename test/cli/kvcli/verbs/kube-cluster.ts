@@ -46,7 +46,9 @@ export function testsOf(file: Pick<Test, "test">) {
             (line, more) =>
               runWith(program, line, { ...environment, ...more }),
         );
-        await client.compact((await client.put(`${root}namespaces/default`, object("default"))).revision);
+        const { revision } = await client.put(`${root}namespaces/default`, object("default"));
+        // The backup of an earlier test may still hold the history.
+        await client.compact(revision, { force: true });
         await body(t, client, kvcli!, kvadm!);
       }, 1),
     );
