@@ -2,6 +2,7 @@ import { TXN_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../src/core/base/limits.ts"
 import { median } from "../cluster/cell.ts";
 import { KILL, measureOutage } from "../cluster/outage.ts";
 import { choices, commandLine, PlanError, positive, runCommand, whole } from "../command-line.ts";
+import { NEARLY_FULL, outageOnBadDisk, STALLED } from "../recovery/bad-disk.ts";
 import { bulkOf, type Contender, etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
 import {
   CUT_OFF,
@@ -19,11 +20,23 @@ import { etcdElections, measureRequests, type RequestRow } from "../recovery/req
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
+import { IS_ROOT } from "../systems/host-network.ts";
 import { enterNetwork } from "../systems/network.ts";
 import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
-const ROWS = ["behind", "killed", "frozen", "cut", "pause", "join", "join-far", "requests"] as const;
+const ROWS = [
+  "behind",
+  "killed",
+  "frozen",
+  "cut",
+  "pause",
+  "full",
+  "stalled",
+  "join",
+  "join-far",
+  "requests",
+] as const;
 const MTU = 1500;
 
 type SystemName = (typeof SYSTEMS)[number];
@@ -46,6 +59,11 @@ const OUTAGES = [
   ["cut", CUT_OFF, "writes stop, leader cut off"],
 ] as const;
 
+const BAD_DISKS = [
+  ["full", NEARLY_FULL, "is nearly full"],
+  ["stalled", STALLED, "stalls"],
+] as const;
+
 const LINKS = [
   ["join", NEAR, "2 ms"],
   ["join-far", FAR, "30 ms and 1 % loss"],
@@ -61,6 +79,11 @@ await runCommand(async () => {
   if (LINKS.some(([row]) => plan.rows.includes(row)) && !isInstalled("cc"))
     throw new Error(
       "the rows of a new member need a C compiler: apt-get install gcc, or leave them out with --only",
+    );
+  const mountsDisks = BAD_DISKS.some(([row]) => plan.rows.includes(row));
+  if (mountsDisks && !IS_ROOT)
+    throw new Error(
+      "the rows full and stalled mount loop devices: run this as root, or leave them out with --only",
     );
   await enterNetwork(MTU, NEWCOMER + 1);
   const report = new Report(`Recovery: kvd${hasEtcd ? ` beside etcd ${await ETCD.prepare()}` : ""}`, plan);
@@ -97,6 +120,7 @@ function planOf() {
     .option("systems", { type: "string", default: SYSTEMS.join(), describe: "the systems to measure" })
     .option("rounds", { type: "number", default: 3, describe: "trials of killed, frozen, cut and pause" })
     .option("behind-mb", { type: "number", default: 400, describe: "the data that the follower lacks" })
+    .option("disk-seconds", { type: "number", default: 60, describe: "how long the disk is full or stalled" })
     .option("join-mb", { type: "number", default: 200, describe: "the data that a new member copies" })
     .option("join-seconds", { type: "number", default: 60, describe: "how long a new member may take" })
     .option("keys", {
@@ -110,7 +134,10 @@ function planOf() {
       default: "",
       describe: "only requests whose names match this pattern",
     })
-    .example("$0 --rounds 1 --behind-mb 10 --join-mb 10 --keys 5000 --large-values 2", "a quick look")
+    .example(
+      "$0 --rounds 1 --behind-mb 10 --join-mb 10 --disk-seconds 5 --keys 5000 --large-values 2",
+      "a quick look",
+    )
     .example("$0 --only requests --systems kvd --requests delete", "the longest pass of the deletes")
     .parseSync();
   return {
@@ -121,6 +148,7 @@ function planOf() {
     systems: choices("systems", options.systems, SYSTEMS),
     rounds: whole("rounds", options.rounds, 100),
     behindMegabytes: positive("behind-mb", options.behindMb),
+    diskSeconds: positive("disk-seconds", options.diskSeconds),
     joinMegabytes: positive("join-mb", options.joinMb),
     joinSeconds: positive("join-seconds", options.joinSeconds),
     keys: whole("keys", options.keys, TXN_KEYS_MAX),
@@ -160,6 +188,14 @@ async function* figuresOf(
     const contender = await start();
     yield* leaderFigures(contender, plan);
     await contender.cluster.remove();
+  }
+  for (const [row, fault, what] of BAD_DISKS.filter(([row]) => plan.rows.includes(row))) {
+    const outageMs = await onNewCluster((contender) => outageOnBadDisk(contender, fault, plan.diskSeconds));
+    yield {
+      row,
+      what: `writes stop, leader's disk ${what} for ${plan.diskSeconds} s`,
+      ...seconds([outageMs]),
+    };
   }
   for (const [row, way, link] of LINKS.filter(([row]) => plan.rows.includes(row))) {
     const tookMs = await onNewCluster(async (contender) => {

@@ -413,10 +413,21 @@ func probe(c command) {
 	fmt.Println("START")
 	var isMarked atomic.Bool
 	go func() { stdin.Scan(); isMarked.Store(true) }()
+	var lock sync.Mutex
+	last, longest := time.Now(), time.Duration(0)
 	outage, end := context.WithCancel(background)
 	for outage.Err() == nil {
 		go func(isAfterMark bool) {
-			if _, err := client.Put(outage, "probe", ""); err == nil && isAfterMark {
+			if _, err := client.Put(outage, "probe", ""); err != nil {
+				return
+			}
+			lock.Lock()
+			defer lock.Unlock()
+			if gap := time.Since(last); gap > longest {
+				longest = gap
+			}
+			last = time.Now()
+			if isAfterMark {
 				end()
 			}
 		}(isMarked.Load())
@@ -425,7 +436,9 @@ func probe(c command) {
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	fmt.Println("END")
+	lock.Lock()
+	defer lock.Unlock()
+	fmt.Println("END", longest.Milliseconds())
 }
 
 func main() {

@@ -11,20 +11,25 @@ const { openClient }: typeof import("../../src/client/open.ts") = await import(l
 const open = () => openClient(JSON.parse(access));
 const workload = new Workload(open);
 
+/** Puts until one succeeds that began after the mark. Its last line has the longest time between two successes, in ms. */
 async function probe(mark: AbortSignal): Promise<void> {
   const client = await open();
   await client.put("probe", "");
   console.log("START");
+  let [lastMs, longestMs] = [performance.now(), 0];
   await new Promise<void>((resolve) => {
     const timer = setInterval(async () => {
       const isAfterMark = mark.aborted;
       const reply = await client.put("probe", "").catch(() => undefined);
-      if (reply === undefined || !isAfterMark) return;
+      if (reply === undefined) return;
+      longestMs = Math.max(longestMs, performance.now() - lastMs);
+      lastMs = performance.now();
+      if (!isAfterMark) return;
       clearInterval(timer);
       resolve();
     }, PROBE_PERIOD_MS);
   });
-  console.log("END");
+  console.log(`END ${Math.round(longestMs)}`);
   client.close();
 }
 
