@@ -15,7 +15,33 @@ export const FAILING_FAULTS: readonly Fault[] = [
   failsAs("a sync fails (EIO), leader", "sync EIO", "leader"),
   failsAs("a write fails (EIO)", "write EIO", "follower"),
   failsAs("a write finds no space (ENOSPC)", "write ENOSPC", "follower"),
-  failsAs("a sync never ends", "sync 60000", "follower"),
+  failsAs("a sync outlasts disk.timeout", "sync 60000", "follower", ["--disk-timeout", "10s"]),
+  {
+    name: "the leader's disk pauses for 20 s",
+    promised: "alarm, hands over, stays up; returns by itself",
+    run: async (bench) => {
+      const disk = new FailingDisk(bench);
+      const node = await bench.follower();
+      await bench.stop(node);
+      const daemon = disk.start(node);
+      await bench.returns(node);
+      await bench.handOverTo(node);
+      disk.set("sync 20000");
+      await bench.until("it follows, with an alarm", async () => {
+        const status = await bench.status(node);
+        return status?.role === "follower" && /the disk is stalled/.test(status.alarms.join());
+      });
+      await bench.load.further(WRITES);
+      disk.heal();
+      await bench.until("the alarm ends", async () => (await bench.status(node))?.alarms.length === 0);
+      const seen = await bench.returns(node);
+      if (!daemon.isRunning) throw new Deviation(`it ended: ${lastLine(daemon.text)}`);
+      await bench.stop(node);
+      bench.start(node);
+      await bench.returns(node);
+      return `alarm, handed over; ${seen}`;
+    },
+  },
   {
     name: "a slow disk under the leader",
     promised: "hands over; no write fails",
@@ -39,7 +65,12 @@ export const FAILING_FAULTS: readonly Fault[] = [
   },
 ];
 
-function failsAs(name: string, what: string, who: "leader" | "follower"): Fault {
+function failsAs(
+  name: string,
+  what: string,
+  who: "leader" | "follower",
+  flags: readonly string[] = [],
+): Fault {
   return {
     name,
     promised: "ends at once, the others go on; after it equal",
@@ -47,7 +78,7 @@ function failsAs(name: string, what: string, who: "leader" | "follower"): Fault 
       const disk = new FailingDisk(bench);
       const node = await bench.follower();
       await bench.stop(node);
-      const daemon = disk.start(node);
+      const daemon = disk.start(node, flags);
       await bench.returns(node);
       if (who === "leader") await bench.handOverTo(node);
       disk.set(what);
@@ -59,7 +90,7 @@ function failsAs(name: string, what: string, who: "leader" | "follower"): Fault 
       const said = lastLine(ending.text);
       if (!/ fatal /.test(said)) throw new Deviation(`it does not say why: ${said}`);
       await bench.load.further(WRITES);
-      const again = await disk.start(node).endingWithin(TIMEOUT_MS);
+      const again = await disk.start(node, flags).endingWithin(TIMEOUT_MS);
       const isRefused = again !== undefined && / fatal |cannot be read|: /.test(lastLine(again.text));
       if (!isRefused) throw new Deviation(`with the fault still there: ${bench.daemon(node).text}`);
       disk.heal();
@@ -89,10 +120,10 @@ class FailingDisk {
     rmSync(this.#control, { force: true });
   }
 
-  start(name: string): Daemon {
+  start(name: string, extra: readonly string[] = []): Daemon {
     const { dir } = this.#bench.member(name);
     const environment = { LD_PRELOAD: this.#library, DISK_FAULT: this.#control, DISK_FAULT_DIR: dir };
-    return this.#bench.start(name, { environment });
+    return this.#bench.start(name, { environment, extra });
   }
 
   set(what: string): void {

@@ -1,7 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { KvdError } from "../../src/core/base/errors.ts";
 import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 
@@ -20,51 +19,42 @@ const WRITES = 20;
 export const FULL_FAULTS: readonly Fault[] = [
   {
     name: "a disk that is nearly full, then freed",
-    promised: "alarm, no_space, reads and deletes go on; ends by itself",
+    promised: "alarm, hands over, writes go on; ends by itself",
     run: (bench) =>
       onSmallDisk(bench, WITH_RESERVE, async ({ name, ballast }) => {
         await bench.handOverTo(name);
         ballast.fill(LOW_BYTES);
         await bench.until("the alarm", async () => /are free on the disk/.test(await alarmsOf(bench, name)));
-        const refused = await bench.client
-          .put("full/new", "1", { timeoutMs: 5000 })
-          .catch((error: unknown) => error);
-        const code = refused instanceof KvdError ? refused.failure.code : "it was taken";
-        if (code !== "no_space") throw new Deviation(`a put: ${code}`);
+        await bench.until("another leads", async () => (await bench.status(name))?.role === "follower");
+        await bench.load.further(WRITES);
         await bench.client.delete("full/none", { timeoutMs: 60_000 });
         await bench.client.get("base/0000", { timeoutMs: 60_000 });
         ballast.free();
         await bench.until("the alarm ends", async () => (await alarmsOf(bench, name)) === "");
         await bench.load.further(WRITES);
-        return `alarm, no_space, deleted, read; ended by itself; ${await bench.returns(name)}`;
+        return `alarm, handed over, wrote, deleted, read; ended by itself; ${await bench.returns(name)}`;
       }),
   },
   {
-    name: "a disk that the store fills, then deletes",
-    promised: "no_space in time; writes come back after a compaction",
+    name: "a disk that the store fills, then a larger one",
+    promised: "stops storing and stays up; returns by itself",
     run: (bench) =>
-      onSmallDisk(bench, TINY, async ({ name }) => {
+      onSmallDisk(bench, TINY, async ({ name, grow }) => {
         const { client } = bench;
         const options = { timeoutMs: 60_000 };
-        const put = async (key: string): Promise<string> => {
+        await bench.handOverTo(name);
+        let count = 0;
+        const put = () => client.put(`filler/${count++}`, new Uint8Array(MIB / 4), options);
+        await bench.until("it stops storing", async () => {
           const daemon = bench.daemon(name);
           if (!daemon.isRunning) throw new Deviation(`it ended: ${lastLine(daemon.text)}`);
-          // Only a leader refuses writes, and on a busy machine the leadership may move.
-          await bench.handOverTo(name);
-          // The client repeats a refused put until its time is up, so the time is short.
-          return client.put(key, new Uint8Array(MIB / 4), { timeoutMs: 3000 }).then(
-            () => "taken",
-            (error: unknown) => {
-              if (error instanceof KvdError) return error.failure.code;
-              throw error;
-            },
-          );
-        };
-        let count = 0;
-        await bench.until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
+          await put();
+          return /accepts no more/.test(await alarmsOf(bench, name));
+        });
+        for (let more = 0; more < 4 * TINY.spareMib; more++) await put();
         await client.compact((await client.deleteRange({ prefix: "filler/", ...options })).revision, options);
-        await bench.until("a put is taken again", async () => (await put("filler/last")) === "taken");
-        return `refused after ${count / 4} MiB; came back; ${await bench.returns(name)}`;
+        grow();
+        return `the others took ${count / 4} MiB; came back; ${await bench.returns(name)}`;
       }),
   },
   {
@@ -104,6 +94,8 @@ interface SmallDisk {
   readonly name: string;
   readonly start: () => ReturnType<Bench["start"]>;
   readonly ballast: Ballast;
+  /** Enlarges the disk while the node runs. */
+  readonly grow: () => void;
 }
 
 /** Runs a follower on a small disk while `use` lasts. */
@@ -122,12 +114,13 @@ async function onSmallDisk(
   execFileSync("mount", ["-t", "tmpfs", "-o", `size=${2 * usedMib + spareMib}m`, "tmpfs", mount]);
   const data = join(mount, "data");
   const ballast = new Ballast(mount);
+  const grow = () => execFileSync("mount", ["-o", `remount,size=${6 * usedMib + 300}m`, mount]);
   const start = () => bench.start(name, { dir: data, extra: flags });
   try {
     bench.copy(dir, data);
     start();
     await bench.returns(name);
-    const seen = await use({ name, start, ballast });
+    const seen = await use({ name, start, ballast, grow });
     await bench.stop(name);
     bench.copy(data, dir);
     bench.start(name);
