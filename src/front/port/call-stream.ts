@@ -235,8 +235,15 @@ export class CallStream {
     this.#reopen(call);
     const pauseMs = call.options.repeatInMs?.(refusal, answer);
     if (pauseMs !== undefined) return void this.#timers.after(pauseMs, () => call.id > 0 && this.#send(call));
+    // A node whose disk has left it behind says so at once, and the caller can use its time elsewhere.
+    const isSentAway = code === "behind" && call.options.giveUpMs - this.clock.nowMs() > 2 * SWEEP_MS;
     // The node has repeated any other request until just before the deadline, and the call then ends as a time-out.
-    if (!refusal.retryable || call.isCancelled || ["moved", "overloaded", "no_space"].includes(code))
+    if (
+      !refusal.retryable ||
+      call.isCancelled ||
+      isSentAway ||
+      ["moved", "overloaded", "no_space"].includes(code)
+    )
       this.#fail(call, verdict(call, refusal));
   }
 

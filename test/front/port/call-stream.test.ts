@@ -49,6 +49,12 @@ t.test("without a majority, only a write that has left the node has an unknown o
   t.match(await failureOf(client.get("k")), { outcome: "not_applied" });
 });
 
+t.test("a node that its disk has left behind refuses a read without waiting for the deadline", async (t) => {
+  const { cluster, client, failureOf, follower } = await openFront();
+  Object.defineProperty(cluster.nodes[follower]?.groups[0], "isLeftBehind", { value: true });
+  t.match(await failureOf(client.get("k")), { code: "behind", message: /stalled.*try another node$/ });
+});
+
 t.test("a call ends at its deadline although its node is silent", async (t) => {
   const { cluster, client, failureOf, follower } = await openFront();
   cluster.kill(follower);

@@ -116,6 +116,13 @@ export class Calls {
     return this.#options.node.isLeftBehind && !OPERATOR_SERVICES.has(method.service);
   }
 
+  /** Throws if the call belongs elsewhere. Call only before its handler has begun. */
+  #sendAwayIfDue(exchange: HttpExchange): void {
+    if (!this.#belongsElsewhere(exchange)) return;
+    exchange.sendElsewhere?.();
+    throw new EtcdError("Unavailable", "kvd: this member's disk is full or stalled; use another endpoint");
+  }
+
   #endStreams(): void {
     for (const call of this.#open)
       if (call.exchange.method.streams !== "none") call.end(etcdError("stopped"));
@@ -127,13 +134,7 @@ export class Calls {
     const { method, peer, token } = exchange;
     try {
       const handler = this.#handlerOf(exchange);
-      if (this.#belongsElsewhere(exchange)) {
-        exchange.sendElsewhere?.();
-        throw new EtcdError(
-          "Unavailable",
-          "kvd: this member's disk is full or stalled; use another endpoint",
-        );
-      }
+      this.#sendAwayIfDue(exchange);
       // Only the node knows whether a plain door asks for a login.
       if (node.view === undefined) await node.look();
       const isOpen =
@@ -169,8 +170,10 @@ export class Calls {
     const isExempt = (): boolean => !node.hasLeader && callers.wasConfirmed && isLocal(method.name, request);
     const endMs =
       method.streams === "none" ? clock.nowMs() + call.options.timeoutMs : Number.POSITIVE_INFINITY;
-    const shouldWait = (): boolean => !call.isOver && clock.nowMs() < endMs && !isExempt();
+    const shouldWait = (): boolean =>
+      !call.isOver && clock.nowMs() < endMs && !isExempt() && !node.isLeftBehind;
     const caller = await callers.authenticateConfirmed(peer, token, shouldWait);
+    this.#sendAwayIfDue(call.exchange);
     if (call.isOver || (caller === undefined && !isExempt())) throw etcdError("noLeader");
     call.caller = caller ?? call.caller;
   }
