@@ -275,7 +275,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/tools/kube/files/": {
         folders: ["base", "kv", "client", "storage", "migration"],
       },
-      "src/tools/kube/past/": { folders: ["base", "kv", "client", "text"] },
+      "src/tools/kube/past/": { folders: ["base", "kv", "client", "io", "text"] },
     },
   },
   daemon: {

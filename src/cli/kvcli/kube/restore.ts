@@ -6,6 +6,7 @@ import { isPlainDefaultAccount, manifestOf } from "../../../tools/kube/objects/m
 import { fullLabelOf, type ObjectName, pathOf } from "../../../tools/kube/objects/names.ts";
 import { storedText, visible } from "../../../tools/kube/objects/object-text.ts";
 import { isSecret, readStored } from "../../../tools/kube/objects/stored-object.ts";
+import { applyObjects } from "../../../tools/kube/past/apply.ts";
 import { actionOf, type Candidate, hasController, reasonText } from "../../../tools/kube/past/candidate.ts";
 import {
   deletionsOf,
@@ -16,7 +17,6 @@ import {
 } from "../../../tools/kube/past/deletion.ts";
 import { reachText } from "../../../tools/kube/past/history.ts";
 import {
-  applyObjects,
   countsOf,
   firstOfEachKind,
   type Manifests,
@@ -165,13 +165,17 @@ async function carryOut(
     });
   const plan = await inRegistry(run, makePlan);
   printPlan(run, plan);
-  if (run.args.flag("dry-run") || plan.puts.length === 0) return statusOf(plan);
+  if (run.args.flag("dry-run") || isEmpty(plan)) return statusOf(plan);
   await confirmRestore(run, "objects");
   const consequence = "some objects may be back; repeat the command for the rest";
   const undoLine = undoLineOf(run, plan);
+  const stepOf = (one: Candidate): string => `${actionOf(one)} ${pathOf(one.name)}`;
+  const planned = new Set([...plan.puts, ...plan.left].map(stepOf));
   try {
     const outcome = await inRegistry(run, (cluster) => applyObjects(cluster, plan), consequence);
-    const late = plan.puts.filter(({ reason }) => reason !== undefined);
+    const late = [...outcome.puts, ...outcome.left].filter(
+      (one) => one.reason !== "remade" && !planned.has(stepOf(one)),
+    );
     for (const one of late) printResult(run, stepResult(one));
     const { put, deleted, leave } = countsOf(outcome);
     const { isIncomplete } = outcome;
@@ -182,7 +186,7 @@ async function carryOut(
         put,
         delete: deleted,
         leave,
-        changed: late.length,
+        changed: late.filter(({ reason }) => reason !== undefined).length,
         incomplete: isIncomplete,
         undo: undoLine,
       },
@@ -193,6 +197,10 @@ async function carryOut(
   } finally {
     tell(run, `to undo this: ${undoLine}`);
   }
+}
+
+function isEmpty({ puts, isRescue }: ObjectPlan): boolean {
+  return puts.length === 0 && !isRescue;
 }
 
 function statusOf({ isIncomplete }: Pick<Outcome, "isIncomplete">): ExitCode {
@@ -232,7 +240,7 @@ function printPlan(run: Run, plan: ObjectPlan): void {
     text: [
       named.length < all.length ? "... and more; --dry-run lists every object\n" : "",
       warnings.map((warning) => `warning: ${warning}\n`),
-      `${puts.length === 0 ? "nothing to restore" : "plan"}: ${sums}${isIncomplete ? INCOMPLETE : ""}\n`,
+      `${isEmpty(plan) ? "nothing to restore" : "plan"}: ${sums}${isIncomplete ? INCOMPLETE : ""}\n`,
     ],
     value: [...warnings, ...doubts].map((warning) => ({ note: `warning: ${warning}\n` })),
   });

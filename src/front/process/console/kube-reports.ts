@@ -5,13 +5,13 @@ import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
 import { fullLabelOf, labelOf } from "../../../tools/kube/objects/names.ts";
 import { firstFieldLines, visible } from "../../../tools/kube/objects/object-text.ts";
+import { applyObjects } from "../../../tools/kube/past/apply.ts";
 import { findBackup } from "../../../tools/kube/past/backup.ts";
 import { actionOf, candidateOf, reasonText } from "../../../tools/kube/past/candidate.ts";
 import { leaveHomeless } from "../../../tools/kube/past/choice.ts";
 import { stateAt } from "../../../tools/kube/past/deletion.ts";
 import { type Past, pastOf, reachText } from "../../../tools/kube/past/history.ts";
 import {
-  applyObjects,
   countsOf,
   firstOfEachKind,
   numberOf,

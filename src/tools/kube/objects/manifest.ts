@@ -24,6 +24,9 @@ function assignedTo(object: Fields): readonly (readonly string[])[] {
     case "v1 Service":
       if (textAt(object, "spec", "clusterIP") === "None") return [];
       return ["clusterIP", "clusterIPs"].map((name) => ["spec", name]);
+    case "v1 PersistentVolume":
+      // With the uid of a claim that is gone, the volume would be released, and perhaps erased.
+      return ["uid", "resourceVersion"].map((name) => ["spec", "claimRef", name]);
     case "v1 PersistentVolumeClaim":
       return [["metadata", "annotations", "pv.kubernetes.io/bind-completed"]];
     case "batch/v1 Job":

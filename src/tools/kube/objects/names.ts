@@ -3,6 +3,9 @@ import { KINDS } from "./schema.generated.ts";
 /** The default of the API server's `--etcd-prefix`. */
 export const REGISTRY = "/registry/";
 export const NAMESPACES = "namespaces";
+export const PODS = "pods";
+export const CLAIMS = "persistentvolumeclaims";
+export const VOLUMES = "persistentvolumes";
 export const SERVICES = "services/specs";
 export const API_SERVICES = "apiregistration.k8s.io/apiservices";
 export const DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions";

@@ -40,6 +40,8 @@ export interface Edit {
   readonly generation?: number;
   /** A stored value whose status replaces that of the object. */
   readonly statusFrom?: Uint8Array;
+  /** A whole new status, whose fields are all texts. */
+  readonly status?: Readonly<Record<string, string>>;
   /** These are added. */
   readonly finalizers?: readonly string[];
   readonly annotation?: readonly [name: string, text: string];
@@ -70,7 +72,8 @@ export function editedEnvelope(value: Uint8Array, edit: Edit): Uint8Array {
   const layout = layoutOf(MESSAGES[`${apiVersion}.${kind}`] ?? UNKNOWN_KIND);
   const isStatus = ([number]: Numbered): boolean => layout.get(number)?.name === "status";
   const source = edit.statusFrom && isEnvelope(edit.statusFrom) ? opened(edit.statusFrom).content : content;
-  const parts = [...split(content).filter((part) => !isStatus(part)), ...split(source).filter(isStatus)];
+  const status = edit.status ? encodedStatus(layout, edit.status) : split(source).filter(isStatus);
+  const parts = [...split(content).filter((part) => !isStatus(part)), ...status];
   const object = joined(replaced(parts, METADATA.number, (metadata) => editedMetadata(metadata, edit)));
   return joined(
     replaced(fields, ENVELOPE.content, () => object),
@@ -78,8 +81,19 @@ export function editedEnvelope(value: Uint8Array, edit: Edit): Uint8Array {
   );
 }
 
+const text = (number: number, words: string): Numbered => [number, new TextEncoder().encode(words)];
+
+function encodedStatus(layout: ReadonlyMap<number, Field>, status: NonNullable<Edit["status"]>): Numbered[] {
+  const fieldsOf = (type: string) =>
+    [...layoutOf(MESSAGES[type] ?? "")].flatMap(([number, { name }]) =>
+      status[name] === undefined ? [] : [text(number, status[name])],
+    );
+  return [...layout]
+    .filter(([, { name }]) => name === "status")
+    .map(([number, { type }]) => [number, joined(fieldsOf(type))]);
+}
+
 function editedMetadata(bytes: Uint8Array, { generation, finalizers = [], annotation }: Edit): Uint8Array {
-  const text = (number: number, words: string): Numbered => [number, new TextEncoder().encode(words)];
   const isReplaced = ([number, encoded]: Numbered): boolean =>
     number === METADATA.annotations
       ? decoded("string", new Map(split(bytesOf(encoded))).get(1)) === annotation?.[0]

@@ -1,7 +1,7 @@
 import { inServedVersion } from "./definition.ts";
 import { isCbor, jsonTextOf, type parseExactly } from "./json-text.ts";
 import { decodeEnvelope, isEnvelope, textField } from "./protobuf.ts";
-import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, type Tree, textAt } from "./tree.ts";
+import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, listAt, type Tree, textAt } from "./tree.ts";
 
 const ENCRYPTED = /^k8s:enc:(\w+):(?:(v\d+):(?:([^:]*):)?)?/;
 /** A further part of a key's name. Nothing marks the end of the name, but ciphertext seldom looks like this. */
@@ -15,6 +15,9 @@ const JSON_START = /^\{("kind":"\w+",)?"apiVersion":"/;
 const START_BYTES = 300;
 const MASK = "(masked)";
 const OPEN_FIELDS = ["apiVersion", "kind", "metadata", "type", "immutable"];
+/** The last phases of a Pod, and the conditions after which a Job starts no Pod. */
+const FAILED_STATES = ["Failed", "FailureTarget"];
+const ENDED_STATES = [...FAILED_STATES, "Succeeded", "Complete", "SuccessCriteriaMet"];
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();
 
@@ -98,6 +101,20 @@ export function generationOf(object: Fields | undefined): number {
 /** Whether its deletion has begun. */
 export function isTerminating(object: Fields | undefined): boolean {
   return textAt(object, "metadata", "deletionTimestamp") !== undefined;
+}
+
+/** Whether a Pod or Job runs no more. */
+export function hasEnded(object: Fields | undefined): boolean {
+  return statesOf(object).some((state) => ENDED_STATES.includes(state));
+}
+
+export function hasFailed(object: Fields | undefined): boolean {
+  return statesOf(object).some((state) => FAILED_STATES.includes(state));
+}
+
+function statesOf(object: Fields | undefined): readonly string[] {
+  const conditions = listAt(object, "status", "conditions").filter((one) => at(one, "status") === "True");
+  return [textAt(object, "status", "phase") ?? "", ...conditions.map((one) => textAt(one, "type") ?? "")];
 }
 
 export function isSecret(object: Fields | undefined): boolean {

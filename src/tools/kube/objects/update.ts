@@ -4,13 +4,15 @@ import { DEFINITION_KIND, storageVersionOf } from "./definition.ts";
 import { fieldChanges } from "./field-changes.ts";
 import { exactJson, jsonTextOf, parseExactly } from "./json-text.ts";
 import { type Edit, editedEnvelope, isEnvelope } from "./protobuf.ts";
-import { generationOf, isTerminating, readStored, uidOf } from "./stored-object.ts";
+import { generationOf, hasEnded, isTerminating, readStored, uidOf } from "./stored-object.ts";
 import { at, type Fields, fieldsAt, listAt, textAt, textsAt, without } from "./tree.ts";
 
 /** A DaemonSet takes the Pods that carry this number for current. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 /** The status of these kinds tells whether they are being deleted. */
 const CONTAINERS = ["Namespace", DEFINITION_KIND];
+/** A new Pod or volume begins so. A storage driver erases a volume that is `Released`, without a look at its claim. */
+const PENDING = { phase: "Pending" };
 
 /**
  * The bytes that put the `old` value in the place of the `current` one. They are the old ones if nothing has to change, or
@@ -26,8 +28,18 @@ export function restoredValue(old: Uint8Array, current?: Uint8Array, apiVersion?
 
 /** An object that returns with its status would look as if its controller had acted already. */
 function creation(was: Fields): Edit | undefined {
+  if (isKind(was, "Pod") && !hasEnded(was)) {
+    // With the old status, the kubelet would miss the containers, and take them for failed.
+    const qosClass = textAt(was, "status", "qosClass");
+    return { status: { ...PENDING, ...(qosClass && { qosClass }) } };
+  }
+  if (isKind(was, "PersistentVolume")) return { status: PENDING };
   const isObserved = JSON.stringify(at(was, "status") ?? "").includes('"observedGeneration"');
   return isObserved && generationOf(was) > 0 ? { generation: generationOf(was) + 1 } : undefined;
+}
+
+function isKind(object: Fields, kind: string): boolean {
+  return at(object, "apiVersion") === "v1" && at(object, "kind") === kind;
 }
 
 function update(was: Fields, is: Fields, current: Uint8Array): Edit {
@@ -45,6 +57,7 @@ function update(was: Fields, is: Fields, current: Uint8Array): Edit {
   return {
     ...(generation > 0 && { generation: generation + Number(isNewWork) }),
     ...(!(crossesDeletion && CONTAINERS.includes(textAt(was, "kind") ?? "")) && { statusFrom: current }),
+    ...(crossesDeletion && isKind(was, "PersistentVolume") && { status: PENDING }),
     ...(template > 0 && { annotation: [TEMPLATE_GENERATION, `${template + Number(isNewTemplate)}`] }),
     // A controller that has added a finalizer still has something to clean up.
     finalizers: crossesDeletion
@@ -60,7 +73,7 @@ function editedJson(old: Uint8Array, edit: Edit, apiVersion: string | undefined)
   const source =
     statusFrom &&
     (isEnvelope(statusFrom) ? readStored(statusFrom)?.object : parseExactly(jsonTextOf(statusFrom)));
-  const status = at(source ?? object, "status");
+  const status = edit.status ?? at(source ?? object, "status");
   const metadata = fieldsAt(object, "metadata");
   const edited = {
     ...without(object, ["status"]),

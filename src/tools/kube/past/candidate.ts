@@ -3,9 +3,27 @@ import { fieldChanges, isNoise } from "../objects/field-changes.ts";
 import { firstFixed } from "../objects/fixed-fields.ts";
 import { helmRecordOf, helmStatusOf } from "../objects/helm.ts";
 import { manifestOf } from "../objects/manifest.ts";
-import { API_SERVICES, isTransient, type ObjectName, SERVICES } from "../objects/names.ts";
+import {
+  API_SERVICES,
+  CLAIMS,
+  isTransient,
+  NAMESPACES,
+  namespaceOf,
+  type ObjectName,
+  PODS,
+  SERVICES,
+  VOLUMES,
+} from "../objects/names.ts";
 import { firstFieldLines } from "../objects/object-text.ts";
-import { encryptionKeyOf, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { isSamePod, needsNewUid } from "../objects/pod-uid.ts";
+import {
+  encryptionKeyOf,
+  hasEnded,
+  hasFailed,
+  isTerminating,
+  objectIn,
+  uidOf,
+} from "../objects/stored-object.ts";
 import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
 import { restoredValue } from "../objects/update.ts";
 
@@ -15,6 +33,7 @@ const REASONS = {
   exists: "it exists, and keeps its newer state",
   replaced: "another object has its name now",
   terminating: "it was already being deleted then",
+  stopping: "the Pod is still stopping; repeat this restore once it is gone",
   no_owner: "its owner is gone, so Kubernetes would delete it again",
   no_namespace: "its namespace is deleted; restore that first",
   no_definition: "the definition of its kind is deleted; restore that first",
@@ -24,7 +43,7 @@ const REASONS = {
   in_use: "it holds objects that were made since that restore",
 } as const;
 
-/** Why the API server might not read or accept an object. `text` has the details. */
+/** Why the API server might not read or accept an object, or why it would do harm. `text` has the details. */
 export interface Doubt {
   readonly code:
     | "unknown_key"
@@ -33,6 +52,7 @@ export interface Doubt {
     | "encrypted"
     | "fixed_field"
     | "unknown_owner"
+    | "would_erase"
     | "reinstalled";
   readonly text: string;
   /** The remedy, if it takes another restore. */
@@ -54,16 +74,29 @@ export type Reason = keyof typeof REASONS | Doubt;
 export const NODE_PORT = "node port";
 
 /** These objects record their node or volume, which an older state would make them forget. */
-const BOUND_FOLDERS = ["pods", "persistentvolumeclaims", "persistentvolumes"];
+const BOUND_FOLDERS = [PODS, CLAIMS, VOLUMES];
 
-/** The last phases of a Pod, and the conditions after which a Job starts no Pod. */
-const ENDED_STATES = ["Succeeded", "Failed", "Complete", "SuccessCriteriaMet", "FailureTarget"];
+/** A Job has not yet counted the end of a Pod that has this finalizer. */
+const JOB_TRACKING = "batch.kubernetes.io/job-tracking";
+
+const DROPS_CLAIMS: Doubt = {
+  code: "would_erase",
+  text: "it had fewer replicas, so Kubernetes would delete the claims of the others; if you want that, scale it down first",
+};
 
 export interface RestoreMode {
   /** Whether an object that still exists gets its old state too. */
   readonly rollsBack: boolean;
   /** Whether the objects go to `kubectl apply`, without their uids and addresses. */
   readonly asManifests?: boolean;
+  /** The namespaces whose deletion this restore stops, or an earlier one has stopped. */
+  readonly rescuedNamespaces?: readonly string[];
+  /** The uids of the objects whose own deletion this restore has stopped. */
+  readonly rescuedUids?: ReadonlySet<string | undefined>;
+}
+
+interface Claim extends ObjectName {
+  readonly uid: string;
 }
 
 export interface Owned {
@@ -84,8 +117,11 @@ interface Storage {
 /** What a plan remembers of an object that differs from its past. It holds no value, because there may be many. */
 export interface Candidate extends Owned {
   readonly name: ObjectName;
-  /** What has become of it since. Only an undo has `created` objects, and deletes them. */
-  readonly fate: "created" | "deleted" | "terminating" | "changed" | "replaced";
+  /**
+   * What has become of it since. Only an undo has `created` objects, and deletes them. A `harmed` one has outlived a deletion,
+   * but no longer works; it gets its old status too.
+   */
+  readonly fate: "created" | "deleted" | "terminating" | "harmed" | "changed" | "replaced";
   /** Undefined if it is to be put back. */
   reason: Reason | undefined;
   readonly bytes: number;
@@ -107,6 +143,12 @@ export interface Candidate extends Owned {
   readonly addresses: readonly string[];
   /** The volume of a claim. */
   readonly volume: string | undefined;
+  readonly guardingClaim: Claim | undefined;
+  readonly getsNewUid: boolean;
+  /** The node of a Pod. */
+  readonly node: string | undefined;
+  /** The end of the grace period, if it is a stopping Pod that a rescue has to wait for. */
+  readonly stopsByMs: number | undefined;
   /** Whether it is a Job or Pod that will not run once it is back. */
   readonly staysStill: boolean;
   /** Whether it is a record that Helm wrote in the middle of a command. */
@@ -128,10 +170,13 @@ export function candidateOf(name: ObjectName, states: States, mode: RestoreMode)
   const { before, after } = states;
   if (before === undefined || (after && equalBytes(before.value, after.value))) return undefined;
   const one = described(name, states, mode);
-  const old = objectIn(before);
+  const [old, now] = [objectIn(before), objectIn(after)];
+  const isRescued =
+    mode.rescuedNamespaces?.includes(namespaceOf(name) ?? "") || mode.rescuedUids?.has(one.uid);
+  if (one.fate === "changed" && isRescued && isHarmed(name, old, now)) return { ...one, fate: "harmed" };
   const isReadable = old !== undefined && one.current?.apiVersion !== undefined;
   if (one.fate === "changed" && isReadable && one.paths.length === 0) return undefined;
-  one.reason = reasonToLeave(name, old, one.fate, mode);
+  one.reason = reasonToLeave(name, old, one.fate, mode) ?? reasonToKeepClaims(old, now);
   return one;
 }
 
@@ -161,7 +206,15 @@ export function described(name: ObjectName, { before, after, time }: States, mod
     changedMs: time?.getTime(),
     addresses: name.folder === SERVICES ? addressesOf(old && mode.asManifests ? manifestOf(old) : old) : [],
     volume: textAt(old, "spec", "volumeName"),
-    staysStill: staysStill(old, fate === "terminating" ? now : old, mode),
+    guardingClaim: name.folder === VOLUMES ? guardingClaimOf(old) : undefined,
+    getsNewUid: name.folder === PODS && fate === "deleted" && needsNewUid(old),
+    node: textAt(old, "spec", "nodeName"),
+    stopsByMs: name.folder === PODS && fate === "terminating" ? stopsByMsOf(now) : undefined,
+    staysStill: staysStill(
+      old,
+      fate === "terminating" && name.folder !== PODS && !hasFailed(now) ? now : old,
+      mode,
+    ),
     isHalfway: /^(?:uninstalling$|pending-)/.test(helmStatusOf(name, old) ?? ""),
   };
 }
@@ -173,10 +226,36 @@ function staysStill(
   { asManifests }: RestoreMode,
 ): boolean {
   if (at(old, "spec", "suspend") === true) return true;
-  if (asManifests) return hasController(old);
-  const conditions = listAt(last, "status", "conditions").filter((one) => at(one, "status") === "True");
-  const states = [textAt(last, "status", "phase"), ...conditions.map((one) => textAt(one, "type"))];
-  return states.some((state) => ENDED_STATES.includes(state ?? ""));
+  return asManifests ? hasController(old) : hasEnded(last);
+}
+
+/** A deletion makes a running Job fail, and may take the finalizer without which a namespace is never emptied. */
+function isHarmed({ folder }: ObjectName, old: Fields | undefined, now: Fields | undefined): boolean {
+  if (folder === "jobs") return !hasEnded(old) && hasFailed(now);
+  const count = (namespace: Fields | undefined): number => listAt(namespace, "spec", "finalizers").length;
+  return folder === NAMESPACES && count(now) < count(old);
+}
+
+function stopsByMsOf(pod: Fields | undefined): number | undefined {
+  const time = textAt(pod, "metadata", "deletionTimestamp");
+  const matters = !hasController(pod) || listAt(pod, "metadata", "finalizers").includes(JOB_TRACKING);
+  return time !== undefined && matters ? Date.parse(time) : undefined;
+}
+
+/** The claim without which Kubernetes erases this volume. */
+export function guardingClaimOf(volume: Fields | undefined): Claim | undefined {
+  const policy = textAt(volume, "spec", "persistentVolumeReclaimPolicy") ?? "Retain";
+  const [uid, namespace, name] = ["uid", "namespace", "name"].map((field) =>
+    textAt(volume, "spec", "claimRef", field),
+  );
+  return policy !== "Retain" && uid && name ? { folder: CLAIMS, namespace, name, uid } : undefined;
+}
+
+/** The reason not to roll a StatefulSet back, if that would delete claims. */
+export function reasonToKeepClaims(old: Fields | undefined, now: Fields | undefined): Doubt | undefined {
+  const shrinks = Number(at(old, "spec", "replicas")) < Number(at(now, "spec", "replicas"));
+  const policy = at(old, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled");
+  return shrinks && policy === "Delete" ? DROPS_CLAIMS : undefined;
 }
 
 function storageOf(value: Uint8Array, object: Fields | undefined): Storage {
@@ -214,7 +293,8 @@ export function ownedOf(object: Fields | undefined): Owned {
 }
 
 function fateOf(old: Fields | undefined, now: Fields | undefined): Candidate["fate"] {
-  if (old && now && uidOf(old) !== uidOf(now)) return "replaced";
+  const isSame = at(old, "kind") === "Pod" ? isSamePod(uidOf(old), uidOf(now)) : uidOf(old) === uidOf(now);
+  if (old && now && !isSame) return "replaced";
   return isTerminating(now) ? "terminating" : "changed";
 }
 
@@ -233,7 +313,7 @@ function reasonToLeave(
 
 /** Other dependants come back, because they hold something: a ReplicaSet an earlier rollout, a Secret a password. */
 export function isRemade({ folder, name }: ObjectName, object: Fields | undefined): boolean {
-  if (folder === "pods" || folder === "endpointslices") return hasController(object);
+  if (folder === PODS || folder === "endpointslices") return hasController(object);
   if (folder === "configmaps") return name === "kube-root-ca.crt";
   if (folder === API_SERVICES)
     return at(object, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") !== undefined;

@@ -5,7 +5,7 @@ import {
   isSystemManager,
   managerOf,
 } from "../objects/field-changes.ts";
-import type { ObjectName } from "../objects/names.ts";
+import { type ObjectName, PODS } from "../objects/names.ts";
 import { isTerminating, readStored } from "../objects/stored-object.ts";
 import { type Fields, textAt } from "../objects/tree.ts";
 import { hasController, isRemade, type Owned, ownedOf } from "./candidate.ts";
@@ -57,8 +57,14 @@ export function changeOf(
     fields: [],
     flaw: undefined,
   };
+  // The kubelet finishes the deletion of a Pod, also after its namespace was rescued.
+  const wasStopping = name.folder === PODS && isTerminating(before);
   if (value === undefined || (isTerminating(after) && before !== undefined && !isTerminating(before))) {
-    return { ...head, what: value === undefined ? "deleted" : "terminating", isRoutine: isDerived };
+    return {
+      ...head,
+      what: value === undefined ? "deleted" : "terminating",
+      isRoutine: isDerived || wasStopping,
+    };
   }
   const what = previous === undefined ? "created" : "changed";
   if (!after || (previous && !before))
@@ -81,7 +87,7 @@ function isByController(
 ): boolean {
   if (isPersonsTool(manager)) return false;
   if (isSystemManager(manager) || hasController(object) || isRemade(name, object)) return true;
-  if (what === "changed") return fields.every(({ path }) => path[1] === "finalizers");
+  if (what === "changed") return fields.every(({ path }) => /^(finalizers$|deletion)/.test(path[1] ?? ""));
   // A new account has no field, and so no manager.
   return (
     name.folder === "serviceaccounts" &&

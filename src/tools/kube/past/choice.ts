@@ -12,6 +12,7 @@ import {
   type RestoreMode,
 } from "./candidate.ts";
 import { Doubts } from "./doubts.ts";
+import { leaveUnclaimed } from "./erasure.ts";
 import { Ownership } from "./ownership.ts";
 import { nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
 import type { Scope } from "./scope.ts";
@@ -66,6 +67,7 @@ export async function choose(
       if (isOrphan) one.reason ??= "no_owner";
       return isOrphan;
     });
+    if (!wish.asManifests) await leaveUnclaimed(current, chosen);
   };
   return { chosen, hasFound: meant.length > 0, review };
 }

@@ -5,7 +5,7 @@ import type { Revisions } from "../../../client/options.ts";
 import { present } from "../../../core/base/assert.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
 import { hinted } from "../../../core/base/program-error.ts";
-import { fullLabelOf, hasContents, isTransient, type ObjectName, pathOf } from "../objects/names.ts";
+import { fullLabelOf, hasContents, isTransient, type ObjectName, pathOf, VOLUMES } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { BURST_MS, type Burst, BurstSearch, isAlive } from "./burst.ts";
@@ -58,10 +58,12 @@ export async function deletionsOf(
     if (group && isSoon && (deletion.livedAt ?? -1) < revisionOf(group.first)) group.targets.push(target);
     else groups.push({ first: deletion, targets: [target] });
   }
-  const hasHome = ({ targets }: (typeof groups)[number]): number => Number(targets.some(hasContents));
+  // An object needs its namespace and definition, and a volume needs its claim.
+  const rankOf = ({ targets }: (typeof groups)[number]): number =>
+    targets.some(hasContents) ? -1 : Number(targets.some(({ folder }) => folder === VOLUMES));
   return groups
     .toReversed()
-    .sort((left, right) => hasHome(right) - hasHome(left))
+    .sort((left, right) => rankOf(left) - rankOf(right))
     .map(({ first, targets }) => [scopeOfTargets(targets), first]);
 }
 

@@ -15,6 +15,7 @@ import {
   type ObjectName,
   pathOf,
   SERVICES,
+  VOLUMES,
 } from "../objects/names.ts";
 import { pathText, visible } from "../objects/object-text.ts";
 import { encryptionKeyOf, objectIn, shorterKeyOf, uidOf } from "../objects/stored-object.ts";
@@ -88,6 +89,7 @@ export class Doubts {
       (await this.#once(`${name.folder} key ${key}`, () => this.#ofKey(review, name, key))) ??
       (await ofVersion()) ??
       this.#ofRelease(name) ??
+      ofSealedVolume(one) ??
       ofUpdate(one)
     );
   }
@@ -278,6 +280,16 @@ function isNewObject({ before, after }: Pick<Difference, "before" | "after">): b
 
 function versionDoubt(text: string, remedy?: Remedy): Doubt {
   return { code: "unknown_version", text, ...(remedy && { remedy }) };
+}
+
+function ofSealedVolume({ name, old }: Candidate): Doubt | undefined {
+  if (name.folder !== VOLUMES || old.encryptionKey === undefined) return undefined;
+  return {
+    code: "would_erase",
+    text: "it is encrypted, so kvd cannot tell whether Kubernetes would erase its files",
+    remedy: ({ moment, force }) =>
+      `restore its claim first, name a time when it was bound with ${moment}, and ${force}`,
+  };
 }
 
 /** Whether kvd can make the write look like an update by the API server. */

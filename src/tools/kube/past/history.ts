@@ -49,7 +49,7 @@ export interface OldState {
 
 /** What a cluster knows of its past. */
 export interface Past {
-  /** The oldest revision of the history, and the time of Kubernetes' first write from there on. */
+  /** The oldest revision of the history, and the time of Kubernetes' first write from there on; 0 if etcd took that. */
   readonly first: number;
   readonly firstMs: number;
   /** The backup, or why there is none. */
@@ -80,6 +80,7 @@ function isInHistory({ first, firstMs }: Past, timeMs: number): boolean {
 export function reachText(past: Past): string {
   const { first, firstMs, backup } = past;
   const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
+  if (firstMs === 0) return "the history has every change since the move from etcd";
   const history = `the history reaches back to ${time(firstMs)}`;
   if (first <= 1) return `${history}, when the cluster began`;
   if (typeof backup === "string") return `${history}, and ${backup}`;

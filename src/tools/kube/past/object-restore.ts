@@ -1,5 +1,6 @@
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import { misuse } from "../../../client/arguments/misuse.ts";
+import type { TxnDo } from "../../../client/arguments/txn.ts";
 import type { RestoreOptions } from "../../../client/options.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import type { RestoreStep } from "../../../client/replies.ts";
@@ -9,17 +10,20 @@ import { hinted } from "../../../core/base/program-error.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { shownKey } from "../../../core/kv/key-text.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
-import { fullLabelOf, type ObjectName, pathOf } from "../objects/names.ts";
+import { CLAIMS, fullLabelOf, NAMESPACES, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
+import { successorOf, withSuccessor } from "../objects/pod-uid.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { restoredValue } from "../objects/update.ts";
 import { type Candidate, halfwayRecords } from "./candidate.ts";
 import { type Choice, choose, type Wish } from "./choice.ts";
-import { markKeyOf } from "./mark.ts";
+import { lastDeletion } from "./deletion.ts";
+import { leaveUnclaimed } from "./erasure.ts";
 import { HELD_BYTES_MAX, packed, roundsOf } from "./ownership.ts";
 import { type Cluster, keyOf, recordOf } from "./registry.ts";
 import { type Scope, scopeOfTargets } from "./scope.ts";
 import { chooseUndo, writesOfRestore } from "./undo.ts";
+import { shortagesIn } from "./wake.ts";
 import { warningsOf } from "./warnings.ts";
 
 const NAMED_OBJECTS_MAX = 10;
@@ -42,6 +46,8 @@ export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   /** The same objects as `puts`, divided as they are written. */
   readonly rounds: readonly (readonly Candidate[])[];
   readonly warnings: readonly string[];
+  /** Whether it has to stop a deletion, or repair what one has left behind. There is work then, even without `puts`. */
+  readonly isRescue: boolean;
 }
 
 /** The objects to print, with their values in the order of `puts`. */
@@ -51,11 +57,14 @@ export interface Manifests extends Pick<ObjectPlan, "puts" | "left" | "warnings"
 }
 
 /** Changes nothing. Throws `bad_request` if a target did not exist at `from`, or was already terminating. */
-export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<ObjectPlan> {
-  const { scope } = wish;
-  const restore = await restoreOf(cluster, wish, true);
+export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise<ObjectPlan> {
+  const { scope } = asked;
+  const restore = await restoreOf(cluster, asked, true);
+  const rescuedNamespaces: string[] = [];
+  const wish = { rescuedNamespaces, ...asked };
   for (const target of scope.targets) {
     const old = await oldRecord(cluster, target, restore.from ?? wish.from);
+    if (!wish.asManifests && (await isRescued(cluster, target, restore))) rescuedNamespaces.push(target.name);
     if (old !== undefined && !isTerminating(objectIn(old))) continue;
     const problem = old
       ? "was already being deleted then;"
@@ -65,7 +74,19 @@ export async function planObjects(cluster: Cluster, wish: RestoreWish): Promise<
   }
   const choice = await choose(cluster, restore.steps(), wish);
   if (scope.readsValues && !choice.hasFound) cluster.onNote(`nothing of ${scope.label} differs from then`);
-  return planOf(cluster, wish, restore, choice);
+  const plan = await planOf(cluster, wish, restore, choice);
+  const isRescue =
+    plan.puts.some(({ fate }) => fate === "terminating" || fate === "harmed") ||
+    !(await shortagesIn(cluster, rescuedNamespaces).next()).done;
+  return { ...plan, isRescue };
+}
+
+/** Whether it is a namespace that is terminating, or that an earlier restore has saved from that, perhaps only halfway. */
+async function isRescued(cluster: Cluster, target: ObjectName, { from }: Restore): Promise<boolean> {
+  const record = target.folder === NAMESPACES ? await recordOf(cluster, target) : undefined;
+  if (isTerminating(objectIn(record))) return true;
+  if (record === undefined || typeof from !== "number" || record.createRevision > from) return false;
+  return ((await lastDeletion(cluster, target))?.revision ?? 0) > from;
 }
 
 /** Plans to take back the restore with this number. It needs no API server. */
@@ -109,6 +130,7 @@ async function planOf(
     restore,
     rounds,
     review,
+    isRescue: false,
     warnings: await warningsOf(cluster, outcome.puts, wish),
   };
 }
@@ -118,7 +140,10 @@ export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests
   const left = candidates.filter(({ reason }) => reason !== undefined);
   const targets = new Set(scope.targets.map(pathOf));
   const isMissed = ({ name, fate, reason = "remade" }: Candidate): boolean => {
-    if (typeof reason === "object" || ["changed", "edited", "in_use"].includes(reason)) return true;
+    if (typeof reason === "object" || ["changed", "edited", "in_use", "stopping"].includes(reason))
+      return true;
+    // The application would run, but without its files.
+    if (reason === "replaced" && name.folder === CLAIMS) return true;
     if (scope.readsValues) return reason === "no_namespace" || reason === "no_definition";
     return fate !== "changed" && targets.has(pathOf(name)) && (puts.length === 0 || targets.size > 1);
   };
@@ -160,29 +185,42 @@ export function numberOf({ restore: { seen } }: ObjectPlan): number | undefined 
   return typeof seen === "number" ? seen : undefined;
 }
 
-/** Writes the objects. In the result, those that have changed or come into doubt since the plan are among those left. */
-export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
-  const { client, signal } = cluster;
-  // A person may have taken long to confirm the plan.
-  await plan.review(cluster);
-  const number = numberOf(plan);
-  const mark =
-    number === undefined ? undefined : { put: markKeyOf(cluster, number), value: plan.wish.scope.label };
-  for await (const round of roundsWithValues(cluster, plan)) {
-    signal.throwIfAborted();
-    const byStep = new Map(round.map(([one, step]) => [step.difference.key, one]));
-    for await (const { action, difference } of plan.restore.apply(round.map(asUpdate), mark))
+/** Writes some of the plan's objects, each transaction with the `mark`. An object that it has to leave gets its reason. */
+export async function writeObjects(
+  cluster: Cluster,
+  plan: ObjectPlan,
+  objects: ReadonlySet<Candidate>,
+  mark: TxnDo | undefined,
+): Promise<void> {
+  const rounds = plan.rounds
+    .map((round) => round.filter((one) => objects.has(one)))
+    .filter(({ length }) => length > 0);
+  const successors = new Map(
+    [...objects].flatMap(({ uid, getsNewUid }) => (uid && getsNewUid ? [[uid, successorOf(uid)]] : [])),
+  );
+  for await (const valued of roundsWithValues(cluster, { ...plan, rounds })) {
+    cluster.signal.throwIfAborted();
+    const byStep = new Map(valued.map(([one, step]) => [step.difference.key, one]));
+    // An earlier round may have failed to write a claim.
+    await leaveUnclaimed(cluster, [...byStep.values()]);
+    const steps = valued
+      .filter(([{ reason }]) => reason === undefined)
+      .map((one) => asUpdate(one, successors));
+    for await (const { action, difference } of plan.restore.apply(steps, mark))
       if (action === "leave") present(byStep.get(difference.key), "a result is of a step").reason = "changed";
   }
-  // The audit trail keeps every delete of a range, with its principal.
-  if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
-  return outcomeOf([...plan.puts, ...plan.left], plan.wish);
 }
 
-function asUpdate([{ newApiVersion }, step]: Valued): RestoreStep {
+/** `successors` has the new uids of Pods, by their old ones. */
+function asUpdate([one, step]: Valued, successors: ReadonlyMap<string, string>): RestoreStep {
+  const { newApiVersion, fate } = one;
   const { before, after } = step.difference;
   if (before === undefined) return { ...step, action: "delete" };
-  const value = restoredValue(before.value, after?.value, newApiVersion);
+  let value = restoredValue(before.value, fate === "harmed" ? undefined : after?.value, newApiVersion);
+  for (const uid of [one.uid ?? "", ...one.ownerUids]) {
+    const successor = successors.get(uid);
+    if (successor !== undefined) value = withSuccessor(value, uid, successor);
+  }
   return { ...step, difference: { ...step.difference, before: { ...before, value } } };
 }
 

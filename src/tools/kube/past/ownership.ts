@@ -38,9 +38,10 @@ export class Ownership<One extends Owned> {
 /**
  * Divides objects into rounds, each of which is written before the next begins. No object precedes its owner, or the
  * garbage collector would delete it. An owner shares a transaction with its dependants if they fit, or its controller
- * would make new ones first.
+ * would make new ones first. A volume that needs its claim comes last.
  */
-export function roundsOf(candidates: readonly Candidate[]): readonly (readonly Candidate[])[] {
+export function roundsOf(all: readonly Candidate[]): readonly (readonly Candidate[])[] {
+  const candidates = all.filter(({ guardingClaim }) => !guardingClaim);
   const ownership = new Ownership(candidates);
   const placed = new Set<Candidate>();
   const place = (one: Candidate): boolean => {
@@ -60,6 +61,7 @@ export function roundsOf(candidates: readonly Candidate[]): readonly (readonly C
     ...inTransactions(candidates.flatMap(familyOf)),
     // The rest own each other in a circle.
     ...inTransactions([candidates.filter((one) => !placed.has(one))]),
+    ...inTransactions([all.filter(({ guardingClaim }) => guardingClaim)]),
   ];
 }
 

@@ -4,10 +4,11 @@ import { hinted } from "../../../core/base/program-error.ts";
 import { fieldChanges, isNoise, isSystemManager, managerOf } from "../objects/field-changes.ts";
 import { isPlainDefaultAccount } from "../objects/manifest.ts";
 import { DEFINITIONS, hasContents, homesOf, pathOf } from "../objects/names.ts";
-import { objectIn } from "../objects/stored-object.ts";
-import { type Candidate, described, hasController, isRemade } from "./candidate.ts";
+import { isTerminating, objectIn } from "../objects/stored-object.ts";
+import { type Candidate, described, hasController, isRemade, reasonToKeepClaims } from "./candidate.ts";
 import { type Choice, leaveHomeless, refuseTooMany } from "./choice.ts";
 import { Doubts } from "./doubts.ts";
+import { leaveUnclaimed, refuseErasure } from "./erasure.ts";
 import { markKeyOf } from "./mark.ts";
 import { Ownership } from "./ownership.ts";
 import { type Cluster, nameOf, type Registry } from "./registry.ts";
@@ -52,6 +53,7 @@ export async function chooseUndo(
 ): Promise<Choice> {
   const doubts = new Doubts();
   const chosen: Candidate[] = [];
+  const rescued: Candidate[] = [];
   const newcomers: { readonly one: Candidate; readonly isKubernetes: boolean }[] = [];
   for await (const { action, difference } of steps) {
     const name = nameOf(cluster, difference.key);
@@ -64,7 +66,9 @@ export async function chooseUndo(
       homesOf(name).some((home) => written.has(home));
     if (revision === undefined && !isNewcomer) continue;
     const one = described(name, difference, { rollsBack: true });
-    const now = objectIn(difference.after);
+    const [old, now] = [objectIn(difference.before), objectIn(difference.after)];
+    one.reason = reasonToKeepClaims(old, now);
+    if (isTerminating(old)) rescued.push(one);
     const isKubernetes =
       isRemade(name, now) || hasController(now) || (now !== undefined && isPlainDefaultAccount(now));
     if (revision === undefined) newcomers.push({ one, isKubernetes });
@@ -99,6 +103,11 @@ export async function chooseUndo(
     await leaveHomeless(
       registry,
       chosen.filter(({ fate }) => fate === "deleted"),
+    );
+    await leaveUnclaimed(registry, chosen);
+    await refuseErasure(
+      registry,
+      [...created, ...rescued].filter(({ reason }) => !reason),
     );
   };
   return { chosen, hasFound: true, review };

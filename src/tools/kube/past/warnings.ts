@@ -1,10 +1,20 @@
-import { fullLabelOf, labelOf, pathOf, SERVICES } from "../objects/names.ts";
+import {
+  CLAIMS,
+  fullLabelOf,
+  labelOf,
+  NAMESPACES,
+  PODS,
+  pathOf,
+  SERVICES,
+  VOLUMES,
+} from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
-import { objectIn } from "../objects/stored-object.ts";
+import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { textAt } from "../objects/tree.ts";
-import { addressesOf, type Candidate, halfwayRecords, NODE_PORT } from "./candidate.ts";
+import { addressesOf, type Candidate, guardingClaimOf, halfwayRecords, NODE_PORT } from "./candidate.ts";
 import type { Wish } from "./choice.ts";
-import { nameOf, type Registry } from "./registry.ts";
+import { nameOf, type Registry, recordOf } from "./registry.ts";
+import { encryptsPods } from "./wake.ts";
 
 /** What the return of these objects does not bring back, or may disturb. */
 export async function warningsOf(
@@ -17,7 +27,7 @@ export async function warningsOf(
   const running = (folder: string) => returning(folder).filter(({ staysStill }) => !staysStill);
   const about = ([first, ...others]: readonly Candidate[], text: string): readonly string[] =>
     first ? [`${labelOf(first.name)}${others.length > 0 ? ` and ${others.length} more` : ""}: ${text}`] : [];
-  const claims = returning("persistentvolumeclaims");
+  const claims = returning(CLAIMS);
   const terminating = puts.filter(({ fate }) => fate === "terminating");
   const ofManifests = () => [
     ...about(terminating, "kubectl apply cannot stop the deletion; wait until it has ended"),
@@ -29,15 +39,26 @@ export async function warningsOf(
   const ofStoredBytes = async () => [
     ...about(
       terminating,
-      "the deletion is still under way, and may take more objects; repeat this restore in a minute",
+      "the deletion is still under way, so this restore waits for stopping Pods, and also puts back what is deleted meanwhile",
+    ),
+    ...about(
+      terminating.length > 0 && (await encryptsPods(registry))
+        ? terminating.filter(({ name }) => name.folder === NAMESPACES)
+        : [],
+      "Pods are encrypted, so kvd cannot wake their controllers; if Pods stay missing, restart kube-controller-manager",
+    ),
+    ...about(
+      [...returning(PODS), ...returning("jobs")].filter(({ staysStill }) => staysStill),
+      "it had ended or was suspended, and will not run",
     ),
     ...about(
       puts.filter(({ uid, fate }) => uid === undefined && fate !== "created"),
       "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun",
     ),
     ...about(
-      await withLostVolumes(registry, claims),
-      "the volume is deleted or bound to another claim, so Kubernetes will mark the claim as Lost; restore the volume first, or delete the claim and make a new one",
+      await withLostVolumes(registry, claims, returning(VOLUMES)),
+      "the volume is deleted or bound to another claim, so Kubernetes will mark the claim as Lost, and its Pods will not start; " +
+        "restore a deleted volume after the claim, or delete the claim and its Pods to begin with an empty one",
     ),
     ...about(
       puts.filter(
@@ -50,12 +71,13 @@ export async function warningsOf(
     ),
   ];
   return [
-    ...about(
-      [...claims, ...returning("persistentvolumes")],
-      "a restore cannot bring back the content of a volume",
-    ),
+    ...about([...claims, ...returning(VOLUMES)], "a restore cannot bring back the content of a volume"),
     ...(asManifests ? ofManifests() : await ofStoredBytes()),
-    ...about(running("pods"), "the containers start anew, without their memory and local files"),
+    ...about(running(PODS), "the containers start anew, without their memory and local files"),
+    ...about(
+      await withLostNodes(registry, running(PODS)),
+      "its node is gone, so the Pod will not run; apply its manifest without spec.nodeName",
+    ),
     ...about(
       running("jobs"),
       asManifests ? "a Job runs again, even if it had finished" : "a Job that had not finished runs again",
@@ -70,16 +92,28 @@ export async function warningsOf(
 }
 
 async function withLostVolumes(
-  { client, root, signal }: Registry,
+  registry: Registry,
   claims: readonly Candidate[],
+  returningVolumes: readonly Candidate[],
 ): Promise<readonly Candidate[]> {
+  const returning = new Set(returningVolumes.map(({ name }) => name.name));
   const lost: Candidate[] = [];
-  for (const claim of claims.filter(({ volume }) => volume !== undefined)) {
-    const { record } = await client.get(`${root}persistentvolumes/${claim.volume}`, { signal });
-    const holder = textAt(objectIn(record), "spec", "claimRef", "uid") ?? claim.uid;
-    if (record === undefined || holder !== claim.uid) lost.push(claim);
+  for (const claim of claims) {
+    if (claim.volume === undefined || returning.has(claim.volume)) continue;
+    const record = await recordOf(registry, { folder: VOLUMES, namespace: undefined, name: claim.volume });
+    const volume = objectIn(record);
+    const holder = textAt(volume, "spec", "claimRef", "uid") ?? claim.uid;
+    const isVanishing = claim.fate === "deleted" && (isTerminating(volume) || guardingClaimOf(volume));
+    if (record === undefined || isVanishing || holder !== claim.uid) lost.push(claim);
   }
   return lost;
+}
+
+async function withLostNodes(registry: Registry, pods: readonly Candidate[]): Promise<readonly Candidate[]> {
+  const lost = new Set<string | undefined>();
+  for (const name of new Set(pods.flatMap(({ node }) => node ?? [])))
+    if (!(await recordOf(registry, { folder: "minions", namespace: undefined, name }))) lost.add(name);
+  return pods.filter(({ node }) => lost.has(node));
 }
 
 async function takenAddresses(registry: Registry, puts: readonly Candidate[]): Promise<readonly string[]> {

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
-import { applyObjects, planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
+import { applyObjects } from "../../../../src/tools/kube/past/apply.ts";
+import { planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/tools/kube/past/scope.ts";
 import { JOB, moment, object, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
 

@@ -23,6 +23,12 @@ t.test("an update that changes nothing keeps every field of every kind", async (
   }
 });
 
+t.test("a Pod in protobuf returns with the status of a new one", async (t) => {
+  const value = Buffer.from(RECORDING.samples.find(({ served }) => served.kind === "Pod")!.value, "base64");
+  const status = { phase: "Pending", qosClass: at(read(value), "status", "qosClass") };
+  t.strictSame(read(restoredValue(value)), { ...read(value), status });
+});
+
 t.test("a rescued namespace is active again", async (t) => {
   const values = valuesOf("namespaces/shop");
   t.strictSame(fieldChanges(read(restoredValue(values[0]!, values.at(-1))), read(values[0]!)), []);

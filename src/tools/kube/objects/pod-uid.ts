@@ -1,0 +1,30 @@
+// A kubelet keeps the ended containers of a deleted Pod for a while, and finds them again by the Pod's uid. A restored Pod that
+// does not restart its containers would then count as ended at once. So such a Pod gets a new uid. Only the last digits change,
+// by which a later restore still knows the Pod.
+import { hasEnded } from "./stored-object.ts";
+import { type Fields, textAt } from "./tree.ts";
+
+const KEPT_CHARACTERS = 24;
+
+export function needsNewUid(pod: Fields | undefined): boolean {
+  return !hasEnded(pod) && (textAt(pod, "spec", "restartPolicy") ?? "Always") !== "Always";
+}
+
+/** It has the length of the old one. */
+export function successorOf(uid: string): string {
+  return uid.slice(0, KEPT_CHARACTERS) + crypto.randomUUID().slice(KEPT_CHARACTERS, uid.length);
+}
+
+export function isSamePod(uid: string | undefined, other: string | undefined): boolean {
+  return uid?.slice(0, KEPT_CHARACTERS) === other?.slice(0, KEPT_CHARACTERS);
+}
+
+/** Replaces a uid wherever a stored value has it. No length changes, so this works in every encoding. */
+export function withSuccessor(value: Uint8Array, uid: string, successor: string): Uint8Array {
+  const encoder = new TextEncoder();
+  const [sought, copy] = [encoder.encode(uid), new Uint8Array(value)];
+  for (let start = 0; start + sought.length <= value.length; start++)
+    if (sought.every((byte, index) => value[start + index] === byte))
+      copy.set(encoder.encode(successor), start);
+  return copy;
+}

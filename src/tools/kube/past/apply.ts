@@ -1,0 +1,115 @@
+// Most plans are written once. A rescue is different, because the deletion goes on while a person reads the plan, and
+// Kubernetes finishes whatever it has begun: a sweep of the namespace runs to its end, a Pod that was told to stop does
+// stop, and a Job counts that as a failure. So a rescue plans again and again from the same moment, and puts back what
+// the deletion has taken since, until nothing changes any more.
+import { SystemClock } from "../../../system/io/system-clock.ts";
+import { pause } from "../../../system/io/system-timers.ts";
+import { CLAIMS, PODS, pathOf } from "../objects/names.ts";
+import type { Candidate } from "./candidate.ts";
+import { markKeyOf } from "./mark.ts";
+import {
+  numberOf,
+  type ObjectPlan,
+  type Outcome,
+  outcomeOf,
+  planObjects,
+  writeObjects,
+} from "./object-restore.ts";
+import type { Cluster } from "./registry.ts";
+import { wakeControllers } from "./wake.ts";
+
+const LOOK_EVERY_MS = 2_000;
+const RESCUE_MS_MAX = 120_000;
+/** A Pod that outlasts its grace period by this much has a finalizer or a dead node, so waiting is of no use. */
+const OVERDUE_MS = 20_000;
+
+/** Writes those objects of a plan that are named. */
+type Write = (plan: ObjectPlan, objects: readonly Candidate[]) => Promise<void>;
+
+/** Carries out a plan. In the result, the objects that have changed or come into doubt since are among those left. */
+export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<Outcome> {
+  const { client, signal } = cluster;
+  // A person may have taken long to confirm the plan.
+  await plan.review(cluster);
+  const number = numberOf(plan);
+  const mark =
+    number === undefined ? undefined : { put: markKeyOf(cluster, number), value: plan.wish.scope.label };
+  const write: Write = (current, objects) => writeObjects(cluster, current, new Set(objects), mark);
+  if (!plan.isRescue) await write(plan, plan.puts);
+  const results = plan.isRescue ? await rescue(cluster, plan, write) : [...plan.puts, ...plan.left];
+  // The audit trail keeps every delete of a range, with its principal.
+  if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
+  return outcomeOf(results, plan.wish);
+}
+
+/** Returns what has become of each object. */
+async function rescue(cluster: Cluster, confirmed: ObjectPlan, write: Write): Promise<readonly Candidate[]> {
+  const { seen: _, ...wish } = confirmed.wish;
+  const { rescuedNamespaces = [] } = wish;
+  const rescuedUids = new Set(
+    confirmed.puts.flatMap(({ fate, uid }) => (fate === "terminating" ? [uid] : [])),
+  );
+  const clock = new SystemClock();
+  const endMs = clock.wallMs() + RESCUE_MS_MAX;
+  const written = new Written();
+  // Only the confirmed plan may roll an object back. Later plans would also undo what people have done since.
+  const rollbacks = [...confirmed.puts, ...confirmed.left].filter(({ fate }) => fate === "changed");
+  await write(confirmed, rollbacks);
+  for (let lastSight = "", hasWritten = false; ; await pause(LOOK_EVERY_MS, cluster.signal)) {
+    const plan = await planObjects({ ...cluster, onNote() {}, onProgress() {} }, { ...wish, rescuedUids });
+    const all = [...plan.puts, ...plan.left].filter(({ fate }) => fate !== "changed");
+    for (const one of all) {
+      if (one.stopsByMs !== undefined) one.reason ??= "stopping";
+      if (!written.mayRepeat(one)) one.reason ??= "changed";
+    }
+    const due = all.filter(({ reason }) => reason === undefined);
+    const awaited = all.filter(
+      ({ stopsByMs = 0 }) => stopsByMs < endMs && clock.wallMs() < stopsByMs + OVERDUE_MS,
+    );
+    const sight = JSON.stringify([awaited.length, due.map(({ name, changedMs }) => [name, changedMs])]);
+    const [isQuiet, isLate] = [sight === lastSight, clock.wallMs() > endMs];
+    const isOver = isLate || (isQuiet && due.length + awaited.length === 0);
+    // The pause since the last write has let the API servers learn that the namespace takes Pods again.
+    if (hasWritten || isOver) await wakeControllers(cluster, rescuedNamespaces);
+    hasWritten = due.length > 0 && (isQuiet || isLate || isUrgent(due));
+    if (hasWritten) await write(plan, due).then(() => written.add(due));
+    if (isOver) return lastOfEach([...rollbacks, ...written.objects, ...all]);
+    lastSight = sight;
+    cluster.onProgress(
+      undefined,
+      `waiting until ${awaited.length > 0 ? "the old Pods have" : "the deletion has"} stopped`,
+    );
+  }
+}
+
+/**
+ * Whether a write can still save something. Once the sweep deletes more than Pods, it is better to let it end: in an active
+ * namespace, a StatefulSet would replace its deleted claim by an empty one.
+ */
+function isUrgent(due: readonly Candidate[]): boolean {
+  const isSwept = due.some(({ name, fate }) => fate === "deleted" && name.folder !== PODS);
+  return due.some(({ name, fate }) => fate === "terminating" && (!isSwept || name.folder === CLAIMS));
+}
+
+function lastOfEach(objects: readonly Candidate[]): readonly Candidate[] {
+  return [...new Map(objects.map((one) => [pathOf(one.name), one])).values()];
+}
+
+/** What a rescue has put back. It gives up an object that keeps vanishing, and a Job that fails a second time. */
+class Written {
+  readonly objects: Candidate[] = [];
+  readonly #counts = new Map<string, number>();
+
+  add(tried: readonly Candidate[]): void {
+    for (const one of tried.filter(({ reason }) => reason === undefined)) {
+      this.objects.push(one);
+      this.#counts.set(caseOf(one), (this.#counts.get(caseOf(one)) ?? 0) + 1);
+    }
+  }
+
+  mayRepeat(one: Candidate): boolean {
+    return (this.#counts.get(caseOf(one)) ?? 0) < (one.fate === "harmed" ? 1 : 2);
+  }
+}
+
+const caseOf = ({ name, fate }: Candidate): string => `${fate} ${pathOf(name)}`;

@@ -1,0 +1,49 @@
+// Kubernetes erases a volume as soon as its claim is missing, unless the volume's reclaim policy is Retain. kvd cannot bring
+// the files back. So no restore may leave such a volume without its claim, not even with force.
+import { misuse } from "../../../client/arguments/misuse.ts";
+import { CLAIMS, fullLabelOf, homesOf, pathOf, VOLUMES } from "../objects/names.ts";
+import { visible } from "../objects/object-text.ts";
+import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { type Candidate, guardingClaimOf, ownedOf } from "./candidate.ts";
+import { objectsOf, type Registry, recordOf } from "./registry.ts";
+
+const RETAIN = `'{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'`;
+
+/** Leaves each volume whose claim neither exists nor comes back with it. */
+export async function leaveUnclaimed(registry: Registry, chosen: readonly Candidate[]): Promise<void> {
+  const puts = chosen.filter(({ reason, fate }) => reason === undefined && fate !== "created");
+  const returning = new Set(puts.flatMap(({ name, uid }) => (name.folder === CLAIMS ? [uid] : [])));
+  for (const volume of puts) {
+    const claim = volume.guardingClaim;
+    if (claim === undefined || returning.has(claim.uid)) continue;
+    const record = await recordOf(registry, claim);
+    const isOwn = (uidOf(objectIn(record)) ?? claim.uid) === claim.uid;
+    if (record !== undefined && isOwn && !isTerminating(objectIn(record))) continue;
+    const label = visible(fullLabelOf(claim));
+    volume.reason = {
+      code: "would_erase",
+      text: "Kubernetes would erase its files, because its claim is deleted",
+      remedy: ({ manifests }) =>
+        isOwn ? `restore ${label} first` : `to give it to the new ${label}, apply the output of ${manifests}`,
+    };
+  }
+}
+
+/** Throws `bad_request` if the deletion of these objects would take the claim of such a volume with it. */
+export async function refuseErasure(registry: Registry, doomed: readonly Candidate[]): Promise<void> {
+  if (doomed.length === 0) return;
+  const paths = new Set(doomed.map(({ name }) => pathOf(name)));
+  const uids = new Set(doomed.map(({ uid }) => uid));
+  for await (const { name, record } of objectsOf(registry, { folder: VOLUMES })) {
+    const claim = guardingClaimOf(objectIn(record));
+    if (claim === undefined) continue;
+    const isDoomed =
+      [pathOf(claim), ...homesOf(claim)].some((path) => paths.has(path)) ||
+      ownedOf(objectIn(await recordOf(registry, claim))).ownerUids.some((uid) => uids.has(uid));
+    if (!isDoomed) continue;
+    const problem = `this would delete ${fullLabelOf(claim)}, and Kubernetes would then erase its volume`;
+    throw misuse(
+      visible(`${problem}; to keep the files, first run kubectl patch pv ${name.name} -p ${RETAIN}`),
+    );
+  }
+}
