@@ -4,6 +4,7 @@ import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { hinted } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
+import { fence } from "./fence.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
 import { endRehearsal } from "./rehearsal.ts";
@@ -89,6 +90,7 @@ async function writesSince(
 async function reopen(move: Move, { open, member }: Extract<Journal, { open: unknown }>): Promise<Aborted> {
   const { machine } = move;
   const key = move.plan.is_encrypted ? { backup_key: machine.services.backupKey } : {};
+  await fence(member);
   await machine.writeSettings(machine.settingsWith(open.settings, key));
   await machine.services.restartNode();
   await asAdmin(move.plan, [member], (client) => untilServing(move, client));

@@ -17,6 +17,7 @@ import { textIn } from "../../../system/files/text-file.ts";
 import { local, WholeFile } from "../../../system/files/whole-file.ts";
 import { readYaml } from "../../../system/files/yaml-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { unfence } from "./fence.ts";
 import type { Login } from "./live-etcd.ts";
 import { OFFER } from "./member-file.ts";
 import { endpointOf, PLANNED_MEMBER, type Plan, type PlannedMember } from "./plan-file.ts";
@@ -170,8 +171,8 @@ export class Machine {
     if (owner !== undefined) await execute("chown", ["-R", owner, directory], "install kvd's package");
   }
 
-  /** Stops the node for good, and brings back the settings. Returns where its data are now, if it has any. */
-  async retire({ settingsBefore }: Journal): Promise<string | undefined> {
+  /** Stops the node for good, brings back the settings, and lets etcd start. Returns where its data are now, if it has any. */
+  async retire({ settingsBefore, member }: Journal): Promise<string | undefined> {
     const { services } = this;
     await services.stopBackup();
     await services.stopNode();
@@ -179,6 +180,7 @@ export class Machine {
     const data = this.dataDirectory();
     const kept = await setAside(data, `${data}.${timeStamp()}`);
     await this.writeSettings(settingsBefore);
+    await unfence(member);
     return kept;
   }
 }

@@ -230,7 +230,12 @@ async function writeNode(
   if (originals.size > 0 && !machine.services.follow(originals))
     for (const [path, original] of originals)
       job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
-  if (pem !== undefined) job.onNote("kubeadm no longer renews the door's certificate: kvadm cert renew does");
+  if (pem !== undefined) {
+    job.onNote("kubeadm no longer renews the door's certificate: kvadm cert renew does");
+    job.onNote(
+      "etcd's Pod is gone, so a backup job that uses kubectl exec on it will fail: see MOVING.md, Backups",
+    );
+  }
   await machine.writeSettings(prepared.settings);
   await setAsideBackup(machine.services.backupDirectory);
   return {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { stateOf } from "../../../system/processes/process-identity.ts";
-import type { Configuration } from "./etcd-flags.ts";
+import type { Configuration, EtcdFlags } from "./etcd-flags.ts";
 import { isObserved, type Observed, observe, processOfMember } from "./etcd-process.ts";
 import { type EtcdRecord, readRecord } from "./etcd-record.ts";
 import { type Move, unsafe } from "./machine.ts";
@@ -18,6 +18,8 @@ import { isSecret, type Verdict, verdictsOf } from "./verdicts.ts";
 
 export interface OwnEtcd {
   readonly member: PlannedMember;
+  /** Undefined if this machine shows none. */
+  readonly flags: EtcdFlags | undefined;
   /** Undefined unless etcd runs. */
   readonly running: Observed | undefined;
   readonly unit: string | undefined;
@@ -95,6 +97,7 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
   const own = running ?? stopped;
   return {
     member: memberWith(own),
+    flags: own?.flags,
     running,
     unit: own?.unit ?? record?.unit ?? plan.unit,
     saved: saved?.source,

@@ -15,6 +15,7 @@ import { ScratchFile } from "../snapshot/scratch-file.ts";
 import type { Configuration } from "./etcd-flags.ts";
 import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-process.ts";
 import { formatRecord, recordName } from "./etcd-record.ts";
+import { KUBEADM_MANIFEST } from "./kubeadm.ts";
 import { type Login, loginOf, sourceOf } from "./live-etcd.ts";
 import { listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
@@ -37,8 +38,6 @@ import {
   type Verdict,
   verdictsOf,
 } from "./verdicts.ts";
-
-const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
 
 export interface PlanRequest {
   /** Files or process ids, at most one for each member. The first is this machine's. Empty: look for them. */

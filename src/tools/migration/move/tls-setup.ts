@@ -5,6 +5,8 @@ import { hinted, localError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_CERT_FILE, AUTHORITY_KEY_FILE } from "../../../system/certificates/authority.ts";
 import { readBytes, textIn } from "../../../system/files/text-file.ts";
 import { certificatesIn, isSignedBy } from "../../../system/io/certificates.ts";
+import { isKubeadms } from "./kubeadm.ts";
+import type { Plan } from "./plan-file.ts";
 import type { Services } from "./services.ts";
 
 const PEM = {
@@ -19,7 +21,6 @@ const COPIES = {
   "tls.ca": "etcd-ca.crt",
   "tls.crl": "etcd.crl",
 };
-const KUBEADM_CERTIFICATE = "/kubernetes/pki/etcd/server.crt";
 /** kvd's unit hides these. */
 const HIDDEN = /^\/(?:home|root|run\/user|tmp|var\/tmp)\//;
 
@@ -71,7 +72,7 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
     const [own] = certificatesIn(cert ?? "");
     if (own?.checkPrivateKey(createPrivateKey(key ?? "")) !== true) throw new Error("they do not match");
     const canSign =
-      certPath.endsWith(KUBEADM_CERTIFICATE) &&
+      isKubeadms(certPath) &&
       basename(caPath ?? "") === AUTHORITY_CERT_FILE &&
       existsSync(join(dirname(caPath ?? ""), AUTHORITY_KEY_FILE));
     return canSign && certificatesIn(ca ?? "").some((one) => isSignedBy(own, one))
@@ -81,6 +82,19 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
     const message = `'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form: name this machine's configuration`;
     throw hinted("etcdConfig", localError("tls", message, cause));
   }
+}
+
+/**
+ * The directory of the authority that signs the doors' certificates. Undefined if the doors use etcd's own files, so that no
+ * client sees kvd's. Throws a ProgramError if this machine lacks it.
+ */
+export function doorsAuthorityOf({ members: [member] }: Plan): string | undefined {
+  const certificate = member?.settings["tls.cert"];
+  if (!isKubeadms(certificate)) return undefined;
+  const directory = dirname(certificate);
+  if (existsSync(join(directory, AUTHORITY_KEY_FILE))) return directory;
+  const message = `the API servers trust only etcd's authority, and this machine has no '${join(directory, AUTHORITY_KEY_FILE)}': run this on a control plane`;
+  throw hinted("authority", localError("tls", message));
 }
 
 /** Whether every user can read the file. */

@@ -15,6 +15,8 @@ import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { saveForEtcd } from "../snapshot/etcd-save.ts";
 import { NO_CHECKS, WOULD_ACCEPT } from "../snapshot/kvd-to-etcd.ts";
 import { differencesFromEtcd, trialMember } from "./back-rehearsal.ts";
+import { certificateProblems } from "./etcd-certificates.ts";
+import { etcdImage, KUBEADM_MANIFEST, PARKED_MANIFEST } from "./kubeadm.ts";
 import {
   asAdmin,
   inTemporary,
@@ -28,8 +30,8 @@ import {
 } from "./machine.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import { databasePath, lockDatabase, logPath } from "./member-file.ts";
-import { renamed } from "./member-setup.ts";
-import { ownEtcd, unclearError } from "./own-etcd.ts";
+import { flagsOf, renamed } from "./member-setup.ts";
+import { type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
@@ -64,7 +66,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
   await machine.services.demandUsable();
   const restorer = await restorerOf(tool);
   const begun = machine.journal();
-  const journal = begun !== undefined && "open" in begun ? begun : await returningOf(move, begun);
+  const journal = begun !== undefined && "open" in begun ? begun : await returningOf(move, begun, force);
   const { member, members } = journal;
   if (journal.stage === "closed" && existsSync(databasePath(member))) {
     const unlock = lockDatabase(member);
@@ -123,12 +125,16 @@ async function restorerOf(named: string | undefined): Promise<string> {
     const help = await execute(tool, ["snapshot", "restore", "--help"], "").catch(() => "");
     if (help.includes("--initial-cluster")) return tool;
   }
-  const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: install that of your etcd's release`;
+  const image = etcdImage();
+  const remedy = image
+    ? `run mkdir -p /mnt/etcd && ctr -n k8s.io images mount ${image} /mnt/etcd, and add /mnt/etcd/usr/local/bin to the PATH`
+    : "install that of your etcd's release";
+  const message = `${named ?? "etcdutl"} cannot be run, and it makes etcd's data directory: ${remedy}`;
   throw hinted("etcdutl", localError("no_etcdutl", message));
 }
 
 /** Asks the running cluster for its members, which may have changed since the plan. */
-async function returningOf(move: Move, begun: Journal | undefined): Promise<Returning> {
+async function returningOf(move: Move, begun: Journal | undefined, force: boolean): Promise<Returning> {
   const { plan, machine, node, job } = move;
   const settings = machine.settingsText();
   if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
@@ -155,6 +161,7 @@ async function returningOf(move: Move, begun: Journal | undefined): Promise<Retu
   const found = await ownEtcd(move, known, "back to etcd");
   if (found.unclear.length > 0) throw unclearError(found);
   const { member } = found;
+  demandSame(move, await startProblems(plan, found, members.length > 1), force);
   return {
     stage: "closed",
     plan: plan.cluster_id,
@@ -164,6 +171,22 @@ async function returningOf(move: Move, begun: Journal | undefined): Promise<Retu
     settingsBefore: begun === undefined ? settings : begun.settingsBefore,
     open: { settings, journal: begun === undefined ? null : JSON.stringify(begun) },
   };
+}
+
+/** What would keep this machine's etcd from serving, although a trial etcd does. */
+async function startProblems(plan: Plan, own: OwnEtcd, hasPeers: boolean): Promise<readonly string[]> {
+  if (plan.source === KUBEADM_MANIFEST && own.saved === undefined)
+    return [
+      `this machine has no '${PARKED_MANIFEST}' for ${own.member.etcd_name}, so nothing would start etcd: ` +
+        "copy that of another machine, and change its name and addresses",
+    ];
+  return certificateProblems(own.flags ?? flagsOf(own.member), hasPeers);
+}
+
+/** Throws if etcd would differ from kvd in any of these ways. With `force`, it only names them. */
+function demandSame({ job }: Move, differences: readonly string[], force: boolean): void {
+  if (differences.length > 0 && !force) throw hinted("looser", unsafe("looser", differences.join("\n")));
+  for (const difference of differences) job.onNote(difference);
 }
 
 /** The member of etcd that a node becomes: the one that it was, or one like the first. */
@@ -208,8 +231,7 @@ async function rehearse(
     const ofFailure = (error: unknown) =>
       force && error instanceof ProgramError ? [error.message] : Promise.reject(error);
     reasons.push(...(await differencesFromEtcd(move, trial, restorer).catch(ofFailure)));
-    if (reasons.length > 0 && !force) throw hinted("looser", unsafe("looser", reasons.join("\n")));
-    for (const reason of reasons) move.job.onNote(reason);
+    demandSame(move, reasons, force);
     return pauseMs;
   });
 }

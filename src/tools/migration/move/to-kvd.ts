@@ -5,6 +5,7 @@ import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
 import { demandLastProcess, keepRecord } from "./etcd-record.ts";
+import { fence } from "./fence.ts";
 import {
   BlockedError,
   demandNone,
@@ -37,7 +38,8 @@ import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 // the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
 // file. No node starts before all have restored a file with the same hash, and the cluster takes no write before all
 // have started. Each machine records its stage in a journal, so a repeated command goes on where it stopped. etcd's files
-// are only read, so a move that is given up loses none of etcd's data.
+// are only read, so a move that is given up loses none of etcd's data. Before a node starts, a fence keeps etcd
+// from serving them (fence.ts).
 
 const LOOK_EVERY_MS = 100;
 const CALL_EVERY_MS = 300;
@@ -273,6 +275,7 @@ async function restoreTogether(
 
 async function finish(move: Move, journal: Started): Promise<Moved> {
   const { member, origin } = journal;
+  await fence(member);
   await startVerified(move, member, origin);
   await startBackup(move, member);
   await move.machine.record({ ...journal, stage: "moved" });

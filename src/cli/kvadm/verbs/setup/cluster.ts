@@ -220,12 +220,19 @@ function adminIn(directory: string): Token {
   );
 }
 
+/** The directory with the authority of the cluster that is replaced. The plan of a move from etcd has none itself. */
+async function lostAuthorityOf(run: Run): Promise<string | undefined> {
+  const lost = run.args.optionalPath("replaces");
+  if (lost === undefined || existsSync(join(lost, AUTHORITY_CERT_FILE))) return lost;
+  const { PLAN_FILE, readPlan } = await import("../../../../tools/migration/move/plan-file.ts");
+  const { doorsAuthorityOf } = await import("../../../../tools/migration/move/tls-setup.ts");
+  return existsSync(join(lost, PLAN_FILE)) ? doorsAuthorityOf(await readPlan(lost)) : lost;
+}
+
 /** The same files with an authority, and with certificates for the first admin and the nodes. */
 async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
-  const [source, further = []] = [
-    run.args.optionalPath("ca") ?? run.args.optionalPath("replaces"),
-    furtherHostsOf(run),
-  ];
+  const further = furtherHostsOf(run) ?? [];
+  const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const authority = source === undefined ? await Authority.create() : Authority.read(source);
   const files = new Map([...secrets.files, ...authority.files]);
   // A member that made its own key pair wants no private key from another machine.

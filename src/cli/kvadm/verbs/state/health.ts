@@ -10,7 +10,7 @@ import { DULL_COMMIT_MS, SLOW_COMMIT_MS } from "../../../../tools/monitor/node-f
 import { memberNamed, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
-import { printResult } from "../../../shared/program/output.ts";
+import { print, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
@@ -100,7 +100,21 @@ function diskOf(run: Run): readonly Finding[] {
 }
 
 async function examined(run: Run): Promise<readonly Finding[]> {
-  return (await withClient(run, (client) => probeCluster(client, timeoutOf(run)))).findings;
+  const { kubeadmFindings, machineFindings } = await import(
+    "../../../../tools/migration/move/site-findings.ts"
+  );
+  const here = await machineFindings(Date.now());
+  try {
+    return await withClient(run, async (client) => {
+      const { members, findings } = await probeCluster(client, timeoutOf(run));
+      const serves = outageOf(members) === undefined;
+      return [...here, ...findings, ...(serves ? await kubeadmFindings(client, timeoutOf(run)) : [])];
+    });
+  } catch (error) {
+    // They may be the reason why no node answers.
+    if (here.length > 0) print(run, { note: doctorText(worstFirst(here)) });
+    throw error;
+  }
 }
 
 const jsonFinding = (finding: Finding): Json => ({ ...finding });

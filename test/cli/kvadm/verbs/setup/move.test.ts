@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { copyFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +8,9 @@ import { EtcdCluster } from "../../../../../bench/systems/etcd-cluster.ts";
 import { isInstalled } from "../../../../../bench/systems/processes.ts";
 import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
+import { Machine } from "../../../../../src/tools/migration/move/machine.ts";
 import { directoryServices } from "../../../../../src/tools/migration/move/services.ts";
+import { machineFindings } from "../../../../../src/tools/migration/move/site-findings.ts";
 import { runProgram } from "../../../../e2e/programs.ts";
 import { until } from "../../../../until.ts";
 
@@ -95,11 +98,19 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
 
   t.match(await onAll("run"), [/1 keys at revision 2 are verified/, /are verified/]);
   t.equal(await get(), "on etcd");
+  const fence = join(etcd.dataDir(1), "proxy");
+  const findings = () => machineFindings(Date.now(), new Machine(directoryServices(home(1))));
+  rmSync(fence);
+  t.match(await findings(), [{ remedy: /repeat kvadm move run/ }]);
   t.match(await on(1, "run"), { status: 0, stdout: /are verified/ }, "the command can be repeated");
+  t.strictSame(await findings(), []);
+  const [program = "", ...flags] = etcd.commands[1] ?? [];
+  t.match(`${spawnSync(program, flags, { timeout: WAIT_MS }).stderr}`, /both member and proxy/i);
   t.match(await on(0, "abort"), { status: 0, stdout: /no write is lost/ });
   t.match(await on(1, "abort"), { status: 8, stderr: /no majority answers/ });
   t.match(await on(1, "abort", "--force"), { status: 0 });
   t.strictSame(files(), before, "etcd's files are untouched");
+  t.notOk(existsSync(fence), "etcd may start again");
 
   await onAll("run");
   await put("on kvd");

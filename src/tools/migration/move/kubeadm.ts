@@ -1,0 +1,24 @@
+// Where kubeadm keeps etcd's files, and the commands that look after them once kubeadm no longer does.
+import { existsSync, readFileSync } from "node:fs";
+import { basename, dirname } from "node:path";
+
+export const KUBEADM_MANIFEST = "/etc/kubernetes/manifests/etcd.yaml";
+/** The operator moves the manifest here, where the kubelet does not look. */
+export const PARKED_MANIFEST = "/etc/kubernetes/etcd.yaml";
+
+/** Whether kubeadm has made this certificate of etcd. */
+export function isKubeadms(path: string | undefined): path is string {
+  return path !== undefined && dirname(path).endsWith("/kubernetes/pki/etcd");
+}
+
+/** How to renew one of kubeadm's certificates. With the cluster's own configuration, kubeadm would skip it. */
+export function renewalOf(path: string): string {
+  const name = `${isKubeadms(path) ? "etcd-" : ""}${basename(path, ".crt")}`;
+  return `kubeadm certs renew ${name} --config local.yaml (MOVING.md, Certificates)`;
+}
+
+/** The image that has etcd's programs, which kubeadm does not install on the machine itself. */
+export function etcdImage(): string | undefined {
+  if (!existsSync(PARKED_MANIFEST)) return undefined;
+  return /^\s*image: (\S+)$/m.exec(readFileSync(PARKED_MANIFEST, "utf8"))?.[1];
+}

@@ -1,0 +1,132 @@
+// What `kvadm doctor` says about a site that came from etcd. Most of it shows only in the files of a machine that has moved,
+// and matters most while kvd is down. So those findings need no cluster.
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Client } from "../../../client/client.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { certificatesIn, expiryDayOf, expiryMsOf } from "../../../system/io/certificates.ts";
+import type { Finding } from "../../monitor/findings.ts";
+import { isUnfenced } from "./fence.ts";
+import { isKubeadms, KUBEADM_MANIFEST, PARKED_MANIFEST, renewalOf } from "./kubeadm.ts";
+import { Machine } from "./machine.ts";
+import { databasePath, isStopped } from "./member-file.ts";
+import type { PlannedMember } from "./plan-file.ts";
+import { readSaved } from "./saved-start.ts";
+import { packagedServices } from "./services.ts";
+import { isEnabled, USUAL_UNIT } from "./systemd.ts";
+
+const KUBEADM_CONFIG = "/registry/configmaps/kube-system/kubeadm-config";
+const SOON_MS = 30 * 24 * 3_600_000;
+/** The certificates that kubeadm no longer renews, relative to etcd's folder. The door has its own. */
+const UNRENEWED = [
+  [
+    "../apiserver-etcd-client.crt",
+    "warning",
+    "the API server cannot reach kvd after that; restart it with the new one",
+  ],
+  ["healthcheck-client.crt", "advice", "a backup job that uses it fails after that"],
+  ["server.crt", "advice", "the way back to etcd needs it"],
+  ["peer.crt", "advice", "the way back to etcd needs it"],
+] as const;
+
+type Local = Omit<Finding, "subject">;
+
+/** A principal that may not read kubeadm's configuration gets no finding. */
+export async function kubeadmFindings(client: Client, timeoutMs: number): Promise<readonly Finding[]> {
+  const reply = await client
+    .get(KUBEADM_CONFIG, { timeoutMs })
+    .catch((error: unknown) => (error instanceof KvdError ? undefined : Promise.reject(error)));
+  if (!/^etcd:\n +local:/m.test(new TextDecoder().decode(reply?.record?.value))) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: "kubeadm-config still says etcd.local",
+      consequence: "kubeadm upgrade and kubeadm join --control-plane look for etcd's Pods, and fail",
+      remedy:
+        "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local by etcd.external (MOVING.md, Upgrades)",
+    },
+  ];
+}
+
+/** There are none unless this machine has moved, and this user may read its files. */
+export async function machineFindings(
+  nowMs: number,
+  machine = new Machine(packagedServices()),
+): Promise<readonly Finding[]> {
+  try {
+    const journal = machine.journal();
+    if (journal?.stage !== "moved") return [];
+    const { member } = journal;
+    const { ca } = machine.configOf(machine.settingsText() ?? "").tls;
+    const found = [...(await ofOldEtcd(member)), ...(isKubeadms(ca) ? ofKubeadm(member, ca, nowMs) : [])];
+    return found.map((finding) => ({ ...finding, subject: "this host" }));
+  } catch (error) {
+    if (error instanceof ProgramError) return [];
+    throw error;
+  }
+}
+
+async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
+  const stop = await stopCommandOf(member);
+  const found: Local[] = [];
+  if (existsSync(databasePath(member)) && !isStopped(member))
+    found.push({
+      severity: "critical",
+      evidence: `etcd runs on ${member.data_dir}, which lacks all writes since the move`,
+      consequence: "its clients read old data, and kvd never sees their writes",
+      remedy: `${stop ?? "stop etcd"}; then restart kvd and etcd's clients`,
+    });
+  else if (stop !== undefined)
+    found.push({
+      severity: "warning",
+      evidence: "etcd is set to start on this machine, although kvd has taken its place",
+      consequence: "if its directory is ever emptied, it serves an empty store as soon as kvd's port is free",
+      remedy: stop,
+    });
+  if (isUnfenced(member))
+    found.push({
+      severity: "warning",
+      evidence: `nothing keeps etcd from starting on the old data in ${member.data_dir}`,
+      consequence: "it would serve them as soon as kvd's port is free",
+      remedy: "repeat kvadm move run with the plan's directory on this machine; kvd serves meanwhile",
+    });
+  return found;
+}
+
+/** Undefined unless the kubelet or systemd would start an etcd with this member's directory. */
+async function stopCommandOf({ data_dir }: PlannedMember): Promise<string | undefined> {
+  const isOwn = async (source: string): Promise<boolean> =>
+    (await readSaved(source).catch(() => undefined))?.flags.get("data-dir") === data_dir;
+  if (await isOwn(KUBEADM_MANIFEST)) return `mv ${KUBEADM_MANIFEST} ${PARKED_MANIFEST}`;
+  const starts = (await isEnabled(USUAL_UNIT)) && (await isOwn(USUAL_UNIT));
+  return starts ? `systemctl disable --now ${USUAL_UNIT}` : undefined;
+}
+
+function ofKubeadm({ name }: PlannedMember, authority: string, nowMs: number): readonly Local[] {
+  if (!existsSync(authority))
+    return [
+      {
+        severity: "critical",
+        evidence: `${authority} is gone, as after kubeadm reset`,
+        consequence: "kvd still holds the cluster's Secrets and etcd's port, and fails at its next start",
+        remedy: `put the file back, or retire ${name} (MOVING.md, Reset)`,
+      },
+    ];
+  return UNRENEWED.flatMap(([file, severity, consequence]) => {
+    const path = join(dirname(authority), file);
+    const certificate = certificateAt(path);
+    if (certificate === undefined || expiryMsOf(certificate) > nowMs + SOON_MS) return [];
+    const evidence = `${path} is valid only until ${expiryDayOf(certificate)}, and kubeadm no longer renews it`;
+    return { severity, evidence, consequence, remedy: renewalOf(path) };
+  });
+}
+
+function certificateAt(path: string) {
+  try {
+    return certificatesIn(readFileSync(path, "utf8"))[0];
+  } catch {
+    return undefined;
+  }
+}
