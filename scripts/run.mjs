@@ -49,6 +49,7 @@ const PROGRAMS = {
     "first-hour": ["test/first-hour/command.ts", "follows the README on stock Debian 12 and 13 (as root)"],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
     "etcd-sites": ["test/etcd-sites/command.ts", "moves real and drawn sites of etcd, and back (as root)"],
+    kubeadm: ["test/kubeadm/command.ts", "moves and undoes under a kubeadm cluster with Pods (as root)"],
     "etcd-move": [
       "test/tools/migration/command.ts",
       "moves random and large stores from etcd to kvd and back",
