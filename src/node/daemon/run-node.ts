@@ -112,8 +112,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
   const certificates = new NodeCertificates(config, log);
-  if (whyUnmended !== undefined)
-    log("warning", "engine_unmended", { reason: whyUnmended, ...UNMENDED_ENGINE });
+  warnOfEngine(log);
   holdYoungGeneration();
   const storage = await openDirectory(config, { timers, crypto, fatal, ...storageNotices(log) });
   warnOfDamage(log, storage);
@@ -244,6 +243,11 @@ function storageNotices(log: Log): Pick<StorageDeps, "onStateLost" | "onRepair" 
     onFormatRaised: (from, to) =>
       log("info", "format_raised", { from, to, oldest_release: oldestReaderOf(to) }),
   };
+}
+
+function warnOfEngine(log: Log): void {
+  if (whyUnmended !== undefined)
+    log("warning", "engine_unmended", { reason: whyUnmended, ...UNMENDED_ENGINE });
 }
 
 function warnOfDamage(log: Log, storage: Storage): void {

@@ -30,8 +30,8 @@ const ENABLED = [
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
 const PLAN = `All members run ${RELEASE} or later. Finishing the upgrade enables:
-${ENABLED_TEXT}It cannot be undone. No node can go back to a release before ${RELEASE} afterwards, and such a kvadm
-can no longer save or restore the cluster's snapshots. Save a snapshot first.
+${ENABLED_TEXT}It cannot be undone. No node can go back to a release before ${RELEASE} afterwards,
+and such a kvadm can no longer save or restore the cluster's snapshots. Save a snapshot first.
 `;
 const CONFIRM_MS = 10_000;
 const POLL_MS = 50;
