@@ -1,4 +1,5 @@
-# Every long check but kube-storage-tests, which needs Kubernetes' sources from Debian unstable.
+# Every long check but kube-storage-tests, which needs Kubernetes' sources from Debian unstable,
+# and kubeadm, which has run only on hosts with cgroup v1.
 name: Long checks
 on:
   schedule:
@@ -28,7 +29,7 @@ jobs:
           - npm run check -- paths
           - npm run check -- soak
           - npm run check -- rolling
-          - sh -c 'git fetch --unshallow && npm run check -- rolling --from 92ba775c'
+          - sh -c 'git fetch --unshallow && npm run check -- rolling --from ea25902f'
           - npm run check -- transfer
           - npm run check -- reshard
           - npm run check -- undo
@@ -36,6 +37,7 @@ jobs:
           - npm run check -- mutants
           - npm run check -- seeds
           - npm run check -- fuzz
+          - npm run check -- engine
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5

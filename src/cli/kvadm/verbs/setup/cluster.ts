@@ -289,7 +289,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       ? restartAdvice(growth, directory)
       : [
           `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-          "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, for each:\n",
+          "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, as the owner of each DIR:\n",
           told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
           "take 'security: plain' out of their settings, start them, and use --key-file\n",
         ],
