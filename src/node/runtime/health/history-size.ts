@@ -65,6 +65,7 @@ function discardedBytes({ machine, reader, space, isLost }: State, upTo: number)
     }
   }
   const { changeBytes = 0, replacedBytes = 0 } = space;
-  const replacedShare = (upTo - compacted) / (revision - compacted);
+  // A defragmentation also frees the records that the next revision has replaced.
+  const replacedShare = Math.min(1, (upTo + 1 - compacted) / (revision - compacted));
   return Math.round((changeBytes * obsolete) / Math.max(1, sampled) + replacedBytes * replacedShare);
 }

@@ -138,7 +138,7 @@ test("the backup goes on where the history ends", (t, client, kvcli, kvadm) =>
     const before = await moment();
     await replay(client);
     await kvadm(`backup run --to ${backup} --full-every 1ms`);
-    await client.compact((await client.put("x", "")).revision);
+    await client.compact((await client.put("x", "")).revision, { force: true });
     t.match((await kvcli("kube restore ns/shop -y")).stderr, /no deletion of namespace\/shop.*--from/);
     t.match(await kvcli(`kube restore ns/shop --dry-run --from ${backup}`), {
       status: 0,
