@@ -1,14 +1,16 @@
+import { BackupHolds } from "../../src/core/kv/backup-holds.ts";
 import * as machine from "../../src/core/kv/machine.ts";
 import * as advance from "../../src/core/kv/operations/advance-revision.ts";
 import * as sideLog from "../../src/core/kv/side-log.ts";
 import { ClockWatch } from "../../src/node/runtime/requests/writes/clock-watch.ts";
+import * as retention from "../../src/node/runtime/requests/writes/retention.ts";
 import { BackupDirectory } from "../../src/tools/backup/format/backup-directory.ts";
 import * as records from "../../src/tools/backup/format/backup-record.ts";
 import * as roundTimes from "../../src/tools/backup/format/round-times.ts";
 import * as plans from "../../src/tools/backup/restore/restore-plan.ts";
 import * as sideFeed from "../../src/tools/backup/run/side-feed.ts";
 import * as thinning from "../../src/tools/backup/run/thinning.ts";
-import { type Mutant, testFile } from "./mutant.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 const BY_TRIAL = { invariants: [], detectors: [testFile("tools/backup/trial")] };
@@ -16,6 +18,25 @@ const BY_CLOCKS = { invariants: [], detectors: [testFile("tools/backup/jumping-c
 
 /** The rules of backups and restores. */
 export const BACKUP_MUTANTS: readonly Mutant[] = [
+  {
+    name: "compaction-ignores-backups",
+    breaks: "the history stays until each live backup has it: the leader sees no hold",
+    invariants: [48],
+    detectors: [SWARM],
+    apply: () => override(retention, "oldestHold", () => () => undefined),
+  },
+  {
+    name: "backups-share-one-hold",
+    breaks: "the history stays for the slowest backup: any backup's report releases it",
+    invariants: [48],
+    detectors: [SWARM],
+    apply: () =>
+      override(
+        BackupHolds.prototype,
+        "onMark",
+        (onMark) => (progress, store) => onMark({ ...progress, backup: 1 }, store),
+      ),
+  },
   {
     name: "backup-continues-any-history",
     breaks: "a run proves that it continues the same history: it goes on without its mark",

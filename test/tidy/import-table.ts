@@ -162,8 +162,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/front/console/page/size.ts"],
     exceptions: {
       "src/lab/debugger/page/": { folders: [], outside: ["preact", "preact/hooks"] },
-      // It runs the real reader of backups.
+      // They run the real reader of backups.
       "src/lab/workload/large-delete.ts": { folders: ["backup"] },
+      "src/lab/workload/lasting-backup.ts": { folders: ["backup"] },
       "src/lab/overload/cluster.ts": { folders: ["port"] },
     },
   },

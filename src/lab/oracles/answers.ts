@@ -44,6 +44,7 @@ export class Answers implements ClientListener {
   readonly #model: Model;
   readonly #past: ShownPast;
   readonly #bounds: StaleBounds;
+  readonly compactions: Changes["compactions"];
   readonly #changes: Changes;
 
   constructor(model: Model, bounds: StaleBounds) {
@@ -51,6 +52,7 @@ export class Answers implements ClientListener {
     this.#past = new ShownPast(model);
     this.#bounds = bounds;
     this.#changes = new Changes(model);
+    this.compactions = this.#changes.compactions;
   }
 
   /** Whether the cluster takes a range delete as one command. That begins when a leader has met all members. */

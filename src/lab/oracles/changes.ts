@@ -4,9 +4,10 @@ import { type Slot, slot } from "../../core/base/ids.ts";
 import type { RequestId } from "../../core/calls/request-id.ts";
 import type { Batch, Command, Result } from "../../core/kv/command.ts";
 import { keyText } from "../../core/kv/key-text.ts";
+import { encodeOperation } from "../../core/wire/commands/operation-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import { getOrSet } from "../maps.ts";
-import { checkCompaction } from "./compaction.ts";
+import { Compactions } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";
 import type { Execution, Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
@@ -46,6 +47,7 @@ interface Use {
  * names.
  */
 export class Changes {
+  readonly compactions: Compactions;
   readonly #model: Model;
   readonly #uses = new Map<string, Use>();
   /** The highest sequence that a principal has acknowledged, by principal and client. */
@@ -55,6 +57,7 @@ export class Changes {
 
   constructor(model: Model) {
     this.#model = model;
+    this.compactions = new Compactions(model);
   }
 
   onSent({ identity, payload }: Command, principal: string): void {
@@ -66,12 +69,12 @@ export class Changes {
 
   /** Checks that some client has asked for each command, unless it is one that leaders make. */
   onChosen(at: Slot, batch: Batch): void {
-    for (const { identity, operation, payload } of batch.commands) {
+    for (const command of batch.commands) {
+      const [{ identity, operation }, payload] = [command, sentPayload(command)];
       const { name, senders } = this.#useOf(identity);
-      if (senders.size === 0 && operation.kind === "compact") {
-        checkCompaction(this.#model, batch.stampMs, operation.revision);
-        continue;
-      }
+      if (operation.kind === "compact")
+        this.compactions.onChosen(operation, batch.stampMs, senders.size === 0);
+      if (senders.size === 0 && operation.kind === "compact") continue;
       // A leader notes the jumps of its clock.
       if (senders.size === 0 && operation.kind === "audit-note") continue;
       // The first batch of a cluster with keys makes an admin of its founder.
@@ -133,7 +136,7 @@ export class Changes {
     const { name, senders, executions } = this.#useOf(identity);
     const sender = this.#senderOf(identity, principal);
     const what = (): string => `${name} of '${principal}' was answered with ${JSON.stringify(told)}`;
-    const same = executions.filter(({ command }) => equalBytes(command.payload, payload));
+    const same = executions.filter(({ command }) => equalBytes(sentPayload(command), payload));
     demand(same.length > 0, "I20 an answered request was executed", () => `${what()}, but was not executed`);
     const matching = same.filter(({ outcome }) => equalData(told, outcome));
     demand(
@@ -173,6 +176,12 @@ export class Changes {
     const make = (): Sender => ({ payloads: [], answeredFrom: undefined, deniedWith: undefined });
     return getOrSet(this.#useOf(id).senders, principal, make);
   }
+}
+
+/** The payload as a client has sent it, before a leader lowered the revision of a compaction for a backup. */
+function sentPayload({ operation, payload }: Command): Uint8Array {
+  const revision = operation.kind === "compact" ? operation.wanted : undefined;
+  return revision === undefined ? payload : encodeOperation({ kind: "compact", revision });
 }
 
 /** An id is executed at most once for each sender, and takes no effect for one that was told `not_applied`. */

@@ -1,3 +1,4 @@
+import type { Operation } from "../../core/kv/command.ts";
 import type { HistoryWindow } from "../../node/runtime/requests/writes/compaction.ts";
 import type { Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
@@ -21,4 +22,45 @@ export function checkCompaction(model: Model, stampMs: number, revision: number)
     () =>
       `revision ${revision} was compacted at ${stampMs} ms, but at ${then} ms the store was at revision ${old.revision} (now ${now.revision})`,
   );
+}
+
+/** Follows the chosen compactions. Only the bound on revisions or a full disk may make a gap in a live backup. */
+export class Compactions {
+  readonly #model: Model;
+  /** The highest revision that a client has asked for, and that had to wait for a backup. */
+  #deferred = 0;
+  /** The highest revision that a leader had the right to take from a backup. */
+  #enforced = 0;
+
+  constructor(model: Model) {
+    this.#model = model;
+  }
+
+  onChosen(
+    { revision, wanted = 0 }: Extract<Operation, { kind: "compact" }>,
+    stampMs: number,
+    isLeaders: boolean,
+  ): void {
+    this.#deferred = Math.max(this.#deferred, wanted);
+    if (!isLeaders) return;
+    if (revision > this.#deferred) checkCompaction(this.#model, stampMs, revision);
+    const present = this.#model.metaAt(this.#model.watermark).revision;
+    if (revision <= present - LAB_WINDOW.revisions) this.#enforced = Math.max(this.#enforced, revision);
+  }
+
+  /** A full disk counts only if its node says so. */
+  onLog(event: string, { because, to_revision }: Readonly<Record<string, unknown>>): void {
+    if (event === "backup_overridden" && String(because).includes("disk"))
+      this.#enforced = Math.max(this.#enforced, Number(to_revision));
+  }
+
+  /** A live backup has found that the changes from this revision on are no longer complete. */
+  checkGap(from: number): void {
+    demand(
+      from <= this.#enforced,
+      "I48 a live backup has no gap",
+      () =>
+        `revision ${from} was discarded before a backup had it, and no bound reached beyond ${this.#enforced}`,
+    );
+  }
 }

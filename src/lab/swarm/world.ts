@@ -179,6 +179,7 @@ export class SwarmWorld {
         trace: this.trace,
         crypto,
         oracle: this.slots,
+        onLog: (event, fields) => this.cluster.answers.compactions.onLog(event, fields),
         random: this.random.fork(),
         openTransport: this.deliveries.tap(openTransport, address),
         keys: keys[index],

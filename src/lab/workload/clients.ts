@@ -6,6 +6,7 @@ import type { ClientProgram } from "../world/nemesis.ts";
 import { payloadName } from "../world/payload-names.ts";
 import type { WorldContext } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
+import { COMMONNESS } from "./drawn-change.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { KeyRing } from "./key-ring.ts";
 import type { ClientContext } from "./program.ts";
@@ -174,6 +175,8 @@ export class Clients {
       if (this.#isStopping) session.stop();
       if (machine.index < workload.watchers) session.watch().catch(this.#options.scheduler.fail);
       for (const worker of machine.workers) this.#await(machine, session.work(worker));
+      // Where compactions are common, each machine has a backup that they must spare.
+      if (workload.mix.compact > COMMONNESS.compact) this.#await(machine, session.backUp(machine.index + 1));
       if (machine.index === 0 && workload.hasLargeDeletes) this.#await(machine, session.deleteLargeRanges());
     });
   }

@@ -5,12 +5,16 @@ import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
 import { LARGE_PREFIX, LargeDelete } from "./large-delete.ts";
+import { LastingBackup } from "./lasting-backup.ts";
 import { Program, type ProgramContext } from "./program.ts";
 import { Reads } from "./reads.ts";
 import { asRefusal } from "./retries.ts";
 import { Watcher } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
+const BACKUP_PAUSE_MS_MAX = 5000;
+/** The chance that an operator discards all history just before a round of a backup. */
+const UPKEEP_CHANCE = 0.3;
 /** After the faults no request may wait for its answer for longer than this. */
 const FINAL_TIMEOUT_MS = 10_000;
 const CONFIRM_ATTEMPTS = 2;
@@ -120,6 +124,20 @@ export class Session {
       });
       await program.call(round.run()).catch(asRefusal);
       await host.sleep(random.below(LARGE_DELETE_PAUSE_MS_MAX));
+    }
+  }
+
+  /** Makes one round of a backup after the other. After `stop` it ends with the one under way. */
+  async backUp(backupId: number): Promise<void> {
+    const program = this.#program;
+    const random = program.context.random.fork();
+    const backup = new LastingBackup(program, backupId);
+    await this.#enrolled;
+    while (!this.#isStopping) {
+      await program.untilSilenceEnds();
+      if (random.isLucky(UPKEEP_CHANCE)) await this.compactAll();
+      await program.call(backup.round()).catch(asRefusal);
+      await program.context.host.sleep(random.below(BACKUP_PAUSE_MS_MAX));
     }
   }
 

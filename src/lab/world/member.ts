@@ -49,6 +49,7 @@ export interface MemberOptions extends WorldContext {
   readonly electionTimeoutMs?: number | undefined;
   /** The first membership, when some members join later; by default all of them are in it. */
   readonly genesis?: Membership;
+  readonly onLog?: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
   readonly sizes?: Sizes;
@@ -289,6 +290,7 @@ export class Member {
         log: (level, event, fields) => {
           trace.add(this.name, event, JSON.stringify(fields));
           if (event === "alarm") this.alarms.set(String(fields["text"]), fields["kind"] as AlarmKind);
+          this.#options.onLog?.(event, fields);
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,

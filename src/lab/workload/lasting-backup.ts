@@ -1,0 +1,39 @@
+import { copyChanges, HistoryGap, presentPosition } from "../../tools/backup/run/change-feed.ts";
+import { HistoryHolds } from "../../tools/backup/run/history-holds.ts";
+import type { Program } from "./program.ts";
+
+/** A backup that runs round by round, with the real reader and the real holds. It stores nothing, and reports its gaps. */
+export class LastingBackup {
+  readonly #program: Program;
+  readonly #job = {
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+    onNote: () => undefined,
+  };
+  readonly #holds: HistoryHolds;
+  /** The first revision that is not saved. Undefined until the first round, and after a gap. */
+  #from: number | undefined;
+
+  constructor(program: Program, backupId: number) {
+    this.#program = program;
+    this.#holds = new HistoryHolds({ client: program.client, job: this.#job, backupId });
+  }
+
+  /** Rejects with the client's error, or with a Violation. */
+  async round(): Promise<void> {
+    const { client, context } = this.#program;
+    const start = await this.#holds.begin(undefined);
+    const target = Number(await presentPosition(client, this.#job.signal));
+    const from = this.#from ?? target;
+    const feed = { client, job: this.#job, write: async () => undefined, corrected: (ms: number) => ms };
+    try {
+      this.#from = Number((await copyChanges(from, target, feed)).to);
+      context.count("situation:backup-round");
+    } catch (error) {
+      if (!(error instanceof HistoryGap)) throw error;
+      this.#from = undefined;
+      return context.listener.compactions.checkGap(from);
+    }
+    await this.#holds.release(start);
+  }
+}
