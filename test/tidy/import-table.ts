@@ -80,6 +80,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:perf_hooks",
     ],
     exceptions: {
+      "src/system/io/idle-memory.ts": { folders: [], outside: ["node:inspector"] },
       "src/system/io/lmdb-engine.ts": { folders: [], outside: ["lmdb", "node:path", "node:url"] },
       "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
       "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
@@ -216,7 +217,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   processes: { folders: ["base", "io"], outside: ["node:*"] },
   load: { folders: ["base", "io", "client", "text"], outside: ["node:*"] },
-  monitor: { folders: ["base", "paxos", "kv", "wire", "io", "client", "text"] },
+  monitor: {
+    folders: ["base", "paxos", "kv", "wire", "io", "client", "text"],
+    files: ["src/core/transport/echo.ts"],
+  },
   members: {
     folders: ["base", "paxos", "wire", "io", "client", "monitor"],
     files: ["src/node/runtime/members/next-membership.ts"],
