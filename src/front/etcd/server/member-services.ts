@@ -83,7 +83,8 @@ export function maintenanceService(
       return { header: call.header(status.revision) };
     },
     Defragment: async (_request, call) => {
-      if (hasLeader((await node.look()).status)) await discardHidden(call);
+      await node.look();
+      if (node.hasLeader) await discardHidden(call);
       const status = await shrink(call, timers);
       const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
       if (isDamaged)
