@@ -23,6 +23,9 @@ export const FITNESS_LEVELS = [
 
 export type Fitness = (typeof FITNESS_LEVELS)[number];
 
+/** What a leader's followers let it store: any write, only deletes and compactions, or nothing. */
+export type QuorumSpace = "enough" | "critical" | "exhausted";
+
 export function isWorse(one: Fitness, other: Fitness): boolean {
   return FITNESS_LEVELS.indexOf(one) > FITNESS_LEVELS.indexOf(other);
 }

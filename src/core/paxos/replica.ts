@@ -15,7 +15,7 @@ import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
 import type { Effects, Input, ReplicaView } from "./effects.ts";
-import { type Fitness, isUnfit } from "./fitness.ts";
+import { type Fitness, isUnfit, type QuorumSpace } from "./fitness.ts";
 import { Election } from "./leader/election.ts";
 import { TakeOver } from "./leader/hand-over.ts";
 import { LeaseGrants } from "./leader/lease.ts";
@@ -186,9 +186,9 @@ export class Replica {
     return this._proposer.leadership?.mustStepAside(voter, this._fitness) ?? false;
   }
 
-  /** Whether this node leads, and too few followers have space for more data. */
-  get isQuorumFull(): boolean {
-    return this._proposer.leadership?.isQuorumFull ?? false;
+  /** What the followers have space for. It is `enough` unless this node leads. */
+  get quorumSpace(): QuorumSpace {
+    return this._proposer.leadership?.quorumSpace ?? "enough";
   }
 
   /** The membership that governs from the learned watermark on. */
@@ -368,7 +368,12 @@ export class Replica {
   }
 
   private _mayStand(): boolean {
-    return this._hasState && this._configuration.role === "voter";
+    return this._hasState && this._configuration.role === "voter" && !this._isLeftBehind();
+  }
+
+  /** A candidate stores all slots that it has missed, and this node's disk could not take them. */
+  private _isLeftBehind(): boolean {
+    return this._catchUp.isPaused && this._peers.isAnyAbove(this._log.learned);
   }
 
   private _neededSnapshot(): Slot | undefined {
@@ -595,7 +600,7 @@ export class Replica {
   }
 
   private _stand(): void {
-    if (this._configuration.role !== "voter") return;
+    if (this._configuration.role !== "voter" || this._isLeftBehind()) return;
     const mayStand = (handedOver: Ballot): boolean => this._mayPromise(this._self, handedOver);
     const marks = { learned: this._log.learned, promised: this._acceptor.promised };
     const handOver = this._takeOver.take(marks, this._nowMs, mayStand);

@@ -3,6 +3,7 @@ import type { GroupId, NodeId, Slot } from "../../core/base/ids.ts";
 import { LEASE_MS_MAX } from "../../core/base/limits.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
+import type { QuorumSpace } from "../../core/paxos/fitness.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
 import type { LogEntry, LogReader } from "../../core/paxos/log/log-reader.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
@@ -77,9 +78,9 @@ export class Consensus implements LogReader {
     return this.#replica.mustStepAside(voter);
   }
 
-  /** Whether this node leads, and too few followers have space for more data. */
-  get isQuorumFull(): boolean {
-    return this.#replica.isQuorumFull;
+  /** What the followers have space for. It is `enough` unless this node leads. */
+  get quorumSpace(): QuorumSpace {
+    return this.#replica.quorumSpace;
   }
 
   /** Why the members cannot be changed to these now; undefined when they can. */

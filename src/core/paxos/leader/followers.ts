@@ -1,5 +1,5 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
-import { type Fitness, isClearlyFitter, isWorse } from "../fitness.ts";
+import { type Fitness, isClearlyFitter, isWorse, type QuorumSpace } from "../fitness.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { Progress } from "../messages.ts";
 import { FailureDetector } from "./failure-detector.ts";
@@ -65,9 +65,12 @@ export class Followers {
     return lowest;
   }
 
-  /** The voters that have answered lately, and this leader. */
-  answered(quorum: QuorumSystem, nowMs: number): VoterSet {
-    return this._votersWhere(quorum, (voter) => this._detector.isResponsive(voter, nowMs));
+  /** This leader, and the voters that have answered lately and store entries. */
+  working(quorum: QuorumSystem, nowMs: number): VoterSet {
+    return this._votersWhere(
+      quorum,
+      (voter) => this._detector.isResponsive(voter, nowMs) && isWorse("exhausted", this.fitness(voter)),
+    );
   }
 
   /**
@@ -114,14 +117,13 @@ export class Followers {
     return this._hasQuorumAbove("exhausted", own, quorum, nowMs);
   }
 
-  /** Whether every quorum needs a follower that has only enough space left for deletes, or none. */
-  isQuorumFull(quorum: QuorumSystem, nowMs: number): boolean {
-    for (const voter of quorum.voters) {
-      const fitness = this.fitness(voter);
-      if ((fitness === "critical" || fitness === "exhausted") && this._mayBeUp(voter, nowMs))
-        return !this._hasQuorumAbove("critical", "fit", quorum, nowMs);
-    }
-    return false;
+  /** If a quorum lacks only a member that is down or stalled, space is not the problem: writes wait for that member. */
+  quorumSpace(quorum: QuorumSystem, nowMs: number): QuorumSpace {
+    if (!quorum.voters.some((voter) => isWorse(this.fitness(voter), "full"))) return "enough";
+    if (this._hasQuorumAbove("critical", "fit", quorum, nowMs)) return "enough";
+    if (this._hasQuorumAbove("exhausted", "fit", quorum, nowMs)) return "critical";
+    const withSpace = this._votersWhere(quorum, (voter) => this.fitness(voter) !== "exhausted");
+    return quorum.isQuorum(withSpace) ? "enough" : "exhausted";
   }
 
   private _hasQuorumAbove(level: Fitness, own: Fitness, quorum: QuorumSystem, nowMs: number): boolean {

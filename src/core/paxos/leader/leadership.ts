@@ -1,6 +1,6 @@
 import type { Ballot, NodeId, Slot } from "../../base/ids.ts";
 import { HEARTBEAT_MS, IN_FLIGHT_SLOTS_MAX, TICK_MS } from "../../base/limits.ts";
-import { type Fitness, isClearlyFitter, isUnfit } from "../fitness.ts";
+import { type Fitness, isClearlyFitter, isUnfit, type QuorumSpace } from "../fitness.ts";
 import type { Truncation } from "../log/truncation.ts";
 import type { ChangeRefusal } from "../membership/change-refusal.ts";
 import type { Configuration } from "../membership/configuration.ts";
@@ -153,9 +153,9 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._phaseTwo.inFlight === 0 && this._phaseTwo.next === this.chosen;
   }
 
-  /** See `Followers.isQuorumFull`. */
-  get isQuorumFull(): boolean {
-    return this._followers.isQuorumFull(this._deps.quorum, this._nowMs);
+  /** See `Followers.quorumSpace`. */
+  get quorumSpace(): QuorumSpace {
+    return this._followers.quorumSpace(this._deps.quorum, this._nowMs);
   }
 
   /** Whether `voter` would have to give up the lead to a fitter one. `own` is this leader's fitness. */

@@ -76,7 +76,7 @@ export class MembershipChange {
     const entry = { replaces: configuration.epoch, membership: next };
     if (!isStep(configuration.membership, entry)) return "no-step";
     const nextQuorum = new QuorumSystem(next);
-    const answered = followers.answered(nextQuorum, nowMs);
+    const answered = followers.working(nextQuorum, nowMs);
     const fresh = nextQuorum.voters.filter((voter) => !quorum.isVoter(voter));
     const isBehind = fresh.some((voter) => followers.learned(voter) + IN_FLIGHT_SLOTS_MAX < log.learned);
     if (isBehind) return "behind";

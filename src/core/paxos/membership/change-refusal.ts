@@ -12,5 +12,5 @@ export type ChangeRefusal =
   | "removes-leader"
   /** The learner that would get a vote has not caught up, or has not answered lately. */
   | "behind"
-  /** No quorum of the future voters has answered within one time-out. */
+  /** No quorum of the future voters has answered lately and can store entries. */
   | "no-quorum";

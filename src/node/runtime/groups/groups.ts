@@ -88,7 +88,7 @@ export class Groups {
         group: id,
         proposedBytes: writes.pendingBytes,
         snapshotBytes: snapshots.unwrittenBytes,
-        isQuorumFull: consensus.isQuorumFull,
+        isQuorumFull: consensus.quorumSpace === "critical",
         reclaimer,
       })),
     );

@@ -30,7 +30,7 @@ export interface GroupSpace {
   readonly unflushedBytes: number;
   /** The rest of a snapshot that is being written. */
   readonly snapshotBytes: number;
-  /** This node leads the group, and too few of its followers have space. */
+  /** This node leads the group, and needs a follower that has space left only for deletes and compactions. */
   readonly isQuorumFull: boolean;
   /** Whether history that may go still takes space. The answer can cost a read, so it is asked only at the limit. */
   readonly reclaimer: { readonly canFree: boolean };

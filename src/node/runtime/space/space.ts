@@ -1,6 +1,7 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
 import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
+import type { QuorumSpace } from "../../../core/paxos/fitness.ts";
 import type { Alarms } from "../health/alarms.ts";
 import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
 import {
@@ -118,10 +119,13 @@ export class Space {
   }
 
   /** Why a write to this group that needs space is refused; undefined while there is space. */
-  refusal(group: GroupId, isQuorumFull = false): Failure | undefined {
+  refusal(group: GroupId, quorum: QuorumSpace = "enough"): Failure | undefined {
     const last = this.#last;
     if (last === undefined) return undefined;
     const { room, pressure } = last;
+    // Such followers could not store a compaction either, so the leader discards no history for them.
+    if (quorum === "exhausted" && pressure !== "freeing") return QUORUM_FULL;
+    const isQuorumFull = quorum !== "enough";
     const isOwnDiskFull = isDiskFull(room, group);
     if (!isOwnDiskFull && !isQuorumFull && room.quotaLeftBytes > 0)
       return isDiskFull(room, group, this.#promisedBytes) ? FREEING : undefined;

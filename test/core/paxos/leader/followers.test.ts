@@ -23,10 +23,10 @@ t.test("a member's marks only rise, even if its messages are reordered", async (
 t.test("only voters are counted (I13)", async (t) => {
   const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
   followers.note(n(4), at(9, 2), 0);
-  t.equal(THREE.isQuorum(followers.answered(THREE, 1)), false);
+  t.equal(THREE.isQuorum(followers.working(THREE, 1)), false);
   t.equal(THREE.isQuorum(followers.reported(THREE, 2, 2)), false);
   followers.note(n(3), at(9, 2), 0);
-  t.equal(THREE.isQuorum(followers.answered(THREE, 1)), true);
+  t.equal(THREE.isQuorum(followers.working(THREE, 1)), true);
   t.equal(THREE.isQuorum(followers.reported(THREE, 2, 2)), true);
   t.equal(THREE.isQuorum(followers.reported(THREE, 2, 1)), false, "the own disk does not have it yet");
 });
@@ -57,10 +57,10 @@ t.test("after a pause nothing heard before counts, and the voters get one more t
 t.test("an answer counts for a change only while it is recent, and not after a pause", async (t) => {
   const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
   followers.note(n(2), at(1), 0);
-  t.equal(THREE.isQuorum(followers.answered(THREE, RESPONSIVE_MS)), false);
+  t.equal(THREE.isQuorum(followers.working(THREE, RESPONSIVE_MS)), false);
   followers.note(n(2), at(1), 500);
   followers.onPause(500);
-  t.equal(THREE.isQuorum(followers.answered(THREE, 501)), false);
+  t.equal(THREE.isQuorum(followers.working(THREE, 501)), false);
 });
 
 t.test("the best successor is the most advanced voter heard of lately", async (t) => {

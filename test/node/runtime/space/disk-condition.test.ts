@@ -119,3 +119,48 @@ t.test("a lone node waits for a disk that pauses, and answers reads meanwhile", 
   await cluster.runFor(2000);
   t.match(node(1).status(), { startCount: 1, alarms: [] });
 });
+
+t.test("a restart beside a full follower fails no write, and takes no history from a backup", async (t) => {
+  const { cluster, client, ended, leader, follower, fill } = await started(3);
+  const { revision } = await ended(client.put("key", "unsaved"));
+  await ended(client.operator.holdHistory({ backup: 1, needsFrom: revision }));
+  await ended(client.operator.compact(revision));
+  await fill(EXHAUSTED, follower(0));
+  await cluster.runFor(12_000);
+  follower(1).keepDown();
+  await cluster.runFor(15_000);
+  const put = failureOf(client.put("key", "next"));
+  await cluster.runFor(1000);
+  follower(1).release();
+  t.equal(await ended(put), undefined);
+  await fill(EXHAUSTED, follower(1));
+  t.match(await ended(failureOf(client.put("key", "last"))), { code: "no_space" });
+  await fill(2 ** 40, follower(0), follower(1));
+  t.equal(leader().groups[0]?.state.machine.compacted, revision - 1);
+});
+
+t.test("a full member that is behind does not stand, since the missed slots would not fit", async (t) => {
+  const { client, ended, follower, fill, refusal } = await started(3);
+  await fill(EXHAUSTED, follower(0));
+  for (let count = 0; count < 12; count++) await ended(client.put("key", new Uint8Array(100_000)));
+  const { end, ballot } = present(follower(0).status(), "the follower runs");
+  await refusal(client.operator.stand(follower(0).address));
+  t.match(follower(0).status(), { end, ballot, startCount: 1 });
+});
+
+t.test("a change of members does not count on a member that cannot store", async (t) => {
+  for (const fault of ["full", "stalled"]) {
+    const { cluster, client, ended, follower, refusal } = await started(3);
+    if (fault === "full") follower(0).storage.fill(EXHAUSTED);
+    else follower(0).storage.stall();
+    await ended(client.put("key", "second"));
+    await cluster.runFor(5000);
+    const remove = ({ name }: Member) =>
+      refusal(
+        client.operator.changeMembers({ epoch: cluster.membership.epoch, step: { kind: "remove", name } }),
+      );
+    t.match(await remove(follower(1)), { code: "unsafe" }, fault);
+    t.equal(await refusal(client.put("key", "third")), undefined);
+    t.equal(await remove(follower(0)), undefined);
+  }
+});

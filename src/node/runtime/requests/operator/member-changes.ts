@@ -266,7 +266,7 @@ function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMem
       const names = voters.map(({ name }) => name).join(", ");
       return refused(
         "unsafe",
-        `no majority of the resulting voters (${names}) answers: the change would stop the cluster`,
+        `no majority of the resulting voters (${names}) answers: the change would stop the cluster; a member whose disk is full or stalled does not count`,
       );
     }
     case "no-step":

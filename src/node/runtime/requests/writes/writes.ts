@@ -261,8 +261,9 @@ export class Writes {
   /** Clients do not retry `no_space`, so they must not hear it from a leader that has a successor with space. */
   #spaceRefusal(): Failure | undefined {
     const { space, consensus, group } = this.#context;
-    const refusal = space.refusal(group, consensus.isQuorumFull);
-    if (refusal === undefined || consensus.isQuorumFull || !consensus.mustStepAside()) return refusal;
+    const { quorumSpace } = consensus;
+    const refusal = space.refusal(group, quorumSpace);
+    if (refusal === undefined || quorumSpace !== "enough" || !consensus.mustStepAside()) return refusal;
     return failure(
       "unavailable",
       "not_applied",
