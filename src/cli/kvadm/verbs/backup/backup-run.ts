@@ -125,7 +125,9 @@ function idOf(path: string): number {
 /** After a signal, saves the changes of the last pause, if the cluster answers. */
 async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupContext): Promise<void> {
   if (!job.signal.aborted) return;
-  const signal = AbortSignal.timeout(LAST_ROUND_MS);
+  const limit = new AbortController();
+  const { signal } = limit;
+  const timer = new SystemTimers().after(LAST_ROUND_MS, () => limit.abort());
   try {
     const round = await rounds.finish({ ...job, signal });
     if (round !== undefined) printResult(run, resultOf(writer.path, round));
@@ -133,6 +135,8 @@ async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupCo
     if (!(error instanceof Error)) throw error;
     const why = signal.aborted ? "it took too long" : hintedMessage(error);
     job.onNote(`the changes since the last round are not saved: ${why}`);
+  } finally {
+    timer.cancel();
   }
 }
 
