@@ -10,10 +10,10 @@ import { tellStory } from "./story.ts";
 
 const USAGE = `npm run check -- first-hour [--debian 12|13] [--by-hand]
 
-As root: boots three stock Debian machines without Node, and types the README's commands there. It then reboots
-them, replaces a member, restores the cluster from its backup, installs the tarball, and purges. After each
-step apt must be sound, doctor must find no fault but slowness, and every node's backup must get the latest
-write. Each Debian takes about fifteen minutes; by default both run.
+As root: boots three stock Debian machines without Node, and types the README's commands there. It then
+reboots them, replaces a member, restores the cluster from its backup, installs the tarball, and purges.
+After each step apt must be sound, doctor must find no fault but slowness, and every node's backup must
+get the latest write. Each Debian takes about fifteen minutes; by default both run.
 
 With --by-hand it only boots the machines, says how to enter them, and waits for Ctrl-C.`;
 
