@@ -37,6 +37,9 @@ export async function killLeader(nodes: Nodes): Promise<void> {
 export async function fillLeadersDisk(nodes: Nodes): Promise<void> {
   step("another program nearly fills the leader's disk");
   const leader = await lastAsLeader(nodes);
+  await leader.run(block("--etcd-servers"));
+  await leader.until(`pgrep --full '^kube-apiserver.*${nodes[0].address}:2379'`);
+  await leader.untilApiServes();
   const fill = async () => {
     await leader.run(
       "fallocate -l $(($(df -m --output=avail /var/lib/kvd | tail -1) - 8))M /var/lib/kvd/filler",

@@ -32,7 +32,7 @@ export async function moveToKvd(nodes: Nodes): Promise<void> {
   await configureEtcd(first, {
     external: { ...external, endpoints: external.endpoints.slice(0, nodes.length) },
   });
-  assert.doesNotMatch(await doctor(first), /kubeadm|this host/);
+  assert.doesNotMatch(await doctor(first), /kubeadm-config/);
 }
 
 async function stopEtcdWhenTold(nodes: Nodes): Promise<void> {
@@ -103,7 +103,10 @@ export async function moveBack(nodes: Nodes): Promise<void> {
   step("the cluster moves back to etcd");
   await first.run("kubectl create configmap written-on-kvd");
   const goBack = async (node: Node) =>
-    assert.match(await node.run(`${path}\n${block("kube-apiserver.yaml")}`), /has kvd's data/);
+    assert.match(
+      await node.run(`${path}\n${block("mv /etc/kubernetes/kube-apiserver.yaml")}`),
+      /has kvd's data/,
+    );
   await withoutRestarts(nodes, () => measurePause(nodes, () => onAll(nodes, goBack)));
   await configureEtcd(first, { local: { dataDir: "/var/lib/etcd", imageTag: tagOf("etcd") } });
   await first.run("kubectl get configmap written-on-kvd");

@@ -16,6 +16,8 @@ for setting in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on
   echo 0 > "$stand_in"
   mount --bind "$stand_in" "/proc/sys/$setting"
 done
+# The network namespace outlasts a reboot, and kube-proxy must not find its old rules there.
+nft flush ruleset
 ln -sf /dev/null /dev/kmsg
 # These mounts begin at the machine's own control groups.
 findmnt --list --noheadings --types cgroup --output TARGET | xargs -r -n1 mount -o remount,bind,rw

@@ -1,5 +1,6 @@
 // Nobody uses etcd's certificates while kvd serves, so nobody notices when they expire or their authority is replaced. The
 // trial etcd does not show it either: it has no peers, and it runs at another address. So they are checked here.
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { refusalOf } from "../../../system/certificates/rehearsal.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../../../system/io/certificates.ts";
@@ -18,7 +19,9 @@ export async function certificateProblems(flags: EtcdFlags, hasPeers: boolean): 
   const problems: string[] = [];
   for (const side of SIDES) {
     const path = flags.get(`${side.prefix}cert-file`);
-    if (path === undefined) continue;
+    if (path === undefined || flags.get(side.urlsFlag)?.includes("https:") === false) continue;
+    // Only etcd's container may have this file, because kvd has never needed it.
+    if (side.who === "peers" && !isKubeadms(path) && !existsSync(path)) continue;
     const flaw = await flawOf(flags, side, hasPeers).catch(({ message }: Error) => message);
     const remedy = isKubeadms(path) ? `run ${renewalOf(path)}` : "issue a new one";
     if (flaw !== undefined) problems.push(`etcd's ${side.who} would refuse '${path}': ${flaw}; ${remedy}`);

@@ -1,6 +1,7 @@
 // What `kvadm doctor` says about a site that came from etcd. Most of it shows only in the files of a machine that has moved,
 // and matters most while kvd is down. So those findings need no cluster.
 import { existsSync, readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
@@ -17,6 +18,7 @@ import { packagedServices } from "./services.ts";
 import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 
 const KUBEADM_CONFIG = "/registry/configmaps/kube-system/kubeadm-config";
+const API_SERVER_MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const SOON_MS = 30 * 24 * 3_600_000;
 /** The certificates that kubeadm no longer renews, relative to etcd's folder. The door has its own. */
 const UNRENEWED = [
@@ -46,6 +48,21 @@ export async function kubeadmFindings(client: Client, timeoutMs: number): Promis
       consequence: "kubeadm upgrade and kubeadm join --control-plane look for etcd's Pods, and fail",
       remedy:
         "kubectl -n kube-system edit cm kubeadm-config, and replace etcd.local by etcd.external (MOVING.md, Upgrades)",
+    },
+  ];
+}
+
+/** For a cluster of several members. There is no finding unless this user may read the API server's manifest. */
+export async function apiServerFindings(): Promise<readonly Finding[]> {
+  const manifest = await readFile(API_SERVER_MANIFEST, "utf8").catch(() => "");
+  if (!existsSync(PARKED_MANIFEST) || !/etcd-servers=https:\/\/127\.[^,\n]*$/m.test(manifest)) return [];
+  return [
+    {
+      severity: "advice",
+      subject: "this host",
+      evidence: "the API server knows only the member on this machine",
+      consequence: "it stops working when that member stops, or when its disk fills up",
+      remedy: `list all members in ${API_SERVER_MANIFEST} (MOVING.md, Endpoints)`,
     },
   ];
 }

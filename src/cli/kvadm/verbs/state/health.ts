@@ -100,7 +100,7 @@ function diskOf(run: Run): readonly Finding[] {
 }
 
 async function examined(run: Run): Promise<readonly Finding[]> {
-  const { kubeadmFindings, machineFindings } = await import(
+  const { apiServerFindings, kubeadmFindings, machineFindings } = await import(
     "../../../../tools/migration/move/site-findings.ts"
   );
   const here = await machineFindings(Date.now());
@@ -108,7 +108,12 @@ async function examined(run: Run): Promise<readonly Finding[]> {
     return await withClient(run, async (client) => {
       const { members, findings } = await probeCluster(client, timeoutOf(run));
       const serves = outageOf(members) === undefined;
-      return [...here, ...findings, ...(serves ? await kubeadmFindings(client, timeoutOf(run)) : [])];
+      return [
+        ...here,
+        ...findings,
+        ...(members.length > 1 ? await apiServerFindings() : []),
+        ...(serves ? await kubeadmFindings(client, timeoutOf(run)) : []),
+      ];
     });
   } catch (error) {
     // They may be the reason why no node answers.
