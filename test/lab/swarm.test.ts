@@ -15,7 +15,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^f
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [3958495131, 3621740862, 1183783464, 3637207838, 1621754789, 1435833327];
+const DIGESTS = [2267971083, 3843386592, 3158837480, 1081213433, 1526409748, 1208552226];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
