@@ -20,7 +20,7 @@ const SLOW = new RegExp(
     "bench/(?:micro|open-loop)",
     "client/calls/quorum-reads",
     "front/port/call-stream",
-    "lab/(?:overload|chi/examples|storage-trial)",
+    "lab/(?:overload|chi/examples|fitness-trial|storage-trial)",
     "node/runtime/(?:access/link-lifetimes|groups/(?:home-quiescence|lost-groups))",
   ].join("|"),
 );

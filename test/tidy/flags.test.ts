@@ -5,7 +5,8 @@ import { lineAt, visibleText } from "./source-text.ts";
 const ENGINES = [...sourceFiles("src/tools", [".ts"]), ...sourceFiles("src/system", [".ts"])];
 
 /** A word of another program's command line, or a flag in a command that a text offers whole. Both are data. */
-const DATA = /["`]--[a-z-]+["=]|\b(?:kvadm|kvcli|etcdctl|kubeadm|redis-cli|systemctl) [^;:,`"\n]*|\bkvd --[a-z-]+/g;
+const DATA =
+  /["`]--[a-z-]+["=]|\b(?:kvadm|kvcli|etcdctl|kubeadm|redis-cli|systemctl) [^;:,`"\n]*|\bkvd --[a-z-]+/g;
 const FLAG = /(?<![\w-])--(?!this\.)[a-z][a-z-]+/g;
 
 /** The flags that a file of src/tools names all the same, and why. */
