@@ -39,7 +39,7 @@ t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
           return stateDurable === applied;
         });
         rewriteFreeList(join(dir, "state-1"), WRONG_LISTS["free and in use"]);
-        await runAt(cluster, KVADM, ["check"], "5s");
+        const checked = kvadm("check");
         await until("the node has ended", async () => cluster.list()[0]?.state === "stopped");
         t.match(readFileSync(log, "utf8"), /state-1\/data\.mdb lists page \d+ as free.*start the node again/);
         t.match(await kvadm("inspect", dir), {
@@ -47,6 +47,7 @@ t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
           stdout: /lists page \d+ as free.*the next start repairs/,
         });
         await cluster.restart("n1");
+        t.match(await checked, { status: 7, stderr: /n1 stopped answering while it verified/ });
         t.match(readFileSync(log, "utf8"), /repairing_free_pages/);
         t.ok(value.equals((await client.get("large", { timeoutMs: 60_000 })).record?.value ?? Buffer.of()));
         await cluster.down();

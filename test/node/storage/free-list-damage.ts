@@ -12,8 +12,8 @@ export const WRONG_LISTS = {
   "too long": () => [2 ** 20],
 };
 
-/** Overwrites the newest record of free pages of an environment. */
-export function rewriteFreeList(directory: string, entriesOf: (used: number) => number[]): void {
+/** Overwrites the newest record of free pages of an environment. A `shift` of -8 hits the key of a short record. */
+export function rewriteFreeList(directory: string, entriesOf: (used: number) => number[], shift = 0): void {
   const [used, offset] = withTrees(
     directory,
     (file, [free, main]) =>
@@ -24,6 +24,6 @@ export function rewriteFreeList(directory: string, entriesOf: (used: number) => 
   );
   const entries = BigInt64Array.from(entriesOf(used), BigInt);
   const file = openSync(join(directory, "data.mdb"), "r+");
-  writeSync(file, entries, 0, entries.byteLength, offset);
+  writeSync(file, entries, 0, entries.byteLength, offset + shift);
   closeSync(file);
 }

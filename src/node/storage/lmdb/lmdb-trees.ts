@@ -80,6 +80,8 @@ export class TreeDamage extends Error {}
 
 /** Where a value lies in the file. */
 export interface ValuePlace {
+  /** The start of its key, with a character for each byte. */
+  readonly key: string;
   readonly offset: number;
   readonly bytes: number;
 }
@@ -97,7 +99,7 @@ export function checkTables(file: TreeFile, main: TreeRecord, isSound?: RowCheck
 /** Checks the tree that lists the free pages, and returns its own pages and its records. Throws on damage. */
 export function checkFreeTree(file: TreeFile, free: TreeRecord): { pages: PageSet; records: ValuePlace[] } {
   const walk = new TreeWalk(file);
-  // Its keys are in the machine's own byte order, so their order is not checked.
+  // Its keys are in the machine's own byte order, so the caller has to check their order.
   walk.visitTree(free, false);
   return { pages: walk.used, records: new TreeWalk(file).findValues(free) };
 }
@@ -193,6 +195,7 @@ class TreeWalk {
     const places: ValuePlace[][] = [];
     for (const page of this.#leaves(tree))
       places[page.index] = nodesOf(page, false, 0).map((node) => ({
+        key: boundOf(page, node),
         offset:
           page.view.getUint16(node + NODE_FLAGS, true) === NODE_IS_LARGE
             ? readNumber(page.view, dataOf(page, node)) * pageBytes + PAGE_HEADER_BYTES

@@ -55,11 +55,23 @@ function readFreePages(file: TreeFile, tree: TreeRecord): FreePages | TreeDamage
   };
   try {
     const { pages, records } = checkFreeTree(file, tree);
+    checkKeys(file, records);
     for (const record of records) readRecord(file, record, list);
     return { ofTree: pages, listed };
   } catch (error) {
     if (error instanceof TreeDamage) return error;
     throw error;
+  }
+}
+
+/** A record's key is the number of a commit. With a wrong one, LMDB would fail, or load the record twice or never. */
+function checkKeys({ transaction }: TreeFile, records: readonly ValuePlace[]): void {
+  let before = 0;
+  for (const { key } of records) {
+    const commit = key.length === ENTRY_BYTES ? Number(Buffer.from(key, "latin1").readBigUInt64LE()) : 0;
+    if (commit <= before || commit > transaction)
+      throw new TreeDamage("has a list of free pages with a wrong key");
+    before = commit;
   }
 }
 

@@ -86,6 +86,14 @@ for (const name of FILES) {
   });
 }
 
+t.test("a start repairs a record of free pages whose key names no commit", async (t) => {
+  for (const key of [0, 1e6]) {
+    const { path, directory } = damaged(t, "log", () => []);
+    rewriteFreeList(directory, () => [key], -8);
+    t.match((await start(path)).repairs, [/wrong key/]);
+  }
+});
+
 t.test("a state in which a commit has already overwritten a value is replaced", async (t) => {
   const { path, file } = damaged(t, "state-1");
   const bytes = readFileSync(file);

@@ -15,7 +15,7 @@ import {
   isSharded,
   pollGroups,
 } from "../../../../tools/monitor/group-poll.ts";
-import { type PolledMember, awaitMembers } from "../../../../tools/monitor/poll.ts";
+import { awaitMembers, type PolledMember } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -99,7 +99,9 @@ async function scrub(
       print(run, {
         note: `kvadm: ${member.name} is still verifying ${rows}; a longer --timeout waits for that\n`,
       });
-    if (answer !== undefined) return member;
+    // A service manager may have started the node again so soon that every request got its answer.
+    const after = answer && (await operator.status(member.address, limits).catch(noAnswer));
+    if (after?.startCount === member.status.startCount) return member;
     const why = "a node that finds damage exits, and repairs its files at the next start; see its log";
     print(run, { note: `kvadm: ${member.name} stopped answering while it verified ${rows}: ${why}\n` });
     return { ...member, status: undefined };
