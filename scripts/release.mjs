@@ -10,6 +10,8 @@ const { version } = JSON.parse(readFileSync("package.json", "utf8"));
 const [tag] = process.argv.slice(2);
 
 function fail(message) {
+  // Half a release must not be published. Its tarball may lack the mended engine.
+  rmSync(TARGET, { recursive: true, force: true });
   console.error(`release: ${message}`);
   process.exit(1);
 }

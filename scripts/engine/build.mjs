@@ -8,6 +8,8 @@ import { binaryIn, compile, patchedSource, patchParts } from "./compile.mjs";
 
 const ROOT = join(import.meta.dirname, "../..");
 const TARGET = join(ROOT, "build/programs/engine");
+const BINARY = binaryIn(TARGET);
+const CHECKSUM = `${BINARY}.sha256`;
 const STAMP = join(TARGET, "inputs.sha256");
 
 const source = patchedSource(patchParts());
@@ -17,13 +19,16 @@ const inputs = createHash("sha256")
   .update(readFileSync(join(import.meta.dirname, "compile.mjs")))
   .digest("hex");
 
-const isBuilt = [STAMP, binaryIn(TARGET)].every(existsSync) && readFileSync(STAMP, "utf8") === inputs;
+const hashOfBinary = () => createHash("sha256").update(readFileSync(BINARY)).digest("hex");
+const holds = (path, text) => existsSync(path) && readFileSync(path, "utf8") === text;
+const isBuilt = existsSync(BINARY) && holds(STAMP, inputs) && holds(CHECKSUM, hashOfBinary());
 try {
   if (!isBuilt) {
     console.error("compiling the storage engine, which takes about half a minute");
     await compile(source, TARGET);
+    writeFileSync(CHECKSUM, hashOfBinary());
   }
-  createRequire(import.meta.url)(binaryIn(TARGET));
+  createRequire(import.meta.url)(BINARY);
   writeFileSync(STAMP, inputs);
 } catch (error) {
   // The binary of an earlier patch must not pass for the mended one.

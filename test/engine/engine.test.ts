@@ -1,11 +1,5 @@
 import t from "tap";
-import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
-import { DEFECTS, MENDED_ENGINE, PUBLISHED_ENGINE, reproduce, stress } from "./stress.ts";
-
-const MENDED = {
-  skip: whyUnmended !== undefined && "needs the mended engine, and so a C++ compiler",
-  timeout: 300_000,
-};
+import { DEFECTS, MENDED, MENDED_ENGINE, PUBLISHED_ENGINE, reproduce, stress } from "./stress.ts";
 
 for (const defect of DEFECTS)
   t.test(

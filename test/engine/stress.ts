@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
+import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
 import { endOf } from "../e2e/programs.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
@@ -9,6 +10,12 @@ export const DEFECTS = ["kept-list", "stale-cursor", "half-changed-tree"];
 export const MENDED_ENGINE = join(REPOSITORY, "build/programs/engine");
 /** The folder in which lmdb looks for its binary by default. */
 export const PUBLISHED_ENGINE = join(REPOSITORY, "node_modules/lmdb");
+
+/** The options of a test that needs the mended engine. */
+export const MENDED = {
+  skip: whyUnmended !== undefined && "needs the mended engine, and so a C++ compiler",
+  timeout: 300_000,
+};
 
 /** A defect may end the process by a signal, so each program has its own. */
 async function run(program: string, args: readonly string[], engine = "") {

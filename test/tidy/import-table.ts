@@ -81,7 +81,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     exceptions: {
       "src/system/io/idle-memory.ts": { folders: [], outside: ["node:inspector"] },
-      "src/system/io/lmdb-engine.ts": { folders: [], outside: ["lmdb", "node:path", "node:url"] },
+      "src/system/io/lmdb-engine.ts": {
+        folders: [],
+        outside: ["lmdb", "node:crypto", "node:fs", "node:path", "node:url", "node:worker_threads"],
+      },
       "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
       "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
       "src/system/io/memory-usage.ts": { folders: [], outside: ["node:v8"] },

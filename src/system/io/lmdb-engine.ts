@@ -1,6 +1,9 @@
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import type * as Lmdb from "lmdb";
 
 // The *engine* is the native part of the lmdb package. Its published binary has defects, so the build compiles a mended one
@@ -13,37 +16,46 @@ type LmdbModule = typeof Lmdb & {
   readonly allDbs: Map<string, unknown>;
 };
 
-interface Engine {
-  readonly lmdb: LmdbModule;
-  /** Why lmdb runs on another binary than the mended one. Undefined if the engine is mended. */
-  readonly whyUnmended: string | undefined;
-}
-
 /** This file lies at one depth of the build as a module, and at another as part of a bundle. */
 const FOLDER = fileURLToPath(import.meta.url).replace(/^(.*\/build)\/.*$/s, "$1/programs/engine");
 const PLATFORM = `${process.platform}-${process.arch}`;
+const BINARY = join(FOLDER, "prebuilds", PLATFORM, "node.napi.node");
+const CHOICE_KEY = "kvd-engine";
 const load = createRequire(import.meta.url);
 
-export const { lmdb, whyUnmended } = loadEngine();
+interface Choice {
+  readonly whyUnmended: string | undefined;
+}
 
-function loadEngine(): Engine {
-  const unmended = (why: string): Engine => ({ lmdb: load("lmdb") as LmdbModule, whyUnmended: why });
-  if (process.env["LMDB_PREBUILD"]) return unmended("the variable LMDB_PREBUILD names another binary");
-  let mended: unknown;
+// A build may add or remove the binary while a node runs. So a thread follows the choice of the thread that has started it.
+const choice = (getEnvironmentData(CHOICE_KEY) as Choice | undefined) ?? { whyUnmended: findObstacle() };
+setEnvironmentData(CHOICE_KEY, choice);
+
+/** Why lmdb runs on another binary than the mended one. Undefined if the engine is mended. */
+export const { whyUnmended } = choice;
+export const lmdb = whyUnmended === undefined ? loadMended() : (load("lmdb") as LmdbModule);
+
+function findObstacle(): string | undefined {
+  if (process.env["LMDB_PREBUILD"]) return "the variable LMDB_PREBUILD names another binary";
   try {
-    mended = load(join(FOLDER, "prebuilds", PLATFORM, "node.napi.node"));
+    // Loading a damaged binary could end the process by a signal.
+    const hash = createHash("sha256").update(readFileSync(BINARY)).digest("hex");
+    if (hash !== readFileSync(`${BINARY}.sha256`, "utf8")) return `${BINARY} is damaged`;
+    loadMended();
+    return undefined;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    return unmended(
-      code === "MODULE_NOT_FOUND" ? `this installation has no mended engine for ${PLATFORM}` : message,
-    );
+    return code === "ENOENT" ? `this installation has no mended engine for ${PLATFORM}` : message;
   }
+}
+
+function loadMended(): LmdbModule {
+  const mended: unknown = load(BINARY);
   process.env["LMDB_PREBUILD"] = FOLDER;
   const loaded = load("lmdb") as LmdbModule;
   // Child processes must choose for themselves, since they may belong to another release.
   delete process.env["LMDB_PREBUILD"];
   // lmdb falls back to its own binary without saying so.
-  return loaded.nativeAddon === mended
-    ? { lmdb: loaded, whyUnmended: undefined }
-    : unmended("lmdb has loaded its own binary");
+  if (loaded.nativeAddon !== mended) throw new Error(`lmdb has loaded another engine than ${BINARY}`);
+  return loaded;
 }
