@@ -101,7 +101,9 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
   const health = await kvadm("health");
   t.match(health, { status: 7, stdout: /\nn2 +warning +no answer from/, stderr: /kvadm doctor/ });
   t.match(await kvadm("doctor"), { status: 7, stdout: /warning {2}n2: .*\n {2}so: .*\n {2}do: .*systemctl/ });
-  t.match(JSON.parse((await kvadm("doctor", "-o", "json")).stdout).findings, [
+  const { findings } = JSON.parse((await kvadm("doctor", "-o", "json")).stdout);
+  const ofTheCluster = findings.filter((finding: Finding) => !ofTheMachine(finding));
+  t.match(ofTheCluster, [
     { subject: "n2", severity: "warning" },
     { subject: "cluster", severity: "advice", evidence: /has never saved this cluster/ },
   ]);
