@@ -55,8 +55,9 @@ async function fill(prefix: string): Promise<void> {
     await admin.putAll(keys.map((key) => [key, createHash("sha256").update(key).digest()]));
   }
   const { map } = await admin.shards.view();
-  await admin.compact(Number.MAX_SAFE_INTEGER);
-  for (const { id } of map.groups) await admin.shards.operator(id).compact(Number.MAX_SAFE_INTEGER);
+  await admin.compact(Number.MAX_SAFE_INTEGER, { force: true });
+  for (const { id } of map.groups)
+    await admin.shards.operator(id).compact(Number.MAX_SAFE_INTEGER, { force: true });
 }
 
 async function digestOf(client: Client, prefix: string): Promise<string> {

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import t from "tap";
@@ -34,9 +34,12 @@ t.test("a node keeps serving when files that it does not store data in fail", (t
       rmSync(keyLog);
       mkdirSync(keyLog);
       mkdirSync(join(node.dir, unfinished(SECRETS_FILE)));
-      // The node measures every state's file.
-      symlinkSync("state-99", join(node.dir, "state-99"));
+      // The node measures the file of its log, which it has open already.
+      const measured = join(node.dir, "log/data.mdb");
+      renameSync(measured, `${measured}.aside`);
+      symlinkSync("data.mdb", measured);
       while (!/disk_not_measured|fatal/.test(log())) await setTimeout(50);
+      renameSync(`${measured}.aside`, measured);
       t.equal((await client.put("a", "1")).version, 1);
       t.match(log(), /disk_not_measured.*ELOOP/);
       t.match(log(), /key_log_not_written.*EISDIR/);

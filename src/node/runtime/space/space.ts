@@ -187,27 +187,33 @@ export class Space {
     const { freeBytes, reserveBytes } = room.tightest;
     if (pressure === "full" && freeBytes < reserveBytes) this.#alarmUntilMs.disk = atMs + ALARM_LINGER_MS;
     if (atMs >= this.#alarmUntilMs.disk && fitness !== "exhausted") return this.#alarms.clear("disk_full");
-    const disk = room.tightest === room.log ? "the disk of the log" : "the disk";
+    const which = room.tightest === room.log ? " of the log" : "";
     const what =
       fitness === "exhausted"
         ? "writes are refused, and this node accepts no more log entries"
         : "writes are refused while this node leads";
     // The text does not say how much is free now, since each change of it is a line in the log.
-    this.#alarms.raise("disk_full", `less than ${mebibytes(reserveBytes)} are free on ${disk}: ${what}`);
+    this.#alarms.raise(
+      "disk_full",
+      `less than ${mebibytes(reserveBytes)} are free on the disk${which}: ${what}`,
+    );
   }
 
   #reportQuota({ atMs, room, pressure }: Assessment): void {
     const { quotaBytes } = this.#limits;
     if (quotaBytes === undefined) return;
-    const quota = `the quota of ${mebibytes(quotaBytes)}`;
+    const quota = mebibytes(quotaBytes);
     if (pressure === "full" && room.quotaLeftBytes <= 0) this.#alarmUntilMs.quota = atMs + ALARM_LINGER_MS;
     const isUsedUp = atMs < this.#alarmUntilMs.quota;
     if (isUsedUp)
-      this.#alarms.raise("quota_full", `${quota} is used up: writes are refused while this node leads`);
+      this.#alarms.raise(
+        "quota_full",
+        `the quota of ${quota} is used up: writes are refused while this node leads`,
+      );
     else this.#alarms.clear("quota_full");
     const part = [TIGHT_PART, SHORT_PART].find((least) => room.usedBytes / quotaBytes >= least);
     if (isUsedUp || part === undefined) this.#alarms.clear("quota_low");
-    else this.#alarms.raise("quota_low", `more than ${part * 100} % of ${quota} is used`);
+    else this.#alarms.raise("quota_low", `more than ${part * 100} % of the quota of ${quota} is used`);
   }
 }
 

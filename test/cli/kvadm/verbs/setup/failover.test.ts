@@ -94,10 +94,10 @@ t.test("without a majority a forced node leads as soon as one is there, and not 
   const { leader, others } = await roles();
   cluster.pause(leader);
   cluster.pause(others[1]);
-  const told = await kvadm("failover", "--force", "--dry-run");
+  const told = await kvadm("failover", "--force", "--dry-run", "--timeout", "5s");
   t.match(told, { status: 0, stdout: new RegExp(`^${others[0]} would be asked to stand .*no majority`) });
   t.match(await runAt(cluster, KVADM, ["failover"], "2s"), { stderr: /no majority: 1 of 3 voters answer/ });
-  const mute = await kvadm("failover", "--force", "--to", leader);
+  const mute = await kvadm("failover", "--force", "--to", leader, "--timeout", "5s");
   t.match(mute, { status: 3, stderr: new RegExp(`${leader} does not answer`) });
   const alone = await kvadm("failover", "--force", "--timeout", "2s");
   t.match(alone, { status: 3, stdout: "" });
