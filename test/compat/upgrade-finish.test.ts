@@ -7,7 +7,8 @@ import { VERSION } from "../../src/core/base/version.ts";
 import { until } from "../until.ts";
 import { addressOf, at, withReleasedFiles } from "./released-files.ts";
 
-const NETWORK = 22;
+/** The tests of the formats use their numbers as networks. */
+const NETWORK = 40;
 const NAMES = ["n1", "n2", "n3"];
 
 t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { timeout: 300_000 }, (t) =>
@@ -53,7 +54,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
     });
 
     await t.test("a cluster that is restored from it is a new one, and begins finished", async (t) => {
-      const restored = await files.restore("before.kvd", "127.22.0.4:7422");
+      const restored = await files.restore("before.kvd", "127.40.0.4:7440");
       t.match(await restored(KVCLI, "put a b"), { status: 0 });
       t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.6.0\n");
     });
