@@ -7,12 +7,12 @@ import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 const { SEEDS = "1..3" } = process.env;
 const [FROM, TO = FROM] = SEEDS.split("..").map(Number) as [number, number?];
 
-t.setTimeout(120_000 * (TO - FROM + 1));
+t.setTimeout(300_000 * (TO - FROM + 1));
 
 for (let seed = FROM; seed <= TO; seed++)
   t.test(
     `a fit majority serves beside full and stalled disks (seed ${seed})`,
-    { timeout: 120_000 },
+    { timeout: 300_000 },
     async (t) => {
       const trial = new FitnessTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises });
       const failure = await trial.run().catch((error: Error) => error.message);

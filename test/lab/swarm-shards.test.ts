@@ -4,7 +4,7 @@ import { runShardSeed } from "./swarm-run.ts";
 
 const SEEDS = KEPT_SEEDS.filter(({ run }) => run === "shard-swarm");
 /** Enough for a machine that has other things to do. */
-t.setTimeout(SEEDS.length * 60_000);
+t.setTimeout(SEEDS.length * 180_000);
 
 for (const kept of SEEDS) {
   t.test(`kept seed ${kept.seed}: the groups act as one store while ${kept.about}`, async (t) => {

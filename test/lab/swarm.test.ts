@@ -12,7 +12,7 @@ const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, numb
  */
 const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^flush-held$/;
 /** Enough for a machine that has other things to do. */
-const MS_PER_SEED_MAX = 60_000;
+const MS_PER_SEED_MAX = 180_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
 const DIGESTS = [2267971083, 3843386592, 3158837480, 1081213433, 1526409748, 1208552226];

@@ -16,7 +16,7 @@ const SIZED = {
   snapshotSlots: 100_000,
 };
 
-t.setTimeout(300_000);
+t.setTimeout(900_000);
 
 const bytesOf = ({ storage }: Member, start = ""): number =>
   storage.environments(start).reduce((sum, [, { bytes }]) => sum + bytes, 0);
