@@ -1,5 +1,6 @@
 import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
+import { VERSION } from "../../../src/core/base/version.ts";
 import { shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
@@ -12,7 +13,8 @@ const SETTINGS = new Map([
 ]);
 
 function found(measures: Partial<NodeMeasures>, status: Partial<NodeStatus> = {}) {
-  return polled([{ measures: { settings: SETTINGS, ...measures }, status }]).flatMap(nodeFindings);
+  const member = { measures: { settings: SETTINGS, ...measures }, status: { version: VERSION, ...status } };
+  return polled([member]).flatMap(nodeFindings);
 }
 
 function commits(quick: number, slow: number, slowMs: number): Partial<NodeMeasures> {

@@ -1,5 +1,3 @@
-import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
-import { VERSION } from "../../../src/core/base/version.ts";
 import type { NodeMeasures, NodeStatus, PathStatus } from "../../../src/core/wire/status-messages.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
 
@@ -17,8 +15,6 @@ export function polled(
     const name = `n${index + 1}`;
     const said = {
       name,
-      version: VERSION,
-      clusterVersion: CLUSTER_LATEST,
       chosen: 0,
       firstKept: 0,
       stateDurable: 0,
