@@ -1,5 +1,7 @@
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { slot } from "../../../../src/core/base/ids.ts";
+import { VERSION } from "../../../../src/core/base/version.ts";
 import { clusterReport, loneReport } from "../../../../src/front/process/console/cluster-report.ts";
 import { polled } from "../../../tools/monitor/polled.ts";
 
@@ -12,6 +14,8 @@ const FOLLOWER = {
   applied: slot(20_000),
   alarms: [],
   damaged: 0,
+  version: VERSION,
+  clusterVersion: CLUSTER_LATEST,
 } as const;
 const MEMBERS = polled([
   { status: { ...FOLLOWER, role: "leader", serving: true } },
@@ -27,7 +31,11 @@ t.test("the report says who is behind and what helps, and counts no learner as a
     leader: "n1",
     spareVoters: 1,
     members: [{ role: "leader" }, {}, { figures: { lagSlots: 19_995 } }, { role: "learner" }],
-    findings: [{ remedy: /kvadm refetch n2/ }, { subject: "n3", evidence: /behind/ }],
+    findings: [
+      { remedy: /kvadm refetch n2/ },
+      { subject: "n3", evidence: /behind/ },
+      { evidence: /never saved/ },
+    ],
   });
 });
 
