@@ -34,6 +34,8 @@ export class LeaseEnds {
   before(stampMs: number): Revocations | "wait" | undefined {
     const { proposals, state } = this.#context;
     const { expiries, timeMs } = state.machine;
+    // In a state from etcd, the ends of leases count from the first batch. Until that is applied, none of them is due.
+    if (timeMs === 0) return undefined;
     if (!proposals.isInFlight) this.#coveredMs = timeMs;
     const firstMs = expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
     const hasTime = stampMs - (this.#waitingSinceMs ?? stampMs) < WAIT_MS_MAX;
