@@ -3,15 +3,30 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { present } from "../../src/core/base/assert.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-quiescence.ts";
 import { median } from "../cluster/cell.ts";
 import { ECHO_PROGRAM } from "../cluster/floor.ts";
-import { activityOf, childrenOf, memoryOf } from "../cluster/process-usage.ts";
-import { commandLine, positive, runCommand, whole } from "../command-line.ts";
+import { activityOf, childrenOf, memoryOf, threadWakeUps } from "../cluster/process-usage.ts";
+import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
+import { startApiServer } from "../systems/api-server.ts";
 import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
-import { type Kvd, startKvd } from "../systems/kvd.ts";
-import { outputOf } from "../systems/processes.ts";
+import { startDoor } from "../systems/door.ts";
+import { ETCD, startEtcd } from "../systems/etcd.ts";
+import { type Kvd, prepareKvd, startKvd } from "../systems/kvd.ts";
+import { enterNetwork } from "../systems/network.ts";
+import { isInstalled, outputOf } from "../systems/processes.ts";
+
+const PARTS = ["nodes", "kubernetes"] as const;
+const MTU = 1500;
+
+interface Plan {
+  readonly checkout: string;
+  readonly seconds: number;
+  readonly settle: number;
+  readonly runs: number;
+}
 
 await runCommand(async () => {
   const options = commandLine("idle", "The cost of three idle, encrypted nodes, and the time of kvcli get.")
@@ -23,12 +38,31 @@ await runCommand(async () => {
     })
     .option("runs", { type: "number", default: 20, describe: "how often kvcli runs" })
     .option("of", { type: "string", describe: "a commit or built checkout to measure instead of this one" })
+    .option("only", {
+      type: "string",
+      describe: "nodes (without clients), or kubernetes (under an idle kube-apiserver, beside etcd)",
+    })
+    .example("$0 --only kubernetes --seconds 60", "a quiet site of Kubernetes, for a minute")
     .example("$0 --of HEAD~1", "the figures of the previous commit")
     .parseSync();
   const [seconds, settle] = [positive("seconds", options.seconds), positive("settle", options.settle)];
   const runs = whole("runs", options.runs, 1000);
+  const parts = new Set(choices("only", options.only ?? PARTS.join(), PARTS));
+  if (parts.has("kubernetes") && !(ETCD.isInstalled() && isInstalled("kube-apiserver"))) {
+    const need = `needs kube-apiserver on the PATH, and: apt-get install ${ETCD.packages}`;
+    if (options.only !== undefined) throw new Error(`--only kubernetes ${need}`);
+    console.error(`The idle API server is left out. It ${need}`);
+    parts.delete("kubernetes");
+  }
   const checkout = await builtCheckout(options.of ?? REPOSITORY);
+  if (parts.has("kubernetes")) await enterNetwork(MTU);
   const report = new Report("kvd when idle", options);
+  const plan = { checkout, seconds, settle, runs };
+  if (parts.has("nodes")) await measureNodes(report, plan);
+  if (parts.has("kubernetes")) await measureKubernetes(report, plan);
+});
+
+async function measureNodes(report: Report, { checkout, seconds, settle, runs }: Plan): Promise<void> {
   const cluster = await startKvd({ checkout });
   const { client } = cluster.system;
   await client.put("key", "value");
@@ -60,7 +94,63 @@ await runCommand(async () => {
     columns: { command: "command", medianMs: "median ms", bestMs: "best ms", worstMs: "worst ms" },
     rows: await commandRows(cluster.system, checkout, runs),
   });
-});
+  await cluster.remove();
+}
+
+/** Each store has its own API server. Both are measured at once, so other work on the machine disturbs them alike. */
+async function measureKubernetes(report: Report, { checkout, seconds, settle }: Plan): Promise<void> {
+  const version = await ETCD.prepare();
+  const nodes = await prepareKvd({ checkout });
+  const certificates = present(nodes.certificates, "the nodes are encrypted");
+  const [kvd, etcd] = [await startDoor(nodes), await startEtcd(certificates)];
+  for (const store of [kvd, etcd]) await startApiServer(store, certificates);
+  const leader = await kvd.leader();
+  nodes.client.close();
+  await sleep(settle * 1000);
+  const servers = [...nodes.servers.keys()];
+  const measure = (role: string, pids: readonly number[], members: number) =>
+    memberRow(role, pids, members, seconds);
+  const rows = await Promise.all([
+    measure(`etcd ${version}, mean member`, etcd.pids(), servers.length),
+    measure("kvd, mean node with front", kvd.pids(), servers.length),
+    ...servers.flatMap((server) => [
+      measure(server === leader ? "leader" : "follower", [kvd.pid(server)], 1),
+      measure("its front", childrenOf(kvd.pid(server)), 1),
+    ]),
+  ]);
+  const [reference] = rows;
+  report.add({
+    title: `Under an idle kube-apiserver, at an MTU of ${MTU}`,
+    columns: {
+      role: "process",
+      mainWakeUpsPerSecond: "wake-ups/s, main thread",
+      cpuPercent: "% of a processor",
+      cpuRatio: "to etcd's",
+      anonymousMiB: "MiB without mapped files",
+      memoryRatio: "to etcd's",
+    },
+    rows: rows.map((row) => ({
+      ...row,
+      // Go spreads its work over all threads, so etcd's main thread says nothing.
+      mainWakeUpsPerSecond: row === reference ? undefined : row.mainWakeUpsPerSecond,
+      cpuRatio: row.cpuPercent / reference.cpuPercent,
+      memoryRatio: row.anonymousMiB / reference.anonymousMiB,
+    })),
+  });
+}
+
+/** What these processes use together, divided by the number of members that they belong to. */
+async function memberRow(role: string, pids: readonly number[], members: number, seconds: number) {
+  const rows = await Promise.all(pids.map((pid) => idleRow(role, pid, seconds)));
+  const mean = (figure: "mainWakeUpsPerSecond" | "cpuPercent" | "anonymousMiB"): number =>
+    rows.reduce((sum, row) => sum + row[figure], 0) / members;
+  return {
+    role,
+    mainWakeUpsPerSecond: mean("mainWakeUpsPerSecond"),
+    cpuPercent: mean("cpuPercent"),
+    anonymousMiB: mean("anonymousMiB"),
+  };
+}
 
 /** Starts a Node process that does nothing but return one plain datagram per heartbeat. */
 async function startEcho() {
@@ -77,13 +167,14 @@ async function startEcho() {
 }
 
 async function idleRow(role: string, pid: number, seconds: number) {
-  const before = activityOf(pid);
+  const [before, mainWakeUps] = [activityOf(pid), threadWakeUps(pid)];
   await sleep(seconds * 1000);
   const after = activityOf(pid);
   return {
     role,
     cpuPercent: (after.cpuUs - before.cpuUs) / seconds / 1e4,
     wakeUpsPerSecond: (after.wakeUps - before.wakeUps) / seconds,
+    mainWakeUpsPerSecond: (threadWakeUps(pid) - mainWakeUps) / seconds,
     ...memoryOf(pid),
   };
 }

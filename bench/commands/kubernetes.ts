@@ -1,38 +1,20 @@
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { closeSync, openSync, readFileSync } from "node:fs";
-import type { IncomingMessage } from "node:http";
-import { Agent, request } from "node:https";
-import { join } from "node:path";
-import { text } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
-import { freePorts } from "../../src/tools/dev/ports.ts";
 import { median } from "../cluster/cell.ts";
 import { memoryOf } from "../cluster/process-usage.ts";
 import { choices, commandLine, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
+import { type ApiServer, MAPS, startApiServer } from "../systems/api-server.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
 import { type Certificates, prepareKvd } from "../systems/kvd.ts";
-import { endChild, isInstalled, startChild } from "../systems/processes.ts";
+import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
-const MAPS = "/api/v1/namespaces/default/configmaps";
-/** The server refuses the last of these until its cache holds all ConfigMaps. */
-const READY_PATHS = ["/readyz", "/api/v1/namespaces/default", `${MAPS}?resourceVersion=0&labelSelector=none`];
 const OBJECT_BYTES = 4096;
 const OBJECTS_MAX = 1_000_000;
 const CREATORS = 32;
-const READY_MS_MAX = 600_000;
-const POLL_MS = 100;
-
-interface ApiServer {
-  /** A GET, or with a body a POST. Rejects unless it succeeds. */
-  ask(path: string, body?: object): Promise<void>;
-  kill(): Promise<void>;
-}
 
 await runCommand(async () => {
   const options = commandLine(
@@ -118,57 +100,4 @@ async function create(api: ApiServer, objects: number): Promise<number> {
   };
   await Promise.all(Array.from({ length: CREATORS }, work));
   return (1000 * objects) / (performance.now() - startMs);
-}
-
-/** Resolves when the server is ready, and has read all objects. */
-async function startApiServer(
-  { system }: Cluster,
-  { authority, admin, servers: [own] }: Certificates,
-): Promise<ApiServer> {
-  const [port] = await freePorts(1, "tcp");
-  const flags = Object.entries({
-    "etcd-servers": system.endpoints.map((endpoint) => `https://${endpoint}`).join(),
-    "etcd-cafile": authority,
-    "etcd-certfile": admin,
-    "etcd-keyfile": admin,
-    "bind-address": "127.0.0.1",
-    "advertise-address": "127.0.0.1",
-    "secure-port": port,
-    "endpoint-reconciler-type": "none",
-    "client-ca-file": authority,
-    "tls-cert-file": own,
-    "tls-private-key-file": own,
-    "service-account-key-file": own,
-    "service-account-signing-key-file": own,
-    "service-account-issuer": "https://127.0.0.1",
-    "service-cluster-ip-range": "10.96.0.0/24",
-  }).map(([name, value]) => `--${name}=${value}`);
-  const logFile = join(system.directory, "kube-apiserver.log");
-  const log = openSync(logFile, "w");
-  const child = startChild(["kube-apiserver", ...flags], { stdio: ["ignore", log, log] });
-  closeSync(log);
-  const agent = new Agent({
-    keepAlive: true,
-    ca: readFileSync(authority),
-    cert: readFileSync(admin),
-    key: readFileSync(admin),
-  });
-  const ask: ApiServer["ask"] = async (path, body) => {
-    const sent = request({ agent, host: "127.0.0.1", port, path, method: body ? "POST" : "GET" }).end(
-      body && JSON.stringify(body),
-    );
-    const [response] = (await once(sent, "response")) as [IncomingMessage];
-    const answer = await text(response);
-    if (response.statusCode !== (body ? 201 : 200)) throw new Error(`${path}: ${answer}`);
-  };
-  const endMs = performance.now() + READY_MS_MAX;
-  for (const path of READY_PATHS)
-    while ((await ask(path).catch(() => "failed")) === "failed") {
-      if (child.exitCode !== null || performance.now() > endMs)
-        throw new Error(
-          `kube-apiserver does not serve ${path}: ${readFileSync(logFile, "utf8").slice(-2000)}`,
-        );
-      await sleep(POLL_MS);
-    }
-  return { ask, kill: () => endChild(child) };
 }
