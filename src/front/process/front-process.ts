@@ -11,7 +11,6 @@ import {
   type FromFront,
   type FrontAlarm,
   type FrontSetup,
-  lookMsOf,
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
@@ -58,9 +57,14 @@ const node = new LocalNode(() => ask("view"), system.clock);
 const send = (message: FromFront): unknown => process.send?.(message, undefined, undefined, () => {});
 const log: Log = (...line) => void send({ kind: "log", line });
 
+function report(): void {
+  send({ kind: "report", alarms, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
+}
+
 function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
-  if (askers[topic].length === 0)
-    send({ kind: "ask", topic, alarms, figures: new Map(ports.flatMap(({ figures }) => [...figures])) });
+  // The status includes the front's own figures.
+  if (topic === "status") report();
+  if (askers[topic].length === 0) send({ kind: "ask", topic });
   return new Promise((resolve) => askers[topic].push(resolve));
 }
 
@@ -89,8 +93,6 @@ async function open(setup: FrontSetup): Promise<void> {
     log,
     ask,
   };
-  const lookMs = lookMsOf(setup);
-  system.timers.every(lookMs, () => node.tick(lookMs));
   node.catchUp();
   if (etcd !== undefined) {
     const { openDoor } = await import("./door-port.ts");
@@ -100,6 +102,7 @@ async function open(setup: FrontSetup): Promise<void> {
     const { openHttp } = await import("./http-port.ts");
     await openPort("http", http, openHttp, shared);
   }
+  report();
   paceCollections();
 }
 
@@ -162,8 +165,11 @@ async function onMessage(message: ToFront): Promise<unknown> {
       );
     case "answer":
       return onAnswer(message.topic, message.answer);
-    case "principals-changed":
+    case "news":
       return node.catchUp();
+    case "pulse":
+      node.onPulse();
+      return report();
     case "close":
       return close();
     default:

@@ -58,7 +58,7 @@ function byToken({ client, node, setup, timers }: Front): Authenticate {
       const timer = timers.after(CONFIRM_MS, () => reject(silentNode()));
       void view.then(resolve).then(() => timer.cancel());
     });
-  const { authenticate } = new Authenticator({
+  const authenticator = new Authenticator({
     table: () => node.principals(),
     confirm: () =>
       client
@@ -66,9 +66,10 @@ function byToken({ client, node, setup, timers }: Front): Authenticate {
         .then(() => inTime(node.lookAgain())),
     timers,
   });
+  node.listeners.add(() => authenticator.sweep());
   return async (credentials) => {
     if (node.catchingUp !== undefined) await inTime(node.catchingUp);
-    return authenticate(credentials);
+    return authenticator.authenticate(credentials);
   };
 }
 

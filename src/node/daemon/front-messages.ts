@@ -27,13 +27,8 @@ export interface FrontSetup {
   readonly key: string | undefined;
 }
 
-/**
- * How often the front asks for a view, which the node takes as a sign of life. The door follows the node's state closely.
- * HTTP asks by itself when it needs a current view, and each question wakes both processes.
- */
-export function lookMsOf({ etcd }: FrontSetup): number {
-  return etcd === undefined ? 2_000 : 500;
-}
+/** How often the node sends a `pulse`, which the front answers with a `report`. So each notices when the other is frozen. */
+export const PULSE_MS = 1_000;
 
 export interface DoorMember {
   readonly id: number;
@@ -90,16 +85,18 @@ export type Topic = keyof Answers;
 export type ToFront =
   | { readonly kind: "open"; readonly setup: FrontSetup }
   | { readonly kind: "answer"; readonly topic: Topic; readonly answer: Answers[Topic] }
-  | { readonly kind: "principals-changed" }
+  /** The last view is out of date. The front then asks for a new one, because only its own clock can tell that one's age. */
+  | { readonly kind: "news" }
+  | { readonly kind: "pulse" }
   | { readonly kind: "close" };
 
 export type FromFront =
   | { readonly kind: "listening" }
   | { readonly kind: "failed"; readonly code: string; readonly reason: string }
+  | { readonly kind: "ask"; readonly topic: Topic }
   /** `figures` and `alarms` are for the node's status. The alarms are all that last, by subject. */
   | {
-      readonly kind: "ask";
-      readonly topic: Topic;
+      readonly kind: "report";
       readonly figures: Figures;
       readonly alarms: ReadonlyMap<string, FrontAlarm>;
     }

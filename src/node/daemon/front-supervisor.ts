@@ -16,7 +16,7 @@ import {
   type FromFront,
   type FrontAlarm,
   type FrontSetup,
-  lookMsOf,
+  PULSE_MS,
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
@@ -30,8 +30,8 @@ const HEAP_MIB_MAX = 1024;
 const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
 /** A front that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
 const SILENT_SECONDS_MAX = 30;
-/** A front whose next question is later than this is reported as frozen. */
-const OVERDUE_MS_MAX = 2_500;
+/** A front that is silent for longer is reported as frozen. */
+const FROZEN_SECONDS = 3;
 /** HTTP gives the requests that are under way five seconds. */
 const STOP_MS = 6_000;
 const LAST_WORDS_MAX = 4_000;
@@ -47,8 +47,10 @@ interface Life {
   isListening: boolean;
   /** The questions that came before the node was there. */
   readonly early: Topic[];
-  /** The principals that it was sent last, their count of changes at that time, and whether it knows of a later one. */
-  sent?: { readonly principals: object; readonly changes: number; isOutdated: boolean };
+  /** The principals that it was sent last, and their count of changes at that time. */
+  sent?: { readonly principals: object; readonly changes: number };
+  /** The node's news as of its last view. Undefined while it is about to ask for a view anyway. */
+  news?: readonly unknown[] | undefined;
   /** Why it could not open. */
   problem?: ProgramError;
 }
@@ -84,12 +86,12 @@ export class FrontSupervisor {
   /** For the node's status. The front's own counts begin again with each process. */
   get figures(): Figures {
     const life = this.#life;
-    const isUp = life?.isListening === true && !isFrozen(life, this.#setup);
+    const isUp = life?.isListening === true && !isFrozen(life);
     const figures = new Map(life?.figures);
     for (const part of this.#setup.etcd === undefined ? (["front"] as const) : (["front", "etcd"] as const))
       figures
         .set(`${part}_up`, Number(isUp))
-        .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life, this.#setup)))
+        .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life)))
         .set(`${part}_restarts`, this.#restarts);
     return figures;
   }
@@ -110,21 +112,21 @@ export class FrontSupervisor {
     if (life !== undefined) for (const topic of life.early.splice(0)) void this.#answer(life, topic);
   }
 
-  /** The front then fetches the principals at once, so that a new key works there as soon as it does here. */
-  onPrincipalsChanged(): void {
+  /** Tells the front if its view is out of date. So a new key, for example, works there as soon as it does here. */
+  tellNews(): void {
     const life = this.#life;
-    if (life?.sent === undefined || life.sent.isOutdated) return;
-    life.sent.isOutdated = true;
-    send(life, { kind: "principals-changed" });
+    const known = life?.news;
+    if (life === undefined || known === undefined) return;
+    if (this.#node?.node.news().every((fact, index) => fact === known[index])) return;
+    life.news = undefined;
+    send(life, { kind: "news" });
   }
 
   async close(): Promise<void> {
     this.#timer?.cancel();
     const life = this.#life;
     if (life === undefined) return;
-    this.#timer = this.#timers.after(isFrozen(life, this.#setup) ? 0 : STOP_MS, () =>
-      life.child.kill("SIGKILL"),
-    );
+    this.#timer = this.#timers.after(isFrozen(life) ? 0 : STOP_MS, () => life.child.kill("SIGKILL"));
     send(life, { kind: "close" });
     await new Promise((onEnd) => {
       this.#waiter = { onEnd };
@@ -169,7 +171,8 @@ export class FrontSupervisor {
       const hint = isStuck || (signal === "SIGABRT" && lastWords === "") ? NO_THREAD : "";
       this.#onEnd(signal ?? `exit status ${status}`, `${lastWords}\n${hint}`);
     });
-    this.#timer = this.#timers.every(1_000, () => {
+    this.#timer = this.#timers.every(PULSE_MS, () => {
+      if (this.#node !== undefined && life.isListening) send(life, { kind: "pulse" });
       if (++life.seconds - life.heardSeconds <= SILENT_SECONDS_MAX) return;
       lastWords = `it was silent for ${SILENT_SECONDS_MAX} s`;
       child.kill("SIGKILL");
@@ -186,9 +189,10 @@ export class FrontSupervisor {
       case "failed":
         life.problem = new ProgramError(message.reason, { reason: "local", code: message.code });
         return void life.child.kill("SIGKILL");
-      case "ask":
+      case "report":
         life.figures = message.figures;
-        this.#showAlarms(message.alarms);
+        return this.#showAlarms(message.alarms);
+      case "ask":
         return void this.#answer(life, message.topic);
       case "log":
         return this.#log(...message.line);
@@ -235,8 +239,8 @@ export class FrontSupervisor {
   }
 }
 
-function isFrozen({ isListening, seconds, heardSeconds }: Life, setup: FrontSetup): boolean {
-  return isListening && 1_000 * (seconds - heardSeconds) > lookMsOf(setup) + OVERDUE_MS_MAX;
+function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
+  return isListening && seconds - heardSeconds > FROZEN_SECONDS;
 }
 
 /** Leaves out the principals if this process has them already. */
@@ -244,7 +248,8 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
   const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forDoor();
   const { changes } = principals;
   const isKnown = life.sent?.principals === principals && life.sent.changes === changes;
-  life.sent = { principals, changes, isOutdated: false };
+  life.sent = { principals, changes };
+  life.news = node.news();
   return {
     status: node.status(),
     members: members.map(({ id, name, address, role, doorUrl }) => {

@@ -137,7 +137,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       marks: openMarks(config.data_dir),
       network,
       frontStream: front?.stream,
-      onPrincipalsChanged: () => front?.onPrincipalsChanged(),
+      onNews: () => front?.tellNews(),
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
       clock,

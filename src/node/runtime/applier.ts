@@ -101,7 +101,7 @@ export class Applier {
   #noteState(): void {
     const { replies, state } = this.#context;
     const { ownedShards, revision, principals } = state.machine;
-    if (principals.changes !== this.#principalChanges) this.#context.onPrincipalsChanged?.();
+    if (principals.changes !== this.#principalChanges) this.#context.onNews?.();
     this.#principalChanges = principals.changes;
     if (ownedShards.group === HOME_GROUP) replies.head.applied = state.applied;
     replies.head.revision = revision;

@@ -220,6 +220,7 @@ export class Loop {
     if (group.mayUseFiles) principalsCopy.tick();
     if (this.#iterations.isDraining) this.#send();
     else this.#endIteration();
+    this.#context.onNews?.();
     if (this.#groups.mayQuiesce) quiescence.onQuiet();
     else if (quiescence.end()) {
       group.peerSender.sendWake();

@@ -74,8 +74,8 @@ export interface NodeDeps {
   readonly principalsFile?: PrincipalsFile | undefined;
   /** The principal by which other parts of this process use the node, when its links are encrypted. */
   readonly localPrincipal?: LocalPrincipal | undefined;
-  /** Called when a slot has changed the principals, of which the front has a copy. */
-  readonly onPrincipalsChanged?: (() => void) | undefined;
+  /** Called when `KvdNode.news` may have changed: after each tick, and at once when a slot changes the principals. */
+  readonly onNews?: (() => void) | undefined;
   /** Keeps the last minutes for `kvadm trace capture`; absent when it is turned off. */
   readonly recorder?: NodeRecorder | undefined;
   /** Sees every step of the protocol after it was taken. */

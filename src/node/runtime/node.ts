@@ -46,6 +46,8 @@ const LINK_IDLE_MS = 30_000;
 const CLIENT_PROBE_MS_MAX = 2000;
 /** How long a stopping node waits for its disk. */
 const STOP_WRITES_MS_MAX = 2000;
+/** The front counts the cluster time on by its own clock, and samples round trips. So it gets a new view at least this often. */
+const VIEW_AGE_MS_MAX = 15_000;
 
 /** One member of a cluster. This class assembles the parts, and starts and stops them; `Loop` drives them. */
 export class KvdNode {
@@ -187,6 +189,33 @@ export class KvdNode {
     return this.#context.alarms;
   }
 
+  /** The facts that the front acts on without asking. While each stays identical, the front's view needs no renewal. */
+  news(): readonly unknown[] {
+    const { roster, keyring, alarms } = this.#context;
+    const { consensus, state, time } = this.#groups.home;
+    const { ballot, role, leader, serving } = consensus.view;
+    const { principals, clusterVersion } = state.machine;
+    const period = Math.floor(time.offeredMs / VIEW_AGE_MS_MAX);
+    const ofCluster = [
+      roster.membership,
+      clusterVersion,
+      principals,
+      principals.changes,
+      keyring?.clusterKeys,
+    ];
+    return [
+      ballot,
+      role,
+      leader,
+      serving,
+      period,
+      alarms.shown,
+      this.#isFull,
+      this.#isLeftBehind,
+      ...ofCluster,
+    ];
+  }
+
   /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
   forDoor(): {
     readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
@@ -195,15 +224,23 @@ export class KvdNode {
     readonly isFull: boolean;
     readonly isLeftBehind: boolean;
   } {
-    const { roster, space } = this.#context;
+    const { roster } = this.#context;
     const { disks } = this.#members;
     return {
       members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
       clusterKeys: this.#context.keyring?.clusterKeys,
-      isLeftBehind: this.#groups.all.some((group) => group.isLeftBehind),
-      isFull: space.refusal(HOME_GROUP)?.code === "no_space",
+      isLeftBehind: this.#isLeftBehind,
+      isFull: this.#isFull,
     };
+  }
+
+  get #isLeftBehind(): boolean {
+    return this.#groups.all.some((group) => group.isLeftBehind);
+  }
+
+  get #isFull(): boolean {
+    return this.#context.space.refusal(HOME_GROUP)?.code === "no_space";
   }
 
   #openTransport(

@@ -102,7 +102,7 @@ function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Met
     counter("sent_failures", "To", "messages that were not sent, because there was no link to the member"),
     histogram(
       "etcd_network_peer_round_trip_time_seconds",
-      "smoothed round trip to a member, sampled twice a second while the link is in use",
+      "smoothed round trip to a member, sampled at least every 15 s while the link is in use",
       peers.map(({ id, name }) => [{ To: id.toString(16) }, roundTrips.to(name)]),
     ),
   ];

@@ -86,6 +86,7 @@ export class Callers {
       confirm: () => this.#confirm(),
       timers,
     });
+    node.listeners.add(() => this.#authenticator.sweep());
     this.#passwords = new PasswordChecks(clock, matchesPassword);
     this.isEncrypted = options.hasKeys;
   }
@@ -144,7 +145,6 @@ export class Callers {
   async refresh(): Promise<void> {
     await this.#confirming?.catch(() => undefined);
     await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
-    this.#authenticator.sweep();
   }
 
   /** Resolves once no other door authenticates a call by a table from before this call. */

@@ -25,7 +25,7 @@ import { hasLeader, isLearner, isQuarantined, type LocalNode } from "./local-nod
 import { clusterService, healthService, maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
 
-/** How often the door checks the view of its node, and the deadlines of its calls. */
+/** How often the door checks its time-outs. */
 const TICK_MS = 500;
 /** How long a check of health may take: most probes give up after about a second. */
 const PROBE_MS = 900;
@@ -96,6 +96,7 @@ export class DoorServer {
       connectionsMax,
       onSurplus,
     });
+    node.listeners.add(({ status }) => this.#roundTrips.sample(status.peers));
     this.#door = door;
     this.#node = node;
     this.#firstRevision = firstRevision;
@@ -140,7 +141,7 @@ export class DoorServer {
   }
 
   #tick(): void {
-    this.#roundTrips.sample(this.#node.view?.status.peers ?? []);
+    this.#node.tick(TICK_MS);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
     // An idle door needs one confirmation too, or it could serve nothing once the leader is gone.
@@ -161,6 +162,7 @@ export class DoorServer {
 
   async #metrics(ofProcess: DoorOptions["processMetrics"]): Promise<Buffer> {
     const status = await this.#measuredStatus();
+    this.#roundTrips.sample(status.peers);
     const ofMember = memberMetrics({
       status,
       hasLeader: hasLeader(status),

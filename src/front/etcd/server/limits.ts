@@ -37,5 +37,5 @@ export const REQUEST_MS = 7_000;
 export const RANGE_DELETE_MS = 600_000;
 /** How long the node may lack a leader before calls that ask for one end. An election takes far less. */
 export const LEADERLESS_MS = 3_000;
-/** How long the node may leave the door's question unanswered before the door sends its callers to the other members. */
+/** How long the node's pulse or answer may be overdue before the door sends its callers to the other members. */
 export const SILENT_MS = 3_000;

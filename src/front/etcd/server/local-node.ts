@@ -5,12 +5,14 @@ import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import { type NodeView, PULSE_MS } from "../../../node/daemon/front-messages.ts";
 import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
 import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
 
-/** The front's knowledge of the node that started it. */
+/** The front's knowledge of the node that started it. The node says when it has news, and otherwise sends only a pulse. */
 export class LocalNode {
+  /** Each of these is called after a new view has arrived. */
+  readonly listeners = new Set<(view: NodeView) => void>();
   readonly #ask: () => Promise<NodeView>;
   readonly #clock: Clock;
   #view: NodeView | undefined;
@@ -47,9 +49,12 @@ export class LocalNode {
   }
 
   tick(periodMs: number): void {
-    if (this.#asking !== undefined) this.#silentMs += periodMs;
-    else this.#leaderlessMs += periodMs;
-    void this.look();
+    this.#silentMs += periodMs;
+    if (this.#view !== undefined && !hasLeader(this.#view.status)) this.#leaderlessMs += periodMs;
+  }
+
+  onPulse(): void {
+    this.#silentMs = 0;
   }
 
   /** A view that is newer than this call. */
@@ -58,7 +63,7 @@ export class LocalNode {
     return this.look();
   }
 
-  /** Call at the start, and when the node says that its principals have changed. */
+  /** Call at the start, and when the node says that it has news. */
   catchUp(): void {
     const catchingUp = this.lookAgain().then(() => {
       if (this.#catchingUp === catchingUp) this.#catchingUp = undefined;
@@ -71,9 +76,9 @@ export class LocalNode {
     return this.#catchingUp;
   }
 
-  /** Whether the node has not answered for a while: it is frozen, or still opens its storage. */
+  /** Whether the node has sent nothing for a while: it is frozen, or still opens its storage. */
   get isSilent(): boolean {
-    return this.#silentMs >= SILENT_MS;
+    return this.#silentMs >= PULSE_MS + SILENT_MS;
   }
 
   /** Whether the node's disk is full or stalled, and the others have gone on without it. */
@@ -129,6 +134,7 @@ export class LocalNode {
       memberId: BigInt(status.id),
       raftTerm: Number.parseInt(status.ballot, 10),
     };
+    for (const listener of this.listeners) listener(view);
   }
 }
 

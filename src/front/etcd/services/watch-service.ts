@@ -1,5 +1,6 @@
 import type { Door, Service } from "./service.ts";
 import { Feeds } from "./watch/feeds.ts";
+import { ProgressTimer } from "./watch/progress-timer.ts";
 import { checkedRequests } from "./watch/requests.ts";
 import { type WatchLimits, WatchStream } from "./watch/stream.ts";
 
@@ -15,9 +16,13 @@ const LIMITS: WatchLimits = {
 };
 
 export function watchService(door: Door, limits = LIMITS): Service<"Watch"> {
-  const feeds = new Feeds(door);
+  const shared = {
+    feeds: new Feeds(door),
+    limits,
+    progressTimer: new ProgressTimer(door.timers, limits.progressMs),
+  };
   return {
     Watch: (requests, call) =>
-      new WatchStream(door, feeds, limits, call).run(checkedRequests(requests, call, door.timers)),
+      new WatchStream(door, shared, call).run(checkedRequests(requests, call, door.timers)),
   };
 }

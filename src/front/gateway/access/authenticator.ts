@@ -14,8 +14,8 @@ export const AGE_MS_MAX = 1_000;
 export const CONFIRM_MS = 2_000;
 /** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
-/** How often it is checked that the principals of requests under way are still valid. */
-const SWEEP_MS = 250;
+/** How often requests under way are checked for a key or a certificate that has expired. */
+const SWEEP_MS = 1_000;
 /** Verifiers that are remembered; beyond it all are forgotten. */
 const VERIFIERS_MAX = 4_096;
 
@@ -168,7 +168,7 @@ export class Authenticator {
     return this.#confirming;
   }
 
-  /** Ends the requests under way whose principals were revoked or changed. A timer calls it too. */
+  /** Ends the requests under way whose principals were revoked or changed. Call when the table has changed. */
   sweep(): void {
     if (this.#underWay.size === 0) {
       this.#sweeping?.cancel();
@@ -184,8 +184,6 @@ export class Authenticator {
       this.#underWay.delete(request);
       end(isValid ? "changed" : "revoked");
     }
-    // Without requests nothing else renews the table, and open streams would be judged by an old one.
-    if (this.#ageMs() > AGE_MS_RENEW) void this.#confirm();
   }
 }
 

@@ -406,10 +406,10 @@ t.test("without a leader, only the calls that ask for one end", async (t) => {
   await until("three calls", async () => world.calls.length === 3);
   const ended = (): number => world.calls.filter(({ signal }) => signal.aborted).length;
   world.hasLeader = false;
+  await node.look();
   node.tick(LEADERLESS_MS);
   calls.sweep();
   t.equal(ended(), 0, "an election is no reason");
-  await node.look();
   node.tick(1);
   calls.sweep();
   t.equal(ended(), 2);
@@ -664,7 +664,6 @@ t.test("the streams of a silent node end with an error after which clients resum
   const { etcd, world, node, calls } = await openDoor(t);
   const stream = etcd.stream("Watch.Watch", { metadata: { hasleader: "true" } });
   await until("the call", async () => world.calls.length === 1);
-  void node.look();
   node.tick(SILENT_MS + LEADERLESS_MS);
   calls.sweep();
   if (t.ok(world.calls[0]?.signal.aborted))

@@ -195,18 +195,19 @@ t.test("revoking or rotating a principal ends only its own requests", async (t) 
   t.same(ended, ["ada, old secret", "ada"], "each once; who is gone is left alone");
 });
 
-t.test("an open stream keeps the table that it is let in by from growing old", async (t) => {
-  const { enter, ask, sweep, world } = bench();
-  const verdict = await ask(`Bearer ${enter("ada")}`);
-  sweep();
-  world.ageMs = 700;
-  sweep();
-  t.equal(world.confirmed, 0, "nobody is there");
-  if (verdict.kind === "accepted")
-    verdict.principal.whenRevoked(() => undefined, new AbortController().signal);
-  sweep();
-  t.equal(world.confirmed, 1);
-});
+t.test(
+  "an open stream asks nothing of the leader, because the node reports each change of the table",
+  async (t) => {
+    const { enter, ask, sweep, world } = bench();
+    const verdict = await ask(`Bearer ${enter("ada")}`);
+    t.equal(verdict.kind, "accepted");
+    world.ageMs = 700;
+    if (verdict.kind === "accepted")
+      verdict.principal.whenRevoked(() => undefined, new AbortController().signal);
+    sweep();
+    t.equal(world.confirmed, 0);
+  },
+);
 
 t.test(
   "a client certificate ends with the key that it names; a foreign one with its principal",

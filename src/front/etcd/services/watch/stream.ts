@@ -1,6 +1,5 @@
 import { assert } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import type { Timer } from "../../../../core/base/seams.ts";
 import { pauseForOutage, throughOutages } from "../../../../core/calls/outages.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import type { Encoded } from "../../../../system/etcd-protocol/codec.ts";
@@ -11,6 +10,7 @@ import type { Door, DoorCall } from "../service.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
 import { asKvdError, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
+import type { ProgressTimer } from "./progress-timer.ts";
 import type { CheckedRequest, Creation } from "./requests.ts";
 
 /** The id in a response that concerns no single watch. */
@@ -27,6 +27,13 @@ export interface WatchLimits {
   readonly catchUpsMax: number;
   /** How often a quiet watch with `progress_notify` is told its revision. */
   readonly progressMs: number;
+}
+
+/** What all streams of a door share. */
+export interface SharedByStreams {
+  readonly feeds: Feeds;
+  readonly limits: WatchLimits;
+  readonly progressTimer: ProgressTimer;
 }
 
 type Response = Sparse<WatchResponse>;
@@ -50,6 +57,7 @@ export class WatchStream {
   readonly #door: Door;
   readonly #feeds: Feeds;
   readonly #limits: WatchLimits;
+  readonly #progressTimer: ProgressTimer;
   readonly #call: DoorCall;
   readonly #watches = new Map<bigint, Watch>();
   /** The watches that may have events to send, in round-robin order. */
@@ -59,15 +67,19 @@ export class WatchStream {
   #nextId = 0n;
   /** The highest revision in any response. */
   #revision = 0;
-  #progressTimer: Timer | undefined;
   #isProgressDue = false;
   #resume: (() => void) | undefined;
   readonly #wake = (): void => this.#resume?.();
+  readonly #onProgressDue = (): void => {
+    this.#isProgressDue = true;
+    this.#wake();
+  };
 
-  constructor(door: Door, feeds: Feeds, limits: WatchLimits, call: DoorCall) {
+  constructor(door: Door, { feeds, limits, progressTimer }: SharedByStreams, call: DoorCall) {
     this.#door = door;
     this.#feeds = feeds;
     this.#limits = limits;
+    this.#progressTimer = progressTimer;
     this.#call = call;
   }
 
@@ -162,11 +174,7 @@ export class WatchStream {
   #open(watch: Watch): void {
     this.#watches.set(watch.id, watch);
     this.#feeds.add(watch.cursor, watch.createdAt);
-    if (!watch.progressNotify) return;
-    this.#progressTimer ??= this.#door.timers.every(this.#limits.progressMs, () => {
-      this.#isProgressDue = true;
-      this.#wake();
-    });
+    if (watch.progressNotify) this.#progressTimer.add(this.#onProgressDue);
   }
 
   #cancel(watch: Watch, why: Pick<Response, "compactRevision" | "cancelReason">): Response {
@@ -303,7 +311,7 @@ export class WatchStream {
     this.#watches.clear();
     this.#due.clear();
     this.#feeds.waiters.delete(this.#wake);
-    this.#progressTimer?.cancel();
+    this.#progressTimer.remove(this.#onProgressDue);
     this.#wake();
   }
 }
