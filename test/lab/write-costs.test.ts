@@ -1,7 +1,7 @@
 // What requests and waiting cost three encrypted nodes: sends of datagrams, timers that fire, and passes of the event loop.
 import t from "tap";
 import type { Client } from "../../src/client/client.ts";
-import { HEARTBEAT_MS } from "../../src/core/base/limits.ts";
+import { HEARTBEAT_MS, HEARTBEAT_MS_MAX } from "../../src/core/base/limits.ts";
 import { Host } from "../../src/lab/world/host.ts";
 import { SimulatedNetwork } from "../../src/lab/world/simulated-network.ts";
 import { IterationSchedule } from "../../src/node/runtime/loop.ts";
@@ -11,6 +11,7 @@ const VALUE = new Uint8Array(4096).fill(7);
 const PERIOD_MS = 20;
 const WRITES = 100;
 const HEARTBEATS = PERIOD_MS / HEARTBEAT_MS;
+const SLOW_HEARTBEATS = PERIOD_MS / HEARTBEAT_MS_MAX;
 
 const counts = { sends: 0, timers: 0, passes: 0 };
 
@@ -103,13 +104,14 @@ const WAITS: Record<string, (client: Client) => unknown> = {
 };
 
 for (const [name, begin] of Object.entries(WAITS))
-  t.test(`a node that waits ${name} wakes only for heartbeats`, async (t) => {
+  t.test(`a node that waits ${name} wakes only for slow heartbeats`, async (t) => {
     const { cluster, client, costOf } = await openCluster("follower");
     void Promise.allSettled([begin(client)]);
-    await cluster.runFor(200);
+    await cluster.runFor(600);
     const { sends, timers } = await costOf(WRITES, () => undefined);
-    t.ok(sends > 0 && sends <= 4 * HEARTBEATS, `${sends} sends`);
-    t.ok(timers <= 3.5 * HEARTBEATS, `${timers} timers`);
+    const ofRead = name === "with a pending read" ? HEARTBEATS : 0;
+    t.ok(sends > 0 && sends <= 4 * SLOW_HEARTBEATS, `${sends} sends`);
+    t.ok(timers <= 4 * SLOW_HEARTBEATS + ofRead, `${timers} timers`);
   });
 
 for (const role of ["leader", "follower"] as const)

@@ -159,7 +159,10 @@ export const OVERLAY_BYTES_MAX = 64 * MIB;
 
 /** The least time between two ticks, which check the time-outs. Every wait below is a multiple of it. */
 export const TICK_MS = 10;
+/** The period of heartbeats while the leader has work, and the longest one while it has none; see `heartbeat-pace.ts`. */
 export const HEARTBEAT_MS = 50;
+export const HEARTBEAT_MS_MAX = 200;
+export const HEARTBEATS_PER_LEASE = 3;
 /** How long a member may be silent before it is suspected, unless the node's `election_timeout` says otherwise. */
 export const ELECTION_TIMEOUT_MS = 1_000;
 /** The least that the setting allows. */
@@ -169,7 +172,7 @@ export const ELECTION_TIMEOUT_MS_MIN = 300;
  * Bounds of the leader lease. The upper bound is the shortest election time-out, so that no silence ends
  * before a lease. A shorter lease than the lower bound would keep running out between heartbeats.
  */
-export const LEASE_MS_MIN = 3 * HEARTBEAT_MS;
+export const LEASE_MS_MIN = HEARTBEATS_PER_LEASE * HEARTBEAT_MS;
 export const LEASE_MS_MAX = ELECTION_TIMEOUT_MS_MIN;
 
 /**

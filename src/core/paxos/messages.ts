@@ -107,11 +107,15 @@ export interface HeartbeatMessage {
   readonly leaseMs: number;
   /** The epoch of the newest membership that is settled. */
   readonly settled: number;
+  /** The next heartbeat follows within this time. Absent: HEARTBEAT_MS. */
+  readonly periodMs?: number;
 }
 
 export interface HeartbeatAckMessage {
   readonly kind: "heartbeat-ack";
   readonly ballot: Ballot;
+  /** The longest period of heartbeats that the sender allows. Absent, as before 0.7.0: HEARTBEAT_MS. */
+  readonly periodMsMax?: number;
   readonly round: number;
   readonly digest: number;
   /** Whether the sender grants the lease, from the receipt of that heartbeat on. */

@@ -18,6 +18,7 @@ import type { Effects, Input, ReplicaView } from "./effects.ts";
 import { type Fitness, isUnfit, type QuorumSpace } from "./fitness.ts";
 import { Election } from "./leader/election.ts";
 import { TakeOver } from "./leader/hand-over.ts";
+import { periodMsMaxOf } from "./leader/heartbeat-pace.ts";
 import { LeaseGrants } from "./leader/lease.ts";
 import { Proposer } from "./leader/proposer.ts";
 import { RemoteRead } from "./leader/remote-read.ts";
@@ -51,8 +52,6 @@ import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
 
 const WITHOUT_BOUNDS: LogTailBounds = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
-/** The next input of a running replica is due within this time; see `dueMs`. */
-const INPUT_GAP_MS_MAX = 2 * HEARTBEAT_MS;
 
 export interface ReplicaOptions {
   /** In its own log this node need not be a member yet: a joining node learns from the log that it is one. */
@@ -65,6 +64,8 @@ export interface ReplicaOptions {
   readonly isRestarted?: boolean;
   /** How long the failure detector bears silence; ELECTION_TIMEOUT_MS by default. */
   readonly electionTimeoutMs?: number | undefined;
+  /** Whether heartbeats may slow down while the leader has no work; false by default. */
+  readonly maySlowDown?: boolean;
 }
 
 export interface ReplicaDeps {
@@ -97,6 +98,9 @@ export class Replica {
   private readonly _remoteRead: RemoteRead;
   private readonly _takeOver = new TakeOver();
   private readonly _proposer: Proposer;
+  private readonly _periodMsMax: number;
+  /** The period that the last message of a leader has named. */
+  private _periodMs = HEARTBEAT_MS;
   /** A node without a state votes, accepts and learns, but does not lead. */
   private _hasState = true;
   private _fitness: Fitness = "fit";
@@ -108,6 +112,7 @@ export class Replica {
     const { self, electionTimeoutMs = ELECTION_TIMEOUT_MS } = options;
     this._self = self;
     this._nowMs = nowMs;
+    this._periodMsMax = options.maySlowDown ? periodMsMaxOf(electionTimeoutMs) : HEARTBEAT_MS;
     const outbox = this._outbox;
     const { codec } = deps;
     const configuration = new Configuration({ self, codec, outbox }, recovered.membership, recovered.learned);
@@ -132,6 +137,7 @@ export class Replica {
       configuration,
       codec,
       electionTimeoutMs,
+      periodMsMax: this._periodMsMax,
       learner: this._learner,
       acceptor: this._acceptor,
       truncation: this._truncation,
@@ -155,7 +161,9 @@ export class Replica {
     this._nowMs = nowMs;
     this._proposer.leadership?.onStep(nowMs);
     this._writeAge.onStep(sinceMs);
-    const pauseMs = pauseMsOf(sinceMs - INPUT_GAP_MS_MAX);
+    // A running replica gets an input about once a period; see `dueMs`.
+    const gapMsMax = (this._proposer.leadership?.periodMs ?? this._periodMs) + HEARTBEAT_MS;
+    const pauseMs = pauseMsOf(sinceMs - gapMsMax);
     if (pauseMs > 0) this._onPause(pauseMs);
     this._route(input);
     this._settle();
@@ -490,6 +498,7 @@ export class Replica {
       digest: this._learner.digest,
       granted: this._grants.grant(from, message.ballot, message.leaseMs, this._nowMs),
       progress: this._progress(),
+      ...(this._periodMsMax > HEARTBEAT_MS && { periodMsMax: this._periodMsMax }),
     });
   }
 
@@ -517,16 +526,14 @@ export class Replica {
   }
 
   /** Call for a message of a leader whose ballot is not below this node's promise. */
-  private _follow(
-    leader: NodeId,
-    from: { readonly ballot: AcceptMessage["ballot"]; readonly chosen: Slot },
-  ): void {
+  private _follow(leader: NodeId, from: Pick<HeartbeatMessage, "ballot" | "chosen" | "periodMs">): void {
     this._ceiling.raise(from.ballot);
     this._proposer.yieldTo(from.ballot, this._nowMs);
     if (from.ballot !== this._election.leaderBallot) {
       this._outbox.notice({ kind: "following", leader, ballot: from.ballot });
     }
-    this._election.onLeaderHeard(from.ballot, this._nowMs);
+    this._periodMs = from.periodMs ?? HEARTBEAT_MS;
+    this._election.onLeaderHeard(from.ballot, this._nowMs, this._periodMs);
     this._peers.note(leader, from.chosen);
     this._learner.hearWatermark(from.ballot, from.chosen);
   }

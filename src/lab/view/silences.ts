@@ -1,8 +1,8 @@
 import { eventEntry, type ViewEntry } from "./entries.ts";
 import { statusAfter } from "./faults.ts";
 
-/** A leader records a heartbeat every 50 ms. */
-const LEADER_SILENCE_MS = 250;
+/** A leader records a heartbeat at least every 200 ms. */
+const LEADER_SILENCE_MS = 300;
 /** Any other voter records a heartbeat or a pre-vote within its longest election time-out. */
 const SILENCE_MS = 3000;
 

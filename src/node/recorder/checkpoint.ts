@@ -5,6 +5,7 @@ import { Election } from "../../core/paxos/leader/election.ts";
 import { FailureDetector } from "../../core/paxos/leader/failure-detector.ts";
 import { Followers } from "../../core/paxos/leader/followers.ts";
 import { HandOver, TakeOver } from "../../core/paxos/leader/hand-over.ts";
+import { HeartbeatPace } from "../../core/paxos/leader/heartbeat-pace.ts";
 import { Heartbeats } from "../../core/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../core/paxos/leader/leadership.ts";
 import { LeaderLease, LeaseGrants } from "../../core/paxos/leader/lease.ts";
@@ -51,6 +52,7 @@ const CLASSES = new Map<string, { readonly prototype: object }>(
     Followers,
     HandOver,
     TakeOver,
+    HeartbeatPace,
     Heartbeats,
     Leadership,
     Learner,

@@ -87,6 +87,11 @@ export class CommitQueue {
     return this.#writing !== undefined;
   }
 
+  /** Whether writes wait for their commit to begin. */
+  get isGathering(): boolean {
+    return this.#gathering !== undefined;
+  }
+
   /** Whether writes of this group wait, or are under way. */
   holds(group: GroupId): boolean {
     return [this.#gathering, this.#writing].some((commit) => commit?.groups.has(group));

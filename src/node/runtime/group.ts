@@ -1,6 +1,7 @@
 import { assert } from "../../core/base/assert.ts";
 import { failure } from "../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { HEARTBEAT_MS } from "../../core/base/limits.ts";
 import type { Effects, Input, Write } from "../../core/paxos/effects.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
 import type { Received } from "../../core/wire/members/received.ts";
@@ -130,7 +131,11 @@ export class Group {
 
   /** The time until the group needs a tick; 0 or less if it needs one now. */
   get dueInMs(): number {
-    return this.#applier.isPaused ? 0 : this.consensus.dueInMs;
+    if (this.#applier.isPaused) return 0;
+    const { dueInMs } = this.consensus;
+    return dueInMs <= 2 * HEARTBEAT_MS
+      ? dueInMs
+      : Math.min(dueInMs, Math.max(HEARTBEAT_MS, this.#choreInMs()));
   }
 
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
@@ -234,6 +239,14 @@ export class Group {
   /** Gives leadership up, to `to` or to the best follower. */
   handOver(to: NodeId = NOBODY): void {
     this.step({ kind: "hand-over", to });
+  }
+
+  /** The time until there is work that advances with each tick, and so should not wait for a slow heartbeat. */
+  #choreInMs(): number {
+    const { state, queries, snapshots, reclaimer, context, time } = this;
+    if (queries.isReading || context.commits.isGathering) return 0;
+    if (state.isFlushing || snapshots.isWriting || reclaimer.isTrimming) return 0;
+    return this.isLeading ? state.machine.dueMs - time.timeMs : Number.POSITIVE_INFINITY;
   }
 
   #take(input: Input): Effects {

@@ -37,7 +37,7 @@ t.test(
     await cluster.runFor(100);
     await door.wait(front.port.execute(PUT));
     // The poll's wait ends while the node has no leader.
-    await cluster.runFor(4800);
+    await cluster.runFor(4600);
     for (const index of [0, 1, 2]) if (index !== door.node) cluster.kill(index);
     const last = await door.wait(following.catch((error: unknown) => error));
     t.ok(last instanceof KvdError, "no repeat finds the change again");

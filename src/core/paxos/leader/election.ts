@@ -118,9 +118,9 @@ export class Election {
     this._preVote = undefined;
   }
 
-  onLeaderHeard(ballot: Ballot, nowMs: number): void {
+  onLeaderHeard(ballot: Ballot, nowMs: number, periodMs?: number): void {
     this._leaderBallot = ballot;
-    this._detector.onHeard(nodeOf(ballot), nowMs);
+    this._detector.onHeard(nodeOf(ballot), nowMs, periodMs);
     if (this._hasFailed || this._preVote !== undefined || this._startedMs !== undefined) {
       this._startedMs = undefined;
       this._hasFailed = false;

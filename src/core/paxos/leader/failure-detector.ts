@@ -3,7 +3,8 @@
  * leader its followers.
  *
  * - *Proof.* The machine of a dead process refuses the packets for its port. Such a member is suspected at once. Only a
- *   packet can be refused, so a follower probes a leader whose heartbeat is overdue.
+ *   packet can be refused, so a follower probes a leader whose heartbeat is overdue. A request that it passes on
+ *   to the leader has the same effect, so a waiting client does not depend on the pace of heartbeats.
  * - *Silence.* A frozen process, a dead machine and a cut look the same as a busy member. So a silent member is
  *   suspected only after the node's `election_timeout`.
  *
@@ -15,13 +16,18 @@
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS, TICK_MS } from "../../base/limits.ts";
 
-/** A heartbeat is overdue after this long. The margin is for the ticks of the leader. */
-const OVERDUE_MS = HEARTBEAT_MS + 2 * TICK_MS;
-/** Only a member that was heard within this time is given a new task. That needs more than a lack of suspicion. */
+/** A heartbeat is overdue this long after its period. The margin is for the ticks of the leader. */
+const OVERDUE_MS = 2 * TICK_MS;
+/**
+ * Only a member that was heard within this time is given a new task. That needs more than a lack of suspicion. A slower
+ * pace of heartbeats adds its difference.
+ */
 export const RESPONSIVE_MS = 6 * HEARTBEAT_MS;
 
 interface Contact {
   heardMs: number;
+  /** When the member should be heard again. */
+  expectedMs: number;
   /** What has happened since. */
   state: "heard" | "probed" | "refused";
 }
@@ -37,11 +43,14 @@ export class FailureDetector {
     this._sinceMs = nowMs;
   }
 
-  onHeard(member: NodeId, nowMs: number): void {
+  /** `periodMs` is the time until the next heartbeat. */
+  onHeard(member: NodeId, nowMs: number, periodMs = HEARTBEAT_MS): void {
     const contact = this._contacts.get(member);
-    if (contact === undefined) this._contacts.set(member, { heardMs: nowMs, state: "heard" });
+    const expectedMs = nowMs + periodMs;
+    if (contact === undefined) this._contacts.set(member, { heardMs: nowMs, expectedMs, state: "heard" });
     else {
       contact.heardMs = nowMs;
+      contact.expectedMs = expectedMs;
       contact.state = "heard";
     }
   }
@@ -75,19 +84,20 @@ export class FailureDetector {
   }
 
   isResponsive(member: NodeId, nowMs: number): boolean {
-    return nowMs - (this._contacts.get(member)?.heardMs ?? Number.NEGATIVE_INFINITY) < RESPONSIVE_MS;
+    const lateMs = nowMs - (this._contacts.get(member)?.expectedMs ?? Number.NEGATIVE_INFINITY);
+    return lateMs < RESPONSIVE_MS - HEARTBEAT_MS;
   }
 
   /** When the member's next heartbeat is overdue; undefined if it is probed, refused or unknown. */
   overdueMs(member: NodeId): number | undefined {
     const contact = this._contacts.get(member);
-    return contact?.state === "heard" ? contact.heardMs + OVERDUE_MS : undefined;
+    return contact?.state === "heard" ? contact.expectedMs + OVERDUE_MS : undefined;
   }
 
   /** True once in each silence, when it is time to probe the member. The transport repeats a probe that is lost. */
   takeProbe(member: NodeId, nowMs: number): boolean {
     const contact = this._contacts.get(member);
-    if (contact?.state !== "heard" || nowMs < contact.heardMs + OVERDUE_MS) return false;
+    if (contact?.state !== "heard" || nowMs < contact.expectedMs + OVERDUE_MS) return false;
     contact.state = "probed";
     return true;
   }

@@ -18,8 +18,8 @@ export class Followers {
     this._detector = new FailureDetector(timeoutMs, nowMs);
   }
 
-  note(from: NodeId, progress: Progress, nowMs: number): void {
-    this._detector.onHeard(from, nowMs);
+  note(from: NodeId, progress: Progress, nowMs: number, periodMs?: number): void {
+    this._detector.onHeard(from, nowMs, periodMs);
     const known = this._progress.get(from);
     // Acknowledgements may overtake each other, but a member's watermarks only rise.
     if (known !== undefined && known.learned > progress.learned) {

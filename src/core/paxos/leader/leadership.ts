@@ -10,6 +10,7 @@ import { type HeartbeatAckMessage, NO_ROUND, type Progress, type PromiseMessage 
 import type { Value } from "../value.ts";
 import { Followers } from "./followers.ts";
 import { HandOver } from "./hand-over.ts";
+import { HeartbeatPace } from "./heartbeat-pace.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { LeaderLease, type LeaseGrants } from "./lease.ts";
 import { MembershipChange, type MembershipChangeLeader } from "./membership-change.ts";
@@ -37,6 +38,7 @@ export interface LeadershipDeps extends PhaseTwoDeps {
   readonly configuration: Configuration;
   readonly codec: MembershipCodec;
   readonly electionTimeoutMs: number;
+  readonly periodMsMax: number;
 }
 
 /** The facts with which a leader begins. */
@@ -55,6 +57,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   private readonly _deps: LeadershipDeps;
   private readonly _phaseTwo: PhaseTwo;
   private readonly _heartbeats: Heartbeats;
+  private readonly _pace: HeartbeatPace;
   private readonly _reads: ReadIndex;
   private readonly _repair: Repair;
   private readonly _handOver = new HandOver();
@@ -81,6 +84,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._nowMs = nowMs;
     this._phaseTwo = new PhaseTwo(ballot, deps, start, nowMs);
     this._heartbeats = new Heartbeats(deps.self, deps.quorum, lastRound);
+    this._pace = new HeartbeatPace(deps.periodMsMax);
     this._entriesLearned = deps.configuration.entriesLearned;
     this._followers = new Followers(deps.self, deps.electionTimeoutMs, nowMs);
     this._change = new MembershipChange({ ...deps, followers: this._followers });
@@ -125,6 +129,10 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   /** When the next heartbeat is due. */
   get dueMs(): number {
     return Math.min(this._roundDueMs(), this._announcementDueMs());
+  }
+
+  get periodMs(): number {
+    return this._pace.periodMs;
   }
 
   /** The last heartbeat round sent. */
@@ -213,8 +221,9 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._compareDisks(from, progress);
   }
 
-  onHeartbeatAck(from: NodeId, { round, granted, progress }: HeartbeatAckMessage): void {
-    this._followers.note(from, progress, this._nowMs);
+  onHeartbeatAck(from: NodeId, { round, granted, progress, periodMsMax }: HeartbeatAckMessage): void {
+    this._followers.note(from, progress, this._nowMs, this.periodMs);
+    if (progress.learned >= this.chosen && !progress.lacksState) this._pace.allow(from, periodMsMax);
     if (!this._deps.quorum.isVoter(from)) return;
     this._heartbeats.onAck(from, round);
     if (granted) this._lease.onGranted(from, round);
@@ -272,6 +281,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   settle(): LeadershipStep {
+    if (this._hasWork()) this._pace.quicken();
     this._phaseTwo.settle(this._nowMs);
     // A membership entry was learned just now. The voters may have changed, so the answers that were counted so far are
     // void.
@@ -298,6 +308,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     const { others: members } = configuration;
     truncation.onEverywhere(this._followers.stateDurableEverywhere(members, truncation.stateDurable));
     this._roundMs = this._nowMs;
+    if (this._hasWork()) this._pace.quicken();
+    else this._pace.slowDown(members, leaseMs);
     this._sendHeartbeat(round, leaseMs);
     return round;
   }
@@ -328,7 +340,13 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._reads.refuseAll();
   }
 
+  private _hasWork(): boolean {
+    const { settled, epoch } = this._deps.configuration;
+    return this.inFlight > 0 || this.isHandingOver || this._change.isUnderWay || settled !== epoch;
+  }
+
   private _roundDueMs(): number {
+    if (this.periodMs > HEARTBEAT_MS) return this._roundMs + this.periodMs;
     const periodMs = this._deps.grants.settingMs > 0 ? HEARTBEAT_MS : ROUND_MS_MAX;
     return Math.min(Math.max(this._roundMs, this._announcementMs) + HEARTBEAT_MS, this._roundMs + periodMs);
   }
@@ -352,6 +370,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
       serving: this.isServing,
       leaseMs,
       settled: configuration.settled,
+      ...(this.periodMs > HEARTBEAT_MS && { periodMs: this.periodMs }),
     });
   }
 

@@ -1,6 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import type { GroupId, Slot } from "../../base/ids.ts";
-import { PAGE_SLOTS_MAX } from "../../base/limits.ts";
+import { HEARTBEAT_MS_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";
 import { FITNESS_LEVELS } from "../../paxos/fitness.ts";
 import type {
   AcceptedMessage,
@@ -83,6 +83,7 @@ function encodeHeartbeat(
     stateHash,
     rests,
     durableEnd,
+    periodMs: message.periodMs ?? null,
   };
   return encodePayload(MESSAGE_TYPE.heartbeat, kvd.Heartbeat, body);
 }
@@ -99,6 +100,7 @@ function decodeHeartbeat(reader: protobuf.Reader): Received {
     serving: body.serving,
     leaseMs: amountField(body.leaseMs, "lease"),
     settled: positiveField(body.settled, "settled epoch"),
+    ...(body.periodMs > 0 && { periodMs: Math.min(body.periodMs, HEARTBEAT_MS_MAX) }),
   };
   return received(body.group, message, {
     timeMs: amountField(body.timeMs, "cluster time"),
@@ -129,6 +131,7 @@ function encodeHeartbeatAck(
     epoch,
     lacksState,
     fitness: fitnessBody(progress),
+    periodMsMax: message.periodMsMax ?? null,
     stateAt,
     stateHash,
     rests,
@@ -145,6 +148,7 @@ function decodeHeartbeatAck(reader: protobuf.Reader): Received {
     digest: body.digest,
     granted: body.granted,
     progress: progressField(body),
+    ...(body.periodMsMax > 0 && { periodMsMax: body.periodMsMax }),
   };
   return received(body.group, message, {
     timeMs: 0,

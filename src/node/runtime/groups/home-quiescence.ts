@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../core/base/ids.ts";
-import { HEARTBEAT_MS } from "../../../core/base/limits.ts";
-import type { Message } from "../../../core/paxos/messages.ts";
+import { HEARTBEAT_MS, HEARTBEAT_MS_MAX } from "../../../core/base/limits.ts";
+import type { HeartbeatMessage, Message } from "../../../core/paxos/messages.ts";
 import type { Received } from "../../../core/wire/members/received.ts";
 import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
@@ -23,7 +23,9 @@ export class HomeQuiescence {
   #quietSinceMs: number | undefined;
   #agrees = false;
   /** The leader's last heartbeat, and the followers that have agreed in their answers to it. */
-  #beat: { readonly round: number; readonly isOffer: boolean; readonly agreed: Set<NodeId> } | undefined;
+  #beat:
+    | { readonly message: HeartbeatMessage; readonly isOffer: boolean; readonly agreed: Set<NodeId> }
+    | undefined;
 
   constructor(clock: PausingClock, roster: Pick<Roster, "members">, log: Log) {
     this.#log = log;
@@ -52,33 +54,34 @@ export class HomeQuiescence {
     const nowMs = this.#clock.nowMs();
     this.#quietSinceMs ??= nowMs;
     this.#agrees = nowMs - this.#quietSinceMs >= QUIET_MS;
-    if (this.#agrees && this.#roster.members.length === 1 && !this.#clock.isPaused) this.#pause();
+    if (this.#agrees && this.#roster.members.length === 1 && !this.#clock.isPaused)
+      this.#pause(HEARTBEAT_MS_MAX);
   }
 
   /** Call for each message that leaves. True when it offers quiescence, or agrees to one. */
   onSent(message: Message): boolean {
     if (!this.#agrees || message.kind !== "heartbeat") return this.#agrees;
-    this.#beat = { round: message.round, isOffer: this.#isUnanimous(), agreed: new Set() };
+    this.#beat = { message, isOffer: this.#isUnanimous(), agreed: new Set() };
     return this.#beat.isOffer;
   }
 
   onReceived(from: NodeId, { message, rests }: Received): void {
     if (!this.#agrees) return;
-    if (message.kind === "heartbeat") return rests ? this.#pause() : this.#clock.resume();
-    if (message.kind !== "heartbeat-ack" || !rests || message.round !== this.#beat?.round) return;
+    if (message.kind === "heartbeat") return rests ? this.#pause(message.periodMs) : this.#clock.resume();
+    if (message.kind !== "heartbeat-ack" || !rests || message.round !== this.#beat?.message.round) return;
     if (this.#beat.agreed.has(from)) return;
     this.#beat.agreed.add(from);
     if (!this.#beat.isOffer || !this.#isUnanimous()) return;
     // The debugger would otherwise take the leader's silence for a pause of its process.
     this.#log("debug", "rests", {});
-    this.#pause();
+    this.#pause(this.#beat.message.periodMs);
   }
 
   #isUnanimous(): boolean {
     return this.#beat?.agreed.size === this.#roster.members.length - 1;
   }
 
-  #pause(): void {
-    this.#clock.pause(QUIESCENT_HEARTBEAT_MS - HEARTBEAT_MS);
+  #pause(periodMs = HEARTBEAT_MS): void {
+    this.#clock.pause(QUIESCENT_HEARTBEAT_MS - periodMs);
   }
 }

@@ -36,7 +36,12 @@ export class Queries {
   }
 
   get isWaiting(): boolean {
-    return this.#reads.isWaiting || this.#watches.count + this.#pastReads.count > 0;
+    return this.isReading || this.#watches.count > 0;
+  }
+
+  /** Whether a request waits that is no watch. */
+  get isReading(): boolean {
+    return this.#reads.isWaiting || this.#pastReads.count > 0;
   }
 
   get watchCount(): number {

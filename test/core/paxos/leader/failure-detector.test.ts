@@ -1,5 +1,10 @@
 import t from "tap";
-import { ELECTION_TIMEOUT_MS, LEASE_MS_MAX } from "../../../../src/core/base/limits.ts";
+import {
+  ELECTION_TIMEOUT_MS,
+  HEARTBEAT_MS,
+  HEARTBEAT_MS_MAX,
+  LEASE_MS_MAX,
+} from "../../../../src/core/base/limits.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { CALM } from "../../../../src/lab/world/simulated-network.ts";
 import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
@@ -47,7 +52,9 @@ for (const [state, idleMs] of Object.entries(IDLE_MS)) {
     for (const [seed, fault] of faults.entries()) {
       const { outageMs } = await serving(seed);
       const ms = await outageMs(idleMs, fault);
-      t.ok(ms > 0.9 * ELECTION_TIMEOUT_MS && ms < 1500, `${ms} ms`);
+      // The silence counts from the last heartbeat before the fault.
+      const earlierMs = idleMs === 0 ? 2 * HEARTBEAT_MS : HEARTBEAT_MS_MAX;
+      t.ok(ms > ELECTION_TIMEOUT_MS - earlierMs && ms < 1500, `${ms} ms`);
     }
   });
 
@@ -70,7 +77,7 @@ for (const [state, idleMs] of Object.entries(IDLE_MS)) {
 t.test("a follower that probes gets the proof without any request", async (t) => {
   const { cluster, leader } = await serving(1);
   leader().kill();
-  await cluster.runFor(150);
+  await cluster.runFor(HEARTBEAT_MS_MAX + 100);
   t.doesNotThrow(leader);
 });
 

@@ -100,7 +100,7 @@ t.test("a key expires on time", async (t) => {
 t.test("a leader's lease keeps the cluster awake, and holds after quiescence", async (t) => {
   const { client, ended, leader, heartbeatRate } = await quiescentCluster();
   await ended(client.operator.setLeaderLease(300));
-  t.ok((await heartbeatRate()) >= 16);
+  t.equal(await heartbeatRate(), 10, "three in each lease");
   t.ok(leader().status()?.leased);
 });
 
