@@ -2,6 +2,8 @@ import type { NodeSample } from "./node-sample.ts";
 
 const MIB = 2 ** 20;
 
+export type Figure = keyof NodeSample | "logAndStateFiles";
+
 /** How much a figure may grow: by this part of itself, or by `least`, whichever is more. */
 interface Allowance {
   readonly part: number;
@@ -13,7 +15,7 @@ interface Allowance {
  * is full. Memory still varies with the garbage collector, and files grow by the pages that were once in use
  * together.
  */
-const ALLOWANCES: Readonly<Partial<Record<keyof NodeSample, Allowance>>> = {
+const ALLOWANCES: Readonly<Partial<Record<Figure, Allowance>>> = {
   rss: { part: 0.1, least: 16 * MIB },
   anonymous: { part: 0.1, least: 12 * MIB },
   heapUsed: { part: 0.15, least: 8 * MIB },
@@ -21,6 +23,7 @@ const ALLOWANCES: Readonly<Partial<Record<keyof NodeSample, Allowance>>> = {
   descriptors: { part: 0, least: 2 },
   logFile: { part: 0.05, least: 4 * MIB },
   stateFile: { part: 0.05, least: 4 * MIB },
+  logAndStateFiles: { part: 0.05, least: 4 * MIB },
   snapshotFile: { part: 0.1, least: 4 * MIB },
   logUsed: { part: 0.1, least: 4 * MIB },
   stateUsed: { part: 0.1, least: 4 * MIB },
@@ -28,11 +31,11 @@ const ALLOWANCES: Readonly<Partial<Record<keyof NodeSample, Allowance>>> = {
 
 /** The course of one figure of one node over a run. */
 export interface Course {
-  readonly figure: keyof NodeSample;
+  readonly figure: Figure;
   /** Medians of the quarters of the run. */
   readonly quarters: readonly [number, number, number, number];
   readonly max: number;
-  /** How much it may grow from the second quarter to the last; undefined when it is not judged. */
+  /** How much it may grow until the last quarter; undefined when it is not judged. */
   readonly allowed: number | undefined;
   readonly isFlat: boolean;
 }
@@ -62,15 +65,16 @@ export function coursesOf(samples: readonly NodeSample[]): readonly Course[] {
   );
 }
 
-export function courseOf(figure: keyof NodeSample, values: readonly number[]): Course {
+/** Compares the last quarter with the quarter at index `base`. */
+export function courseOf(figure: Figure, values: readonly number[], base: 0 | 1 = 1): Course {
   const quarter = (index: number): number =>
     median(
       values.slice(Math.floor((values.length * index) / 4), Math.floor((values.length * (index + 1)) / 4)),
     );
   const quarters = [quarter(0), quarter(1), quarter(2), quarter(3)] as const;
   const allowance = ALLOWANCES[figure];
-  const allowed = allowance && Math.max(allowance.least, allowance.part * quarters[1]);
-  const isFlat = allowed === undefined || quarters[3] - quarters[1] <= allowed;
+  const allowed = allowance && Math.max(allowance.least, allowance.part * quarters[base]);
+  const isFlat = allowed === undefined || quarters[3] - quarters[base] <= allowed;
   return { figure, quarters, max: Math.max(...values), allowed, isFlat };
 }
 
