@@ -114,6 +114,13 @@ for (const [name, begin] of Object.entries(WAITS))
     t.ok(timers <= 4 * SLOW_HEARTBEATS + ofRead, `${timers} timers`);
   });
 
+t.test("a quiet leader repeats the round of a read at the quick pace, in case it was lost", async (t) => {
+  const { cluster, client, costOf } = await openCluster("leader");
+  await cluster.runFor(600);
+  await cluster.ended(client.get("first"));
+  t.ok((await costOf(4, () => undefined)).sends > 0);
+});
+
 for (const role of ["leader", "follower"] as const)
   t.test(`a ${role} that is alone with a write wakes for its deadlines, and does not poll`, async (t) => {
     const { cluster, client, index, costOf } = await openCluster(role);

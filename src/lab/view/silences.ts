@@ -2,7 +2,7 @@ import { eventEntry, type ViewEntry } from "./entries.ts";
 import { statusAfter } from "./faults.ts";
 
 /** A leader records a heartbeat at least every 200 ms. */
-const LEADER_SILENCE_MS = 300;
+const LEADER_SILENCE_MS = 400;
 /** Any other voter records a heartbeat or a pre-vote within its longest election time-out. */
 const SILENCE_MS = 3000;
 

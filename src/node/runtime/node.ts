@@ -210,8 +210,8 @@ export class KvdNode {
       serving,
       period,
       alarms.shown,
-      this.#isFull,
-      this.#isLeftBehind,
+      this.#isFull(),
+      this.#isLeftBehind(),
       ...ofCluster,
     ];
   }
@@ -230,16 +230,16 @@ export class KvdNode {
       members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
       clusterKeys: this.#context.keyring?.clusterKeys,
-      isLeftBehind: this.#isLeftBehind,
-      isFull: this.#isFull,
+      isLeftBehind: this.#isLeftBehind(),
+      isFull: this.#isFull(),
     };
   }
 
-  get #isLeftBehind(): boolean {
+  #isLeftBehind(): boolean {
     return this.#groups.all.some((group) => group.isLeftBehind);
   }
 
-  get #isFull(): boolean {
+  #isFull(): boolean {
     return this.#context.space.refusal(HOME_GROUP)?.code === "no_space";
   }
 

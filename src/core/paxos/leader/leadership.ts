@@ -342,6 +342,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
 
   private _hasWork(): boolean {
     const { settled, epoch } = this._deps.configuration;
+    // If the round of a read is lost, only the next round can take its place.
+    if (this._reads.isWaiting && !this.isLeased) return true;
     return this.inFlight > 0 || this.isHandingOver || this._change.isUnderWay || settled !== epoch;
   }
 

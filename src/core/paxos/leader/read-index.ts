@@ -56,6 +56,11 @@ export class ReadIndex {
     this._outbox = outbox;
   }
 
+  /** Whether a read waits for its round to begin. */
+  get isWaiting(): boolean {
+    return this._waiting.length > 0;
+  }
+
   /** Asks for an index on behalf of `from`. A later call of `settle` answers, possibly in this same step. */
   ask(from: NodeId, id: number, nowMs: number): void {
     this._waiting.push({ from, id, arrivedMs: nowMs });
@@ -71,14 +76,15 @@ export class ReadIndex {
       }
       if (this._waiting.length === 0 || !position.isServing) return;
       const readers = this._waiting;
-      this._waiting = [];
       if (position.isLeased) {
+        this._waiting = [];
         // A follower can answer only once it knows that the slots below the index are chosen.
         if (readers.some(({ from }) => from !== this._self)) position.announce();
         for (const reader of readers) this._answer(reader, position.chosen);
         return;
       }
       this._current = { round: position.startRound(), index: position.chosen, readers };
+      this._waiting = [];
       assert(this._current.round > 0, "I29: a read waits for a round sent after it arrived");
     }
   }

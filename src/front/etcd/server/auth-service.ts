@@ -54,11 +54,10 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
       );
       return { ...store.reply(call), token };
     },
-    AuthStatus: async (_, call) => ({
-      ...store.reply(call),
-      enabled: callers.checks(call.rights),
-      authRevision: (await store.read()).revision,
-    }),
+    async AuthStatus(_, call) {
+      const { revision: authRevision } = await store.read();
+      return { ...store.reply(call), enabled: callers.checks(call.rights), authRevision };
+    },
     async AuthEnable(_, call) {
       const table = await store.readAsAdmin(call);
       // An encrypted cluster stores the flag too, because an etcd that starts from its snapshot goes by it.

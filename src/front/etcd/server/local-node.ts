@@ -78,7 +78,7 @@ export class LocalNode {
 
   /** Whether the node has sent nothing for a while: it is frozen, or still opens its storage. */
   get isSilent(): boolean {
-    return this.#silentMs >= PULSE_MS + SILENT_MS;
+    return this.#silentMs > PULSE_MS + SILENT_MS;
   }
 
   /** Whether the node's disk is full or stalled, and the others have gone on without it. */
