@@ -9,6 +9,14 @@ export type Due =
   | { readonly kind: "key"; readonly atMs: number; readonly text: string }
   | { readonly kind: "lease"; readonly atMs: number; readonly id: number };
 
+/** The leases that end when cluster time advances. */
+export interface DueLeases {
+  /** The last time at which nothing has ended yet. */
+  readonly aliveAtMs: number;
+  /** In no order. A lease may come twice. */
+  readonly leases: Iterable<Extract<Due, { kind: "lease" }>>;
+}
+
 interface HeldLease {
   readonly lease: Lease;
   /** Its keys, as text. */
@@ -189,10 +197,19 @@ export class Expiries {
     return undefined;
   }
 
-  /** The ids of the leases that end after one time and by another, in no order. An id may come twice. */
-  *leasesDue(afterMs: number, byMs: number): Iterable<number> {
-    for (const due of this.#due.lowest(({ atMs }) => atMs <= byMs))
-      if (due.kind === "lease" && due.atMs > afterMs && this.#counts(due)) yield due.id;
+  /**
+   * The leases that end when cluster time goes from `timeMs` to `byMs`. Undefined if nothing ends then, and also while the
+   * machine works off a backlog, since a walk through that would slow every batch down.
+   */
+  leasesDue(timeMs: number, byMs: number): DueLeases | undefined {
+    const { first } = this;
+    if (first === undefined || isDue(first, timeMs) || !isDue(first, byMs)) return undefined;
+    return { aliveAtMs: Math.ceil(first.atMs) - 1, leases: this.#leasesBy(byMs) };
+  }
+
+  *#leasesBy(byMs: number): DueLeases["leases"] {
+    for (const due of this.#due.lowest((one) => isDue(one, byMs)))
+      if (due.kind === "lease" && this.#counts(due)) yield due;
   }
 
   /** Takes the first entry out of the queue until `resume`. */
@@ -254,6 +271,10 @@ export class Expiries {
     this.#due = swept;
     this.#suspended = [];
   }
+}
+
+export function isDue({ atMs }: Due, timeMs: number): boolean {
+  return atMs <= timeMs;
 }
 
 function newHeap(): Heap<Due> {

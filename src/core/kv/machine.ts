@@ -24,7 +24,7 @@ import { type Binding, decodeBindings } from "./exactly-once/bindings.ts";
 import type { Verdict } from "./exactly-once/exactly-once.ts";
 import { ExactlyOnce } from "./exactly-once/exactly-once.ts";
 import { EXECUTED_RECORDS } from "./exactly-once/executed-layout.ts";
-import { Expiries } from "./expiries.ts";
+import { type DueLeases, Expiries } from "./expiries.ts";
 import { canSucceed, FastPutSlot } from "./fast-path/fast-put-slot.ts";
 import { ANONYMOUS, Authors } from "./history/authors.ts";
 import type { FastChanges } from "./history/fast-puts.ts";
@@ -220,7 +220,7 @@ export class Machine {
   /** The leases and the expiries of keys after the last applied slot. */
   get expiries(): Pick<
     Expiries,
-    "of" | "first" | "leasesDue" | "lease" | "leasesFrom" | "holdsAny" | "keysHeld" | "keysOf" | "size"
+    "of" | "first" | "lease" | "aliveLease" | "leasesFrom" | "holdsAny" | "keysHeld" | "keysOf" | "size"
   > {
     return this.#expiries;
   }
@@ -251,6 +251,16 @@ export class Machine {
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
   }
 
+  /** The leases that the next batch would end if it had this stamp. See `Expiries.leasesDue`. */
+  leasesEndedBy(stampMs: number): DueLeases | undefined {
+    return this.#isBeforeTime() ? undefined : this.#expiries.leasesDue(this.#timeMs, stampMs);
+  }
+
+  /** A state from etcd has leases before its time begins. Their ends count from the first batch. */
+  #isBeforeTime(): boolean {
+    return !this.hasBegun && this.#timeMs === 0;
+  }
+
   /** Executes a batch; slots come ascending, without a gap (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
     return runToEnd(this.applying(slot, batch, NEVER));
@@ -258,12 +268,11 @@ export class Machine {
 
   /** Like `apply`. During a pause the machine holds a part of the slot's changes, so no read may be answered from it. */
   *applying(slot: Slot, batch: Batch, mustPause: MustPause): Pausable<AppliedSlot> {
-    const { hasBegun, timeMs, clusterVersion } = this;
+    const { hasBegun } = this;
+    const mustPostpone = this.#isBeforeTime() && hasRule(this.#clusterVersion, "postponed-leases");
     this.#advance(slot);
     this.#stamp(batch);
-    // A state from etcd has leases before its time begins.
-    if (!hasBegun && timeMs === 0 && hasRule(clusterVersion, "postponed-leases"))
-      this.#expiries.postponeLeases(this.#timeMs);
+    if (mustPostpone) this.#expiries.postponeLeases(this.#timeMs);
     const start: DraftStart = {
       revision: this.#revision,
       keyCount: this.#keyCount,

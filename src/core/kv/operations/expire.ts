@@ -2,6 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { hasRule } from "../../base/cluster-version.ts";
 import { RANGE_READ_BYTES_MAX, TXN_DELETED_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
+import { isDue } from "../expiries.ts";
 import { EXPIRY, LEASE } from "../history/authors.ts";
 import { textBytes } from "../key-text.ts";
 import type { Pausable } from "../pausable.ts";
@@ -26,7 +27,7 @@ export function* expireDue(draft: Draft, limit: number): Pausable<void> {
   const allowance = newAllowance(limit);
   while (leaves(allowance)) {
     const due = expiries.first;
-    if (due === undefined || due.atMs > timeMs) return;
+    if (due === undefined || !isDue(due, timeMs)) return;
     draft.author = due.kind === "lease" ? LEASE : EXPIRY;
     if (due.kind === "lease") yield* endLease(draft, due.id, allowance);
     else if (draft.ownedShards.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);

@@ -2,15 +2,18 @@
 // clients depend on that: `etcdctl make-mirror` copies a revision as one transaction, which may have 128 operations.
 //
 // So when several leases are due together, the leader of a cluster with doors revokes them first, with one command each.
-// That batch is stamped just before the first of them ends, because the machine would otherwise be faster. It is proposed
-// only while no other batch is in flight. So no renewal can come between the state that the leader sees and the revocations,
-// whichever leader finally has the batch chosen.
+// That batch is stamped just before the first of them ends, because the machine would otherwise be faster.
+//
+// A revocation is unconditional, so the leader proposes it only when it has applied every earlier slot. No renewal can then
+// come between the state that it sees and the revocations, whichever leader finally has the batch chosen. Counting only its
+// own batches would not do: a leader that prepares again may find renewals that another leader has proposed meanwhile.
 
 import { BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
+import { type DueLeases, isDue } from "../../../../core/kv/expiries.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { hasDoors } from "./retention.ts";
 
-/** Other writes wait this long at most, since renewals are among them. The remaining leases then share revisions. */
+/** Other writes wait this long at most. The remaining leases then share revisions. */
 const WAIT_MS_MAX = 1000;
 
 /** Leases to revoke, and the stamp that their batch must have. */
@@ -32,35 +35,47 @@ export class LeaseEnds {
 
   /** What has to happen before a batch may get this stamp. Undefined means that the caller proposes that batch now. */
   before(stampMs: number): Revocations | "wait" | undefined {
-    const { proposals, state } = this.#context;
-    const { expiries, timeMs } = state.machine;
-    // In a state from etcd, the ends of leases count from the first batch. Until that is applied, none of them is due.
-    if (timeMs === 0) return undefined;
-    if (!proposals.isInFlight) this.#coveredMs = timeMs;
-    const firstMs = expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
-    const hasTime = stampMs - (this.#waitingSinceMs ?? stampMs) < WAIT_MS_MAX;
-    // While the machine works off a backlog, a walk through that would slow every batch down.
-    const isWorthLooking = timeMs < firstMs && firstMs <= stampMs && hasTime && hasDoors(this.#context);
-    const { leaseIds, isAll } = isWorthLooking ? this.#due(stampMs) : { leaseIds: [], isAll: true };
-    if (isAll && leaseIds.length < 2) {
-      this.#coveredMs = stampMs;
-      this.#waitingSinceMs = undefined;
-      return undefined;
-    }
+    const { proposals, state, consensus } = this.#context;
+    const { chosen, inFlight } = consensus.view;
+    const isAllApplied = inFlight === 0 && state.applied === chosen;
+    if (isAllApplied) this.#coveredMs = state.machine.timeMs;
+    const due = state.machine.leasesEndedBy(stampMs);
+    if (due === undefined || !hasDoors(this.#context)) return this.#leaveToMachine(stampMs);
+    const { leaseIds, isAll } = this.#firstBatchOf(due);
+    if ((isAll && leaseIds.length < 2) || !this.#canWritesWait(stampMs)) return this.#leaveToMachine(stampMs);
     this.#waitingSinceMs = proposals.queued > 0 ? (this.#waitingSinceMs ?? stampMs) : undefined;
-    if (proposals.isInFlight) return "wait";
+    if (!isAllApplied) return "wait";
     if (isAll) this.#coveredMs = stampMs;
-    return { leaseIds, stampMs: Math.ceil(firstMs) - 1 };
+    return { leaseIds, stampMs: due.aliveAtMs };
   }
 
-  /** The due leases with keys, as many as fit into one batch. */
-  #due(stampMs: number): { leaseIds: readonly number[]; isAll: boolean } {
+  #leaveToMachine(stampMs: number): undefined {
+    this.#coveredMs = stampMs;
+    this.#waitingSinceMs = undefined;
+  }
+
+  /** A renewal that has come in time must not wait until its lease has ended. */
+  #canWritesWait(stampMs: number): boolean {
+    const { proposals, state } = this.#context;
+    const { expiries } = state.machine;
+    const untilMs = (this.#waitingSinceMs ?? stampMs) + WAIT_MS_MAX;
+    const endsMeanwhile = (id: number): boolean =>
+      expiries.aliveLease(id, stampMs) !== undefined && expiries.aliveLease(id, untilMs) === undefined;
+    return (
+      stampMs < untilMs &&
+      !proposals.hasQueued((queued) => queued.kind === "lease-keep-alive" && endsMeanwhile(queued.leaseId))
+    );
+  }
+
+  /** The leases that have keys and that no proposed batch ends, as many as fit into one batch. */
+  #firstBatchOf({ leases }: DueLeases): { leaseIds: readonly number[]; isAll: boolean } {
     const { expiries } = this.#context.state.machine;
     const ids = new Set<number>();
     let keys = 0;
-    for (const id of expiries.leasesDue(this.#coveredMs, stampMs)) {
+    for (const lease of leases) {
+      const { id } = lease;
       const held = expiries.keysHeld(id);
-      if (held === 0 || ids.has(id)) continue;
+      if (held === 0 || ids.has(id) || isDue(lease, this.#coveredMs)) continue;
       keys += held;
       const isFull = ids.size === BATCH_COMMANDS_MAX || (ids.size > 0 && keys > SLOT_KEYS_MAX);
       if (isFull) return { leaseIds: [...ids], isAll: false };

@@ -3,7 +3,7 @@ import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
-import type { Batch } from "../../../../core/kv/command.ts";
+import type { Batch, Operation } from "../../../../core/kv/command.ts";
 import { workInKeys } from "../../../../core/kv/command.ts";
 import type { Value } from "../../../../core/paxos/value.ts";
 import type { Origin } from "../../replies.ts";
@@ -65,9 +65,9 @@ export class Proposals {
     return this.queued === 0 && this.#bySlot.size === 0;
   }
 
-  /** Whether a proposed batch is not applied yet. */
-  get isInFlight(): boolean {
-    return this.#bySlot.size > 0;
+  /** Whether a queued operation passes the test. */
+  hasQueued(test: (operation: Operation) => boolean): boolean {
+    return this.#queue.slice(this.#head).some(({ command }) => test(command.operation));
   }
 
   enqueue(admitted: Admitted): void {
