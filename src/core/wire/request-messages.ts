@@ -186,7 +186,10 @@ type Question =
       readonly timeoutMs: number;
       readonly keep: number;
       readonly shrink?: true;
-      /** Also frees the values that the changes at the floor have replaced, which no client of etcd can read. */
+      /**
+       * Also frees the values that the changes at the floor have replaced, which no client of etcd can read. The answer
+       * comes only when the files are shrunk.
+       */
       readonly defragment?: true;
     }
   /** Asks for the last revision that is older than `ageMs` of cluster time. */

@@ -77,7 +77,7 @@ export class DoorServer {
       Auth: authService(node, callers),
       Health: healthService(node),
       Maintenance: {
-        ...maintenanceService(node, options.version, () => this.#measuredStatus(), door.timers),
+        ...maintenanceService(node, options.version, () => this.#measuredStatus()),
         Snapshot: options.snapshot,
       },
     };

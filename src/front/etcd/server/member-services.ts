@@ -1,5 +1,3 @@
-import type { Timers } from "../../../core/base/seams.ts";
-import { pause } from "../../../core/calls/pause.ts";
 import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
@@ -9,7 +7,8 @@ import type { DoorCall, Service } from "../services/service.ts";
 import { etcdAlarms, ownEtcdAlarms } from "./alarms.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
 
-const SHRINK_POLL_MS = 100;
+/** The caller's own deadline usually ends the wait far sooner. */
+const SHRINK_MS_MAX = 24 * 3_600_000;
 
 export function clusterService(node: LocalNode): Service<"Cluster"> {
   return {
@@ -34,7 +33,6 @@ export function maintenanceService(
   node: LocalNode,
   version: string,
   measuredStatus: () => Promise<NodeStatus>,
-  timers: Timers,
 ): Omit<Service<"Maintenance">, "Snapshot"> {
   return {
     Status: async (_request, call) => {
@@ -85,7 +83,7 @@ export function maintenanceService(
     Defragment: async (_request, call) => {
       await node.look();
       if (node.hasLeader) await discardHidden(call);
-      const status = await shrink(call, timers);
+      const status = await shrink(call);
       const { neededBytes, isDamaged, isLimited } = shrinkOf(status);
       if (isDamaged)
         throw new EtcdError("DataLoss", "kvd: a file of this member is damaged; run kvadm check");
@@ -119,14 +117,10 @@ async function discardHidden(call: DoorCall): Promise<void> {
 }
 
 /** Makes the node return the unused space of its files. Resolves with its status when it has ended. */
-async function shrink(call: DoorCall, timers: Timers): Promise<NodeStatus> {
-  const port = call.port.with({ signal: call.signal });
+async function shrink(call: DoorCall): Promise<NodeStatus> {
+  const port = call.port.with({ signal: call.signal, timeoutMs: SHRINK_MS_MAX });
   await port.read({ kind: "shorten-log", keep: 0, shrink: true, defragment: true });
-  for (;;) {
-    const { status } = await port.read({ kind: "status" });
-    if (shrinkOf(status).phase === "idle") return status;
-    await pause(timers, SHRINK_POLL_MS);
-  }
+  return (await port.read({ kind: "status" })).status;
 }
 
 export function healthService(node: LocalNode): Service<"Health"> {

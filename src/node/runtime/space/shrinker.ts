@@ -56,6 +56,7 @@ export class Shrinker {
   readonly #waste: WasteBounds;
   #steps: Steps | undefined;
   #isRequested = false;
+  readonly #onIdle: (() => void)[] = [];
   #phase: ShrinkPhase = "idle";
   #copy = { copiedBytes: 0, totalBytes: 0 };
   #trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
@@ -85,8 +86,12 @@ export class Shrinker {
     return this.#usages().reduce((sum, { unusedBytes }) => sum + unusedBytes, 0);
   }
 
-  /** Asks for a round. One that is under way may have passed a file already, so another follows it. */
-  request(): void {
+  /**
+   * Asks for a round. One that is under way may have passed a file already, so another follows it. `onIdle` is called when
+   * the last one has ended.
+   */
+  request(onIdle?: () => void): void {
+    if (onIdle !== undefined) this.#onIdle.push(onIdle);
     this.#isRequested = true;
   }
 
@@ -139,7 +144,7 @@ export class Shrinker {
     // The space that one file has returned may be enough for a trim, or for the copy of another file.
     for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
       const { shrunk } = round;
-      for (const group of this.#groups.all) yield* this.#trim(group);
+      for (const group of this.#groups.all) yield* this.#trim(round, group);
       unusedBytes = Math.max(unusedBytes, this.unusedBytes);
       yield* this.#shrinkAll(round);
       if (this.#trouble.neededBytes === 0 || round.shrunk === shrunk) break;
@@ -154,6 +159,7 @@ export class Shrinker {
     if (!round.isRequested) this.#pausedUntilMs = clock.nowMs() + PAUSE_FACTOR * tookMs + this.#waste.afterMs;
     this.#wastefulSinceMs = undefined;
     this.#phase = "idle";
+    if (!this.#isRequested) for (const onIdle of this.#onIdle.splice(0)) onIdle();
   }
 
   /** Waits for a linearizable read in each group, because the operator may just have compacted at another node. */
@@ -167,7 +173,7 @@ export class Shrinker {
   }
 
   /** Waits until the state on disk has all that is chosen now, and none of the history that those slots have compacted. */
-  *#trim(group: Group): Steps {
+  *#trim(round: Round, group: Group): Steps {
     const { state, reclaimer, consensus } = group;
     const { chosen } = consensus.view;
     yield* this.#while(group, () => {
@@ -175,6 +181,7 @@ export class Shrinker {
       return state.applied < chosen && !state.isLost && needed === undefined && damaged === 0;
     });
     const [applied, { compacted }] = [state.applied, state.machine];
+    if (round.isRequested) state.skipPausesTo(applied);
     yield* this.#while(group, () => {
       state.hurryTo(applied);
       const isTrimming = !reclaimer.isTrimmedTo(compacted) && !state.space.isTrimWaiting;

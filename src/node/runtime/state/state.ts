@@ -83,6 +83,8 @@ export class State {
   #loaded: Loaded;
   /** Every slot below is in the state on disk. */
   #durable: Slot;
+  /** An operator waits until the state on disk has reached this watermark. */
+  #awaited = 0;
   #learnedDurable: Slot;
   #life: Life = "live";
 
@@ -244,7 +246,8 @@ export class State {
   flush(nowMs: number, done: (watermark: Slot) => void, rank = 0, timer?: CommitTimer): void {
     if (!this.#mayFlush()) return;
     const { disk, flusher, marks, overlay } = this.#loaded;
-    const flushBatch = flusher.next(nowMs, this.#learnedDurable, rank);
+    const isAwaited = (): boolean => this.#durable < this.#awaited;
+    const flushBatch = flusher.next(nowMs, this.#learnedDurable, isAwaited() ? 0 : rank);
     if (flushBatch === undefined) return;
     const { watermark } = flushBatch;
     assert(flushBatch.from === this.#durable, "I14: a flush continues the state on disk");
@@ -260,7 +263,7 @@ export class State {
     disk.flush(
       { ...flushBatch, ...marks.at(watermark), stateHash },
       onFlushed,
-      () => overlay.isPilingUp,
+      () => overlay.isPilingUp || isAwaited(),
       timer,
     );
   }
@@ -268,6 +271,11 @@ export class State {
   /** Makes the next flush due, unless the state on disk has reached this watermark. */
   hurryTo(watermark: Slot): void {
     if (this.#durable < watermark) this.#loaded.flusher.hurry();
+  }
+
+  /** An operator waits for the flushes up to this watermark, so they leave out the pauses that spare other writes. */
+  skipPausesTo(watermark: Slot): void {
+    this.#awaited = watermark;
   }
 
   /**

@@ -3,7 +3,6 @@ import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import { maintenanceService } from "../../../../src/front/etcd/server/member-services.ts";
 import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
 import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
-import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 
 t.test("a member that its disk has left behind defragments without a current read", async (t) => {
   for (const isLeftBehind of [false, true]) {
@@ -18,7 +17,7 @@ t.test("a member that its disk has left behind defragments without a current rea
         return { status, floor: 0, compacted: 0 };
       },
     };
-    const service = maintenanceService(node, "3.5.30", async () => view.status, new SystemTimers());
+    const service = maintenanceService(node, "3.5.30", async () => view.status);
     await service.Defragment({}, { port, header: () => ({}) } as unknown as DoorCall);
     t.same(asked, [...(isLeftBehind ? [] : ["floor"]), "shorten-log", "status"]);
   }

@@ -145,10 +145,15 @@ export class OperatorRequests {
     const group = this.#group;
     const { chosen, firstKept } = group.consensus.view;
     group.step({ kind: "shorten-log", keep });
-    if (defragment) group.state.dropReplaced(group.state.machine.floor);
+    const below = slot(Math.max(firstKept, chosen - keep));
+    const answer = (): void => group.replies.answer(origin, { kind: "shortening", below });
+    if (defragment) {
+      group.state.dropReplaced(group.state.machine.floor);
+      return this.#shrinker.request(answer);
+    }
     if (shrink) this.#shrinker.request();
     else group.snapshots.onShortening();
-    group.replies.answer(origin, { kind: "shortening", below: slot(Math.max(firstKept, chosen - keep)) });
+    answer();
   }
 
   #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
