@@ -169,6 +169,7 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
     at: slot("requested watermark"),
     state: KNOWN_STATE,
     isScrubbing: FLAG,
+    isUnverified: FLAG,
   }),
   snapshot: declared(TYPE.snapshotReply, kvd.SnapshotReply, {
     kind: () => "snapshot",

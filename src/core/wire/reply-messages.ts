@@ -181,6 +181,8 @@ export interface HashAnswer {
   readonly state: { readonly hash: number; readonly keys: number } | undefined;
   /** The node is still verifying its rows, as `scrub` has asked. */
   readonly isScrubbing?: true;
+  /** The last `scrub` could not verify the pages of a file. The node's log says why. */
+  readonly isUnverified?: true;
 }
 
 /** A part of a node's log. */

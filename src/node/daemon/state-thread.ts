@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { VERSION } from "../../core/base/version.ts";
+import { WORKER_LIMITS } from "../../system/io/worker-limits.ts";
 import type { EnvironmentOptions } from "../storage/disk.ts";
 import type { StateThread } from "../storage/state/lazy-thread.ts";
 import { type JobKind, StateDamage, type StateJobs } from "../storage/state/state-jobs.ts";
@@ -9,7 +10,6 @@ import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.
 const WORKER = new URL("./state-worker.js", import.meta.url);
 /** How long a process that exits waits for the thread's job. */
 const EXIT_WAIT_MS_MAX = 10_000;
-const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };
 
 /** One thread serves the states of all groups, because each thread would cost a heap of its own. */
 let worker: Worker | undefined;

@@ -123,8 +123,8 @@ export class GroupDirectory {
     this.#copy = new StateCopy(this.#deps, { from, to, point, shrink: { ...shrink, done } });
   }
 
-  async verifyPages(): Promise<void> {
-    await this.#state?.verifyPages();
+  async verifyPages(): Promise<boolean> {
+    return this.#state?.verifyPages() ?? true;
   }
 
   async close(): Promise<void> {

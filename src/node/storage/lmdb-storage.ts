@@ -31,7 +31,15 @@ import { recoverGroup } from "./log/log-recovery.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 import { emptyState } from "./state/founding-state.ts";
 import { createStateDirectory } from "./state/state-directory.ts";
-import type { Identity, LogWrite, PeerRecord, Shrink, StateStorage, Storage } from "./storage.ts";
+import type {
+  CensusProgress,
+  Identity,
+  LogWrite,
+  PeerRecord,
+  Shrink,
+  StateStorage,
+  Storage,
+} from "./storage.ts";
 
 /**
  * After this long without a commit truncated rows are removed. Otherwise they would stay on disk until the
@@ -62,7 +70,7 @@ export class LmdbStorage implements Storage {
   #swept: Promise<unknown> = Promise.resolve();
   #logCopy: { readonly copy: FileCopy; readonly ended: Promise<void> } | undefined;
   /** The groups whose pages are being verified. */
-  readonly #verifying = new Set<GroupId>();
+  readonly #censuses = new Map<GroupId, CensusProgress>();
   #isSweeping = false;
   #isClosing = false;
   #writing = false;
@@ -237,20 +245,22 @@ export class LmdbStorage implements Storage {
   }
 
   verifyPages(group: GroupId): void {
-    if (this.#verifying.has(group)) return;
-    this.#verifying.add(group);
+    if (this.censusOf(group) === "running") return;
+    this.#censuses.set(group, "running");
     const files = [this.#directory(group).verifyPages()];
     // A log that is being copied may change its file at any moment, and gets a new list of free pages anyway.
     if (group === HOME_GROUP && this.#logCopy === undefined)
       files.push(verifyPages(this.#parts, join(this.#parts.root, LOG_DIRECTORY), this.#log.environment));
     void detached(
       this.#parts,
-      Promise.all(files).then(() => this.#verifying.delete(group)),
+      Promise.all(files).then((taken) =>
+        this.#censuses.set(group, taken.includes(false) ? "failed" : "passed"),
+      ),
     );
   }
 
-  isVerifyingPages(group: GroupId): boolean {
-    return this.#verifying.has(group);
+  censusOf(group: GroupId): CensusProgress | undefined {
+    return this.#censuses.get(group);
   }
 
   async close(): Promise<void> {

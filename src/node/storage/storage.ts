@@ -226,9 +226,12 @@ export interface Storage {
   shrinkState(group: GroupId, shrink: Shrink): void;
   /** Begins a census of the pages of a group's state, and for home also of the log, unless one is under way. */
   verifyPages?(group: GroupId): void;
-  isVerifyingPages?(group: GroupId): boolean;
+  censusOf?(group: GroupId): CensusProgress | undefined;
   /** The entries that the group's log holds at and above its learned watermark. */
   unlearnedEntries(group: GroupId): number;
   /** Closes the storage cleanly. Nothing may be under way. */
   close(): Promise<void>;
 }
+
+/** `failed`: the census could not be taken. One that finds damage ends the process instead. */
+export type CensusProgress = "running" | "passed" | "failed";

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { unescapedBytes } from "../../core/base/text/escaped-text.ts";
 import { UNMATCHED_HASH } from "../../core/base/verifier.ts";
+import { WORKER_LIMITS } from "./worker-limits.ts";
 
 // bcrypt takes about a tenth of a second, so it runs in a thread, which starts at the first use.
 
@@ -14,8 +15,6 @@ export type PasswordJob = { readonly password: Uint8Array } & (
 const COST = 10;
 /** bcrypt ignores the rest. */
 const PASSWORD_BYTES_MAX = 72;
-/** V8 would reserve far more address space for code, and end the whole process if it did not get it. */
-const WORKER_LIMITS = { codeRangeSizeMb: 16 };
 
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();

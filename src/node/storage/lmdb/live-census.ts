@@ -4,17 +4,20 @@ import { IDENTITY_KEY } from "../format/schema.ts";
 
 /**
  * Takes the census of an environment while commits go on. Damage ends the process, so that nothing more is written to the
- * file. The next start finds the same damage, and repairs the file if it can.
+ * file. The next start finds the same damage, and repairs the file if it can. False if the census could not be taken.
  */
 export async function verifyPages(
   { findPageDamage, fatal }: StorageDeps,
   directory: string,
   environment: Pick<Environment, "pin" | "unpin">,
-): Promise<void> {
-  if (findPageDamage === undefined) return;
+): Promise<boolean> {
+  if (findPageDamage === undefined) return true;
   // Under this reader, no commit reuses a page that the census may still read.
   const reader = environment.pin("meta", IDENTITY_KEY);
-  const damage = await findPageDamage(directory);
+  const [census] = await Promise.allSettled([findPageDamage(directory)]);
   environment.unpin(reader);
-  if (damage !== undefined) fatal(`${damage}: start the node again, so that it can repair the file`);
+  if (census.status === "rejected") return false;
+  if (census.value !== undefined)
+    fatal(`${census.value}: start the node again, so that it can repair the file`);
+  return true;
 }

@@ -110,7 +110,7 @@ export class StateDirectory {
     return this.#parts.environment.rows(table);
   }
 
-  verifyPages(): Promise<void> {
+  verifyPages(): Promise<boolean> {
     const { environment } = this.#parts;
     return verifyPages(this.#deps, environment.options.path, environment);
   }

@@ -108,3 +108,18 @@ t.test("a directory that is a copy still knows that after the repair of its log"
   t.equal((await start(copy)).repairs.length, 1);
   t.ok(openMarks(copy).isCopy);
 });
+
+t.test("a census that cannot be taken counts as failed, until a later one passes", async (t) => {
+  const path = scratch(t);
+  cpSync(original.path, path, { recursive: true });
+  let census = (): Promise<undefined> => Promise.reject(new Error("no thread"));
+  const storage = await openDataDirectory(path, { ...deps, findPageDamage: () => census() });
+  for (const outcome of ["failed", "passed"]) {
+    storage.verifyPages?.(HOME_GROUP);
+    t.equal(storage.censusOf?.(HOME_GROUP), "running");
+    await new Promise(setImmediate);
+    t.equal(storage.censusOf?.(HOME_GROUP), outcome);
+    census = async () => undefined;
+  }
+  await storage.close();
+});

@@ -76,7 +76,13 @@ async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Chec
   const members = await scrub(run, group, endMs);
   const asked = await settle(run, { ...group, members }, endMs);
   const hashed = asked.map(({ member: { name }, answer }) => ({ name, hash: answer?.state?.hash }));
-  return { ...compareStates(hashed), id: group.id, asked };
+  const comparison = compareStates(hashed);
+  const unverified = asked.filter(({ answer }) => answer?.isUnverified);
+  for (const { member } of unverified)
+    print(run, {
+      note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; its log says why. Remove the cause, and check again\n`,
+    });
+  return { ...comparison, isComplete: comparison.isComplete && unverified.length === 0, id: group.id, asked };
 }
 
 /** Has the members verify their rows, and waits for that. Returns them, without the status of those that fell silent. */

@@ -193,8 +193,10 @@ export class OperatorRequests {
     const { hashes } = state;
     const { watermark } = hashes;
     const asked = at === 0 ? watermark : at;
-    const scrub = (state.scrub?.isHurrying || storage.isVerifyingPages?.(group)) && {
-      isScrubbing: true as const,
+    const census = storage.censusOf?.(group);
+    const scrub = {
+      ...((state.scrub?.isHurrying || census === "running") && { isScrubbing: true as const }),
+      ...(census === "failed" && { isUnverified: true as const }),
     };
     replies.answer(origin, { kind: "state-hash", watermark, at: asked, state: hashes.at(asked), ...scrub });
   }
