@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
+import { KvdError } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
 import { certifiedVerifier, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
@@ -55,7 +56,7 @@ export class Authenticator {
   readonly #verifiers = new Map<string, Uint8Array>();
   /** Runs only while requests are under way. */
   #sweeping: Timer | undefined;
-  #confirming: Promise<boolean> | undefined;
+  #confirming: Promise<HttpError | undefined> | undefined;
 
   constructor(source: PrincipalSource) {
     this.#source = source;
@@ -151,17 +152,16 @@ export class Authenticator {
     }
     if (ageMs <= AGE_MS_RENEW) return;
     const confirming = this.#confirm();
-    if (ageMs <= AGE_MS_MAX || (await confirming) || this.#ageMs() <= AGE_MS_MAX) return;
-    const message = "this node cannot check tokens now: no leader confirms its list of principals; try again";
-    throw new HttpError(503, "no_leader", message, { retryable: true, headers: { "Retry-After": "1" } });
+    if (ageMs <= AGE_MS_MAX) return;
+    const refusal = await confirming;
+    if (refusal !== undefined && this.#ageMs() > AGE_MS_MAX) throw refusal;
   }
 
-  /** One confirmation at a time serves all requests that wait. Resolves with whether it succeeded. */
-  #confirm(): Promise<boolean> {
+  /** One confirmation at a time serves all requests that wait. Resolves with their refusal if it fails. */
+  #confirm(): Promise<HttpError | undefined> {
     this.#confirming ??= this.#source
       .confirm()
-      .then(() => true)
-      .catch(() => false)
+      .then(() => undefined, unconfirmed)
       .finally(() => {
         this.#confirming = undefined;
       });
@@ -229,4 +229,16 @@ function refusedCertificate(why: string): Authentication {
 
 function refused(status: 401 | 403, message: string): Authentication {
   return { kind: "refused", status, message };
+}
+
+/** A node that is behind, as with a full disk, says so, because the cluster has a leader and other nodes can serve. */
+function unconfirmed(error: unknown): HttpError {
+  const { code, message } =
+    error instanceof KvdError && error.failure.code === "behind"
+      ? error.failure
+      : ({ code: "no_leader", message: "no leader confirms its list of principals; try again" } as const);
+  return new HttpError(503, code, `this node cannot check tokens now: ${message}`, {
+    retryable: true,
+    headers: { "Retry-After": "1" },
+  });
 }

@@ -1,4 +1,5 @@
 import t from "tap";
+import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { keyTagOf, subjectOf } from "../../../../src/core/kv/access/certified.ts";
 import type { Principal } from "../../../../src/core/kv/access/principal.ts";
 import type { Credentials } from "../../../../src/front/gateway/access/access.ts";
@@ -232,3 +233,16 @@ t.test(
     t.same(await kinds(), ["refused", "accepted"], "a new principal with the same id");
   },
 );
+
+t.test("a node that is behind gives that reason, and does not blame the leader", async (t) => {
+  const { enter, ask, world } = bench(async () => {
+    world.ageMs = undefined;
+    throw new KvdError(failure("behind", "not_applied", "the disk is full"));
+  });
+  world.ageMs = undefined;
+  await t.rejects(ask(`Bearer ${enter("ada")}`), {
+    status: 503,
+    code: "behind",
+    message: /the disk is full/,
+  });
+});
