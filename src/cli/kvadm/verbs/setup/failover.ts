@@ -121,7 +121,10 @@ async function doubtOf(
 
 /** Returns the new leader, or undefined for a dry run. */
 async function force(run: Run, client: Client, to: string): Promise<string | undefined> {
-  const { operator, members } = await awaitSides(run, client, to, hasMajority);
+  // The election itself waits for a majority, so one voter is enough here.
+  const { operator, members } = await awaitSides(run, client, to, (polled) =>
+    votersOf(polled).some(({ status }) => status !== undefined),
+  );
   const outage = outageOf(members);
   if (outage === undefined) {
     const message =
@@ -134,7 +137,13 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
     const message = `${to} does not answer, and cannot be asked to stand`;
     throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
   }
-  if (!run.args.flag("dry-run")) return operator.stand(candidate.address);
+  if (!run.args.flag("dry-run")) {
+    if (!hasMajority(members))
+      print(run, {
+        note: `kvadm: ${outage}; ${candidate.name} can win only if a majority returns within --timeout\n`,
+      });
+    return operator.stand(candidate.address);
+  }
   printResult(run, {
     kind: "handed_over",
     json: { dry_run: true, node: candidate.name, outage },

@@ -94,13 +94,14 @@ t.test("without a majority a forced node leads as soon as one is there, and not 
   const { leader, others } = await roles();
   cluster.pause(leader);
   cluster.pause(others[1]);
-  const told = await kvadm("failover", "--force", "--dry-run", "--timeout", "5s");
+  // This would outlast the test if it waited for the silent members.
+  const told = await kvadm("failover", "--force", "--dry-run", "--timeout", "10m");
   t.match(told, { status: 0, stdout: new RegExp(`^${others[0]} would be asked to stand .*no majority`) });
   t.match(await runAt(cluster, KVADM, ["failover"], "2s"), { stderr: /no majority: 1 of 3 voters answer/ });
   const mute = await kvadm("failover", "--force", "--to", leader, "--timeout", "5s");
   t.match(mute, { status: 3, stderr: new RegExp(`${leader} does not answer`) });
   const alone = await kvadm("failover", "--force", "--timeout", "2s");
-  t.match(alone, { status: 3, stdout: "" });
+  t.match(alone, { status: 3, stdout: "", stderr: /can win only if a majority returns/ });
   const client = await openClient({ endpoints: cluster.addresses() });
   t.teardown(() => client.close());
   const stood = client.operator.stand(addressOf(others[0]), { timeoutMs: 60_000 });
