@@ -186,7 +186,7 @@ function describe(parser: Argv, program: Program): Argv {
     .exitProcess(false)
     .epilog(`Exit codes: ${program.name} help exit-codes`);
   addExamples(parser, program.examples);
-  for (const command of program.commands) addCommand(parser, command);
+  for (const command of program.commands) addCommand(parser, command, program);
   const { bare, bareOptions } = program;
   if (bare === undefined) {
     parser.demandCommand(1, "a command is missing");
@@ -224,12 +224,14 @@ function addExamples(parser: Argv, examples: Command["examples"]): void {
   }
 }
 
-function addCommand(parser: Argv, command: Command): void {
+function addCommand(parser: Argv, command: Command, program: Program): void {
   const build = (inner: Argv): Argv => {
     for (const [name, options] of Object.entries(command.positionals ?? {}))
       inner.positional(name, inAnyCase(options));
-    if (command.options !== undefined) inner.options(needingValues(command.options));
-    for (const nested of command.commands ?? []) addCommand(inner, nested);
+    // The help would show an alias twice if the program and the command both declared it.
+    for (const [name, option] of Object.entries(needingValues(command.options ?? {})))
+      inner.option(name, option.alias === program.options[name]?.alias ? { ...option, alias: [] } : option);
+    for (const nested of command.commands ?? []) addCommand(inner, nested, program);
     if (command.commands !== undefined && command.run === undefined)
       inner.demandCommand(1, `${nameOf(command)}: a verb is missing`);
     addExamples(inner, command.examples);

@@ -347,3 +347,8 @@ t.test("an unknown option that swallows an argument is named", async (t) => {
   t.match((await run(KVCLI, "lease", "show", "--foo", "7")).stderr, /unknown option --foo/);
   t.match((await run(KVCLI, "--timeout", "1s", "get")).stderr, /the key argument is missing/);
 });
+
+t.test("the help shows an alias once, even if both the program and the command declare it", async (t) => {
+  for (const verb of ["start", "init"])
+    t.match((await run(KVD, verb, "--help")).stdout, /\n {2}-c, --config/);
+});
