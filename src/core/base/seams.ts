@@ -144,6 +144,8 @@ export interface FileSystemSpace {
   /** Bytes that this process may still write. */
   readonly freeBytes: number;
   readonly totalBytes: number;
+  /** Absent if the file system sets no limit. */
+  readonly freeInodes?: number;
 }
 
 /** Space on the file system that holds the states and snapshots. If there are several, on the fullest. */

@@ -4,9 +4,13 @@ import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
 /** The free space for this process on the file system of a directory. */
 export function diskSpace(directory: string): FileSystemSpace {
-  const { bavail, blocks } = statfsSync(directory);
+  const { bavail, blocks, files, ffree } = statfsSync(directory);
   const blockBytes = blockBytesOf(directory);
-  return { freeBytes: blockBytes * bavail, totalBytes: blockBytes * blocks };
+  return {
+    freeBytes: blockBytes * bavail,
+    totalBytes: blockBytes * blocks,
+    ...(files > 0 && { freeInodes: ffree }),
+  };
 }
 
 /**

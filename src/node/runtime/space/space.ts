@@ -29,6 +29,8 @@ const BYTES_PER_MS_MAX = 512 * 1024;
 const LOOK_MS_MIN = 50;
 /** An alarm outlasts its cause by this time, so that it does not flap. A margin in bytes might never be reached. */
 const ALARM_LINGER_MS = 3_000;
+/** A snapshot, the copy of a file and a start each need a few inodes. */
+const INODES_MIN = 100;
 
 const DISK_FULL = failure(
   "no_space",
@@ -171,16 +173,25 @@ export class Space {
 
   look(used: Pick<Measurements, "logBytes" | "stateBytes">): void {
     const nowMs = this.#clock.nowMs();
-    const last = assess(
-      { ...used, nowMs, disk: this.#disk(), groups: this.#groups() },
-      this.#limits,
-      this.#last,
-    );
+    const disk = this.#disk();
+    const last = assess({ ...used, nowMs, disk, groups: this.#groups() }, this.#limits, this.#last);
     this.#last = last;
     this.#promisedBytes = 0;
     this.#trail.note(last.room.tightest.freeBytes, nowMs);
     this.#reportDisk(last);
     this.#reportQuota(last);
+    this.#reportInodes(disk);
+  }
+
+  /** Writes go into files that exist, so a node without inodes stays fit. */
+  #reportInodes(disk: DiskSpace): void {
+    if ([disk, disk.logDisk].every((one) => (one?.freeInodes ?? INODES_MIN) >= INODES_MIN))
+      return this.#alarms.clear("no_room", "inodes");
+    this.#alarms.raise(
+      "no_room",
+      `the disk has no room for new files: fewer than ${INODES_MIN} inodes are free; delete other files on it`,
+      "inodes",
+    );
   }
 
   #reportDisk({ atMs, room, pressure, fitness }: Assessment): void {

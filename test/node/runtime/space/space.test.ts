@@ -11,6 +11,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
   const alarms = new Alarms("n1", (_level, _event, fields) => lines.push(String(fields["text"])));
   const now = {
     freeBytes: totalBytes,
+    freeInodes: 1000,
     usedBytes: 0,
     logPart: 1 / 4,
     logFileBytes: 0,
@@ -189,4 +190,11 @@ t.test("samples of free space are kept for a day", async (t) => {
   look({ freeBytes: 500 * MIB });
   look({ freeBytes: 400 * MIB, ms: 600_000 });
   t.same(space.freeBefore(3_600_000), { freeBytes: 500 * MIB, ageMs: 599_000 });
+});
+
+t.test("a lack of inodes raises an alarm, and writes go on", async (t) => {
+  const { look, lines } = watched({});
+  t.same(look({ freeInodes: 0 }), { code: undefined, exhausted: false, alarms: 1 });
+  t.match(lines, [/inodes/]);
+  t.equal(look({ freeInodes: 100 }).alarms, 0);
 });
