@@ -40,8 +40,8 @@ part, the application has to answer through its Services, and serve the file on 
 
 ${CLUSTERS.map(({ machines, parts }) => `Parts on a cluster of ${machines}: ${Object.keys(parts).join(", ")}`).join("\n")}
 
---deb takes this package instead of making one. --stay keeps the cluster until Ctrl-C, and says how to
-enter its machines. Kubernetes' programs and etcd 3.5 or later have to be on the PATH; no image is pulled.
+--deb takes this package instead of making one. --stay keeps the last cluster until Ctrl-C, and says how
+to enter its machines. Kubernetes' programs and etcd 3.5 or later have to be on the PATH; no image is pulled.
 The check has run only on hosts with cgroup v1.`;
 
 interface Site {
@@ -70,13 +70,14 @@ async function onCluster(
   machines: number,
   parts: readonly Part[],
   { base, deb, stay }: Site,
+  isLast: boolean,
 ): Promise<Faults> {
   const directory = mkdtempSync(join(dirname(base), "kubeadm."));
   const network = await HostNetwork.open();
   try {
     const nodes = newNodes(machines, { network, base, directory, deb });
     const faults = await Promise.race([tell(nodes, parts), interrupted]);
-    if (stay) {
+    if (stay && (isLast || faults.length > 0)) {
       console.log(
         [...faults, ...nodes.map(({ name, machine }) => `${name}: ${machine.shellLine()}`)].join("\n"),
       );
@@ -103,13 +104,15 @@ await runCheck(
       deb: resolve(REPOSITORY, deb ?? printed("node", "scripts/deb/make.mjs", "--compression", "none")),
       stay,
     };
-    for (const { machines, parts } of CLUSTERS) {
+    const clusters = CLUSTERS.flatMap(({ machines, parts }) => {
       const wanted = Object.entries(parts).flatMap(([name, part]) =>
         only.length === 0 || only.includes(name) ? part : [],
       );
-      if (wanted.length === 0) continue;
-      const faults = await onCluster(machines, wanted, site);
-      if (faults.length > 0 || stay) return faults;
+      return wanted.length === 0 ? [] : { machines, wanted };
+    });
+    for (const [index, { machines, wanted }] of clusters.entries()) {
+      const faults = await onCluster(machines, wanted, site, index === clusters.length - 1);
+      if (faults.length > 0) return faults;
     }
     return [];
   },

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
 import { type Node, type Nodes, step } from "./cluster.ts";
 import { block } from "./manual.ts";
+import { doctor } from "./moves.ts";
 import { measurePause } from "./pauses.ts";
 import { withoutRestarts } from "./shop.ts";
 
@@ -37,7 +38,9 @@ export async function killLeader(nodes: Nodes): Promise<void> {
 export async function fillLeadersDisk(nodes: Nodes): Promise<void> {
   step("another program nearly fills the leader's disk");
   const leader = await lastAsLeader(nodes);
+  assert.match(await doctor(leader), /knows only the member on this machine/);
   await leader.run(block("--etcd-servers"));
+  assert.doesNotMatch(await doctor(leader), /knows only the member/);
   await leader.until(`pgrep --full '^kube-apiserver.*${nodes[0].address}:2379'`);
   await leader.untilApiServes();
   const fill = async () => {

@@ -73,7 +73,7 @@ cat > /etc/cni/net.d/10-routed.conflist << EOF
 EOF
 sysctl -q net.ipv4.ip_forward=1
 ip route add default dev eth0
-for other in 1 2 3; do
+for other in 1 2 3 4; do
   [ "$other" = "$number" ] || ip route add "10.244.$other.0/24" via "10.0.0.$other"
 done
 echo "nameserver 127.0.0.1" > /etc/resolv.conf
