@@ -139,7 +139,8 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
   );
   if (isOpen && !isLocal)
     problems.push(
-      "etcd lets in everyone, which kvd does only on loopback and without TLS: run etcdctl auth enable, or demand client certificates",
+      "etcd lets in everyone, which kvd does only on loopback and without TLS: " +
+        "demand client certificates, or add the user root and users for the clients, and run etcdctl auth enable",
     );
   const isBlocked = configurations.some(({ verdicts }) =>
     verdicts.some(({ verdict }) => verdict === "blocking"),
