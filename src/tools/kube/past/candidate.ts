@@ -26,6 +26,7 @@ import {
 } from "../objects/stored-object.ts";
 import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
 import { restoredValue } from "../objects/update.ts";
+import { type Reference, referenceOf } from "./registry.ts";
 
 /** Why a restore leaves an object as it is. */
 const REASONS = {
@@ -34,7 +35,8 @@ const REASONS = {
   replaced: "another object has its name now",
   terminating: "it was already being deleted then",
   stopping: "the Pod is still stopping; repeat this restore once it is gone",
-  no_owner: "its owner is gone, so Kubernetes would delete it again",
+  no_owner:
+    "its owner is gone, so Kubernetes would delete it again; restore the owner, or a time when it had none",
   no_namespace: "its namespace is deleted; restore that first",
   no_definition: "the definition of its kind is deleted; restore that first",
   leased: "it belongs to a lease",
@@ -122,6 +124,8 @@ export interface Candidate extends Owned {
    * but no longer works; it gets its old status too.
    */
   readonly fate: "created" | "deleted" | "terminating" | "harmed" | "changed" | "replaced";
+  /** The owner references of the old value. */
+  readonly owners: readonly Reference[];
   /** Undefined if it is to be put back. */
   reason: Reason | undefined;
   readonly bytes: number;
@@ -149,6 +153,8 @@ export interface Candidate extends Owned {
   readonly node: string | undefined;
   /** The end of the grace period, if it is a stopping Pod that a rescue has to wait for. */
   readonly stopsByMs: number | undefined;
+  /** The time at which Kubernetes ends a Job that has `activeDeadlineSeconds`. A restored Job keeps its start time. */
+  readonly deadlineMs: number | undefined;
   /** Whether it is a Job or Pod that will not run once it is back. */
   readonly staysStill: boolean;
   /** Whether it is a record that Helm wrote in the middle of a command. */
@@ -196,6 +202,7 @@ export function described(name: ObjectName, { before, after, time }: States, mod
     fate,
     reason: undefined,
     ...ownedOf(old ?? (before ? undefined : now)),
+    owners: listAt(old, "metadata", "ownerReferences").map(referenceOf),
     bytes: (before?.value.length ?? 0) + (after?.value.length ?? 0),
     fields: firstFieldLines(changes),
     paths,
@@ -210,6 +217,7 @@ export function described(name: ObjectName, { before, after, time }: States, mod
     getsNewUid: name.folder === PODS && fate === "deleted" && needsNewUid(old),
     node: textAt(old, "spec", "nodeName"),
     stopsByMs: name.folder === PODS && fate === "terminating" ? stopsByMsOf(now) : undefined,
+    deadlineMs: name.folder === "jobs" && !mode.asManifests ? deadlineMsOf(old) : undefined,
     staysStill: staysStill(
       old,
       fate === "terminating" && name.folder !== PODS && !hasFailed(now) ? now : old,
@@ -240,6 +248,11 @@ function stopsByMsOf(pod: Fields | undefined): number | undefined {
   const time = textAt(pod, "metadata", "deletionTimestamp");
   const matters = !hasController(pod) || listAt(pod, "metadata", "finalizers").includes(JOB_TRACKING);
   return time !== undefined && matters ? Date.parse(time) : undefined;
+}
+
+function deadlineMsOf(job: Fields | undefined): number | undefined {
+  const [start, seconds] = [textAt(job, "status", "startTime"), at(job, "spec", "activeDeadlineSeconds")];
+  return start && typeof seconds === "number" ? Date.parse(start) + seconds * 1000 : undefined;
 }
 
 /** The claim without which Kubernetes erases this volume. */

@@ -14,7 +14,7 @@ import {
 import { Doubts } from "./doubts.ts";
 import { leaveUnclaimed } from "./erasure.ts";
 import { Ownership } from "./ownership.ts";
-import { nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
+import { goneOwnersOf, nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
 import type { Scope } from "./scope.ts";
 
 /** A plan keeps a `Candidate` in memory for each. */
@@ -62,14 +62,29 @@ export async function choose(
   const review = async (current: Registry): Promise<void> => {
     if (!wish.isForced && !wish.asManifests) await doubts.raise(current, chosen);
     await leaveHomeless(current, chosen);
-    ownership.withDependants(all.filter(staysGone), (one) => {
-      const isOrphan = ownership.ownersOf(one).filter(staysGone).length === one.ownerUids.length;
+    // An owner that was gone before that moment does not differ, and so is no candidate. A manifest needs no owner.
+    const longGone = await goneOwnersOf(current, wish.asManifests ? [] : otherOwnersOf(chosen, ownership));
+    const leaveOrphan = (one: Candidate): boolean => {
+      const gone = [
+        ...ownership.ownersOf(one).filter(staysGone),
+        ...one.ownerUids.filter((uid) => longGone.has(uid)),
+      ];
+      const isOrphan = gone.length === one.ownerUids.length;
       if (isOrphan) one.reason ??= "no_owner";
       return isOrphan;
-    });
+    };
+    for (const uid of longGone) for (const one of ownership.dependantsOf(uid)) leaveOrphan(one);
+    ownership.withDependants(all.filter(staysGone), leaveOrphan);
     if (!wish.asManifests) await leaveUnclaimed(current, chosen);
   };
   return { chosen, hasFound: meant.length > 0, review };
+}
+
+/** The owners of the objects to put back, as far as they are no candidates themselves. */
+function otherOwnersOf(chosen: readonly Candidate[], ownership: Ownership<Candidate>) {
+  return chosen.flatMap(({ reason, owners, name: { namespace } }) =>
+    owners.flatMap((owner) => (reason || ownership.has(owner.uid) ? [] : { ...owner, namespace })),
+  );
 }
 
 async function candidatesIn(

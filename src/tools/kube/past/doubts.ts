@@ -217,7 +217,8 @@ export class Doubts {
       guarded && {
         code: "fixed_field",
         text: `its definition has a rule for changes of ${pathText(guarded)}`,
-        remedy: byManifest,
+        remedy: (words) =>
+          `${byManifest(words)}; if the rule forbids that, delete the object, and restore it then`,
       }
     );
   }

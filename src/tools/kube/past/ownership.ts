@@ -18,6 +18,10 @@ export class Ownership<One extends Owned> {
     }
   }
 
+  has(uid: string): boolean {
+    return this.#byUid.has(uid);
+  }
+
   ownersOf({ ownerUids }: One): readonly One[] {
     return ownerUids.flatMap((uid) => this.#byUid.get(uid) ?? []);
   }

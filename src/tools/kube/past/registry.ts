@@ -14,8 +14,8 @@ import {
   pathOf,
 } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
-import { objectIn } from "../objects/stored-object.ts";
-import { at, listAt, textAt } from "../objects/tree.ts";
+import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
+import { at, listAt, type Tree, textAt } from "../objects/tree.ts";
 
 const BUILT_IN_GROUP = /^(|apps|batch|policy|autoscaling|.*\.k8s\.io)$/;
 /** As in `deployments.v1.apps`. The name of a custom group may begin like this too. */
@@ -51,6 +51,15 @@ export type Selector = { readonly [Part in keyof ObjectName]: ObjectName[Part] |
 
 /** As in kubectl: `KIND` or `KIND/NAME`, and the value of `-n`. */
 export type Typed = Readonly<Record<"object" | "namespace", string | undefined>>;
+
+/** How an object names its owner. `kind` is in lower case, and the core group is empty. */
+export type Reference = Readonly<Record<"group" | "kind" | "name" | "uid", string>>;
+
+export function referenceOf(entry: Tree): Reference {
+  const text = (field: string): string => textAt(entry, field) ?? "";
+  const group = text("apiVersion").replace(/\/?[^/]*$/, "");
+  return { group, kind: text("kind").toLowerCase(), name: text("name"), uid: text("uid") };
+}
 
 export function keyOf({ root }: Registry, name: ObjectName): string {
   return root + pathOf(name);
@@ -118,6 +127,36 @@ async function kindOf(registry: Registry, typed: string): Promise<Kind> {
   throw misuse(
     `no kind is named '${visible(typed)}'; see kubectl api-resources, or write PLURAL.GROUP if its definition was deleted`,
   );
+}
+
+/**
+ * Returns the uids of the owners that are deleted or terminating. An owner of an unknown kind is not among them,
+ * because another server may store it.
+ */
+export async function goneOwnersOf(
+  registry: Registry,
+  references: readonly (Reference & Pick<ObjectName, "namespace">)[],
+): Promise<ReadonlySet<string>> {
+  const gone = new Set<string>();
+  if (references.length === 0) return gone;
+  const custom: Kind[] = [];
+  for await (const kind of customKinds(registry)) custom.push(kind);
+  for (const [uid, { group, kind, namespace, name }] of new Map(references.map((one) => [one.uid, one]))) {
+    const found = [
+      ...custom.filter(({ folder }) => folder.startsWith(`${group}/`)),
+      ...(BUILT_IN_GROUP.test(group) ? BUILT_IN_KINDS.values() : []),
+    ].find(({ words }) => words[0] === kind);
+    if (found === undefined) continue;
+    const { folder, isNamespaced } = found;
+    const record = await recordOf(registry, {
+      folder,
+      namespace: isNamespaced ? namespace : undefined,
+      name,
+    });
+    const owner = objectIn(record);
+    if (record === undefined || (uidOf(owner) ?? uid) !== uid || isTerminating(owner)) gone.add(uid);
+  }
+  return gone;
 }
 
 /** Without events and leases. */

@@ -1,3 +1,4 @@
+import { SystemClock } from "../../../system/io/system-clock.ts";
 import {
   CLAIMS,
   fullLabelOf,
@@ -25,8 +26,6 @@ export async function warningsOf(
   const returning = (folder: string) =>
     puts.filter((one) => one.name.folder === folder && one.fate !== "changed" && one.fate !== "created");
   const running = (folder: string) => returning(folder).filter(({ staysStill }) => !staysStill);
-  const about = ([first, ...others]: readonly Candidate[], text: string): readonly string[] =>
-    first ? [`${labelOf(first.name)}${others.length > 0 ? ` and ${others.length} more` : ""}: ${text}`] : [];
   const claims = returning(CLAIMS);
   const terminating = puts.filter(({ fate }) => fate === "terminating");
   const ofManifests = () => [
@@ -45,7 +44,8 @@ export async function warningsOf(
       terminating.length > 0 && (await encryptsPods(registry))
         ? terminating.filter(({ name }) => name.folder === NAMESPACES)
         : [],
-      "Pods are encrypted, so kvd cannot wake their controllers; if Pods stay missing, restart kube-controller-manager",
+      "Pods are encrypted, so kvd cannot wake their controllers; if Pods stay missing, restart kube-controller-manager, " +
+        "and restore those without a controller by their names",
     ),
     ...about(
       [...returning(PODS), ...returning("jobs")].filter(({ staysStill }) => staysStill),
@@ -79,7 +79,11 @@ export async function warningsOf(
       "its node is gone, so the Pod will not run; apply its manifest without spec.nodeName",
     ),
     ...about(
-      running("jobs"),
+      running("jobs").filter(isOverdue),
+      "its activeDeadlineSeconds have passed, so the Job will fail at once; to run it again, delete it and apply its manifest",
+    ),
+    ...about(
+      running("jobs").filter((job) => !isOverdue(job)),
       asManifests ? "a Job runs again, even if it had finished" : "a Job that had not finished runs again",
     ),
     ...about(
@@ -89,6 +93,16 @@ export async function warningsOf(
     ...(scope.doubt === undefined ? [] : [scope.doubt]),
     ...(await takenAddresses(registry, puts)),
   ].map(visible);
+}
+
+function about([first, ...others]: readonly Candidate[], text: string): readonly string[] {
+  return first
+    ? [`${labelOf(first.name)}${others.length > 0 ? ` and ${others.length} more` : ""}: ${text}`]
+    : [];
+}
+
+function isOverdue({ deadlineMs }: Candidate): boolean {
+  return deadlineMs !== undefined && deadlineMs <= new SystemClock().wallMs();
 }
 
 async function withLostVolumes(

@@ -54,6 +54,26 @@ test("a rescue repairs what the deletion does after the plan", async (t, client)
   );
 });
 
+test("the garbage collector sees the end of a foreground deletion", async (t, client, kvcli) => {
+  await store(client, "Namespace/shop");
+  const finalizersOf = {
+    plain: ["foregroundDeletion"],
+    guarded: ["foregroundDeletion", "example.com/guard"],
+  };
+  for (const name of Object.keys(finalizersOf))
+    await store(client, `Job/${name}`, { apiVersion: "batch/v1" });
+  for (const [name, finalizers] of Object.entries(finalizersOf))
+    await store(
+      client,
+      `Job/${name}`,
+      { apiVersion: "batch/v1" },
+      { finalizers, deletionTimestamp: "2020-01-01T00:00:00Z" },
+    );
+  t.match(await kvcli("kube restore job plain guarded -n shop -y"), { status: 0, stdout: /2 put/ });
+  t.match(await recordOf(client, "jobs/shop/plain"), { version: 1 }, "its key is new");
+  t.match(await recordOf(client, "jobs/shop/guarded"), { version: 3 }, "no other finalizer is bypassed");
+});
+
 test("a volume that Kubernetes would erase never lacks its claim", async (t, client, kvcli) => {
   const spec = {
     persistentVolumeReclaimPolicy: "Delete",
@@ -83,6 +103,25 @@ test("a volume that Kubernetes would erase never lacks its claim", async (t, cli
   t.match(await kvcli(undo), { status: 0, stdout: /1 deleted/ });
 });
 
+test("a claim and its volume stay deleted while the claim's owner is gone", async (t, client, kvcli) => {
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "StatefulSet", name: "db", uid: "db" }];
+  const claimRef = { namespace: "shop", name: "data", uid: "data" };
+  await store(client, "Namespace/shop");
+  await store(client, "PersistentVolumeClaim/data", {}, { ownerReferences });
+  await store(client, "PersistentVolume/disk", {
+    spec: { persistentVolumeReclaimPolicy: "Delete", claimRef },
+  });
+  await client.deleteRange({ prefix: `${root}persistentvolume` });
+  const restore = "kube restore pvc/data pv/disk -n shop -y --force";
+  const refusal = { status: 1, stdout: /its owner is gone.*would erase/s };
+
+  t.match(await kvcli(restore), refusal);
+  await store(client, "StatefulSet/db", {}, { uid: "another" });
+  t.match(await kvcli(restore), refusal, "a new object of that name is not the owner");
+  await store(client, "StatefulSet/db");
+  t.match(await kvcli(restore), { status: 0, stdout: /2 put/ });
+});
+
 test("a rollback does not scale a StatefulSet down if that deletes claims", async (t, client, kvcli) => {
   await store(client, "Namespace/shop");
   for (const [whenScaled, status] of Object.entries({ Delete: 1, Retain: 0 })) {
@@ -103,6 +142,18 @@ test("the plan names the Pods that will not run", async (t, client, kvcli) => {
   await client.deleteRange({ prefix: `${root}pods/` });
   const { stdout } = await kvcli("kube restore pod done homeless -n shop --dry-run");
   t.match(stdout, /pod\/done: it had ended.*pod\/homeless: its node is gone/s);
+});
+
+test("the plan names a Job whose deadline has passed", async (t, client, kvcli) => {
+  await store(client, "Namespace/shop");
+  for (const [name, activeDeadlineSeconds] of Object.entries({ late: 60, patient: 1e10 }))
+    await store(client, `Job/${name}`, {
+      spec: { activeDeadlineSeconds },
+      status: { startTime: "2020-01-01T00:00:00Z" },
+    });
+  await client.deleteRange({ prefix: `${root}jobs/` });
+  const { stdout } = await kvcli("kube restore job late patient -n shop --dry-run");
+  t.match(stdout, /job\/late: .* will fail at once.*\n.*job\/patient: .* runs again/);
 });
 
 test("a Pod that never restarts gets a new uid, and keeps its dependants", async (t, client, kvcli) => {
