@@ -65,6 +65,7 @@ t.test("a defragmentation returns the space of what was deleted and compacted", 
   await etcd.call("KV.Compact", { revision: header?.revision ?? 0 });
   await until("the waste does not count as in use", async () => (await sizes()).used < 2_000_000);
   t.match(await etcd.call("Maintenance.Defragment", {}), { header: { revision: header?.revision } });
+  t.ok((await sizes()).all < 2_000_000, "the answer comes when the files are small");
   const watch = new WatchLog(etcd, {
     key: bytes("large/0"),
     startRevision: header?.revision ?? 0,
@@ -73,7 +74,6 @@ t.test("a defragmentation returns the space of what was deleted and compacted", 
   await watch.reach(header?.revision ?? 0);
   t.notOk(watch.isOver, "the delete can still be watched");
   watch.close();
-  await until("both sizes are small", async () => (await sizes()).all < 2_000_000);
   t.match((await etcd.call("KV.Range", { key: bytes("kept") })).kvs, [{ value: bytes("v") }]);
 });
 

@@ -203,3 +203,17 @@ t.test("a slot that pauses is applied once, and gives the same state as one that
   t.strictSame(late, outcomes);
   t.same([pausing.isMidSlot, pausing.applied, pausing.hashes.last], [false, 2, steady.hashes.last]);
 });
+
+t.test("a flush that is under way stops pausing once an operator waits for it", async (t) => {
+  const { state, disk, run, store } = harness(1, 2);
+  store(1);
+  run({ ...BATCH, commands: [command(put("k", "v"), { sequence: 1 })] });
+  const flushes: Parameters<StateStorage["flush"]>[] = [];
+  disk.flush = (...given) => void flushes.push(given);
+  state.hurryTo(state.applied);
+  state.flush(0, () => undefined);
+  const [, , skipsPauses] = flushes[0] ?? [];
+  t.equal(skipsPauses?.(), false);
+  state.skipPausesTo(state.applied);
+  t.equal(skipsPauses?.(), true);
+});
