@@ -51,6 +51,7 @@ async function followReadme(site: Site): Promise<void> {
   await site.expectSound(["n1"]);
   assert.match(await site.run("n1", "kvadm status -o json"), /"engine":"mended"/);
   await assert.rejects(site.run("n1", "kvadm member add n2 10.0.0.2"), /kvadm cluster secure --address/);
+  await encryptByMistake(site);
 
   const [encrypt, ...joins] = documented("README.md", "Grow to three machines");
   await typeBlock(site, encrypt);
@@ -61,6 +62,16 @@ async function followReadme(site: Site): Promise<void> {
   await site.expectSound(NAMES);
 
   for (const block of documented("README.md", "Operate it")) await typeBlock(site, block);
+}
+
+/** The user omits the address, then names a wrong one, forgets the restart, and starts over. */
+async function encryptByMistake(site: Site): Promise<void> {
+  const secure = (options: string) => site.run("n1", `kvadm cluster secure ${options}`);
+  await assert.rejects(secure(""), /--address is missing/);
+  await secure("--address 10.0.0.2");
+  await assert.rejects(site.run("n1", "kvadm member add n3 10.0.0.3"), /first run systemctl restart kvd/);
+  await assert.rejects(secure("--address 10.0.0.1"), /delete that file and \/etc\/kvd\/admin/);
+  await site.run("n1", "rm -r /etc/kvd/n1.node /etc/kvd/admin");
 }
 
 async function reboot(site: Site): Promise<void> {
@@ -75,6 +86,8 @@ async function rejoinAfterTrial(site: Site): Promise<void> {
   await site.eventually("n3", "kvadm backup ls /var/backups/kvd");
   await site.type("n1", "kvadm member add n3 10.0.0.3");
   await site.type("n1", "scp n3.node 10.0.0.3:/etc/kvd/");
+  assert.match(await site.type("n3", "kvadm status"), /has not used \/etc\/kvd\/n3.node/);
+  await assert.rejects(site.run("n3", "kvadm doctor"), /has not used \/etc\/kvd\/n3.node/);
   await assert.rejects(site.run("n3", "systemctl restart kvd"));
   await site.eventually("n3", "systemctl is-failed kvd");
   assert.equal(await site.run("n3", "systemctl show kvd --property=NRestarts --value"), "0\n");

@@ -3,7 +3,7 @@ import { figureOf } from "../../core/base/figures.ts";
 import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
-import { releasesText, upgradeOf, wayBackText } from "./upgrade.ts";
+import { areAllEmpty, releasesText, upgradeOf, wayBackText } from "./upgrade.ts";
 
 /** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
@@ -26,6 +26,7 @@ export function clusterFindings(answered: readonly Answered[]): readonly Finding
 }
 
 function unfinishedUpgrade(answered: readonly Answered[]): readonly Finding[] {
+  if (areAllEmpty(answered)) return [];
   const upgrade = upgradeOf(answered);
   // Members with different releases have a finding of their own.
   if (upgrade.wayBack.kind !== "open" || upgrade.releases.size > 1) return [];

@@ -340,7 +340,8 @@ export function outageOf(members: readonly PolledMember[]): string | undefined {
     return `the cluster is not founded yet: ${answering}, and all must meet once before it serves`;
   }
   const majority = Math.floor(voters.length / 2) + 1;
-  if (!hasMajority(members)) return `no majority: ${answering}, and ${majority} are needed`;
+  if (!hasMajority(members))
+    return `no majority: ${answering}, and ${majority} ${majority === 1 ? "is" : "are"} needed`;
   if (leaderNameOf(members) !== undefined) return undefined;
   const copy = members.find(
     ({ status }) => status && ownAlarmsOf(status).some(({ kind }) => kind === "copied"),

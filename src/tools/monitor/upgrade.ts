@@ -55,6 +55,11 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   };
 }
 
+/** Whether only new members without data answer. They do not know the cluster version yet, and report the earliest. */
+export function areAllEmpty(members: readonly PolledMember[]): boolean {
+  return members.every(({ status }) => status === undefined || status.applied === 0);
+}
+
 function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): WayBack {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };

@@ -37,6 +37,7 @@ t.test("a leader that cannot be confirmed by a majority does not serve", async (
 t.test("non-voters do not affect the quorum", async (t) => {
   const alone: Answer = { ...LEADER, voters: ["n1"] };
   t.equal(outageOf(members(alone, undefined)), undefined);
+  t.match(outageOf(members(undefined, { ...FOLLOWER, voters: ["n1"] })), /and 1 is needed$/);
   const two: Answer = { ...FOLLOWER, voters: ["n1", "n2"] };
   t.match(
     outageOf(members(two, undefined, two, two)),

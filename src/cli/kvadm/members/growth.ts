@@ -9,14 +9,16 @@ import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import { Arguments, type Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
-import { accessOf } from "../../shared/session/cluster-access.ts";
-import { isOwnAddress, PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
+import {
+  ADMIN_DIRECTORY,
+  isOwnAddress,
+  PACKAGED_SETTINGS,
+  SETTINGS_DIRECTORY,
+} from "../../shared/session/local-node.ts";
 import { configOf } from "../../shared/settings/config-options.ts";
 import { typedAddress, unreachableReason } from "../../shared/syntax/member-address.ts";
 import { certifiedHost } from "../secrets/certificate-options.ts";
-
-/** The script of the package that hands a node file to the node when it starts. */
-const FIRST_START = "/usr/lib/kvd/first-start";
+import { isPackaged } from "./packaged-node.ts";
 
 /** How a single plain node leaves loopback when it is encrypted, so that other machines can join it. */
 export interface Growth {
@@ -29,7 +31,12 @@ export interface Growth {
 /** What `--address` asks for, if it is given. Rejects with a ProgramError if the node could not serve there. */
 export async function growthOf(run: Run, { members }: Membership): Promise<Growth | undefined> {
   const text = run.args.optionalText("address");
-  if (text === undefined) return undefined;
+  if (text === undefined) {
+    if (members.length > 1 || run.args.has("out") || !(await isPackaged(run))) return undefined;
+    throw usageError(
+      "--address is missing: name the host name or IP address at which other machines reach this one",
+    );
+  }
   const [only, ...others] = members;
   if (only === undefined || others.length > 0) {
     throw usageError(
@@ -48,16 +55,9 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
   return { member, packagedFile };
 }
 
-async function isPackaged(run: Run): Promise<boolean> {
-  const { KVD_SERVER_DATA_DIR: directory, KVD_CONFIG: settings = PACKAGED_SETTINGS } =
-    run.terminal.environment;
-  const isDefault = !directory && settings === PACKAGED_SETTINGS && (await accessOf(run)).local !== undefined;
-  return isDefault && process.getuid?.() === 0 && existsSync(FIRST_START);
-}
-
 async function refuseObstacles(run: Run, file: string): Promise<void> {
   if (existsSync(file)) {
-    const message = `${file} already waits for the next start: run systemctl restart kvd, or delete that file`;
+    const message = `${file} already waits for the next start: run systemctl restart kvd. To start over instead, delete that file and ${ADMIN_DIRECTORY}`;
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
   const { config } = await configOf({ ...run, args: new Arguments({ config: PACKAGED_SETTINGS }) });

@@ -285,6 +285,7 @@ t.test("a mistake is explained in the same words in every locale", async (t) => 
 t.test("commands of other stores get the matching verb as a hint", async (t) => {
   for (const [program, argv, says] of [
     [KVCLI, ["expire", "k", "10"], /unknown command 'expire'; use: kvcli touch KEY 30s/],
+    [KVADM, ["bench"], /use: kvcli bench/],
     [KVCLI, ["INFO"], /use: kvadm status/],
     [KVCLI, ["SET", "k", "v", "EX", "10"], /--ttl 10s/],
     [KVCLI, ["get", "app/", "--prefix"], /write --prefix PREFIX/],

@@ -263,7 +263,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   const directory = run.args.optionalPath("out") ?? (packaged && ADMIN_DIRECTORY);
   if (directory === undefined)
     throw usageError(
-      "--out is missing: name a new directory for the keys. Root on the package's node needs only --address HOST",
+      "--out is missing: name a new directory for the keys. If the package runs this node, run the command as root with --address instead",
     );
   const members = growth === undefined ? membership.members : [growth.member];
   const joined = { ...membership, members };

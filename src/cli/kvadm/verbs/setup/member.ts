@@ -29,6 +29,7 @@ import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { inheritanceOf, PAIR_OPTIONS } from "../../members/inheritance.ts";
 import { type MemberResult, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
+import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { refusePlainMove, refuseUnreachable } from "../../members/reachability.ts";
 import { confirmHalfDone } from "../../members/replacement.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
@@ -241,6 +242,8 @@ async function add(run: Run): Promise<ExitCode> {
   const isLearner = args.flag("learner");
   if (isLearner && args.flag("wait"))
     throw usageError("--wait cannot be used with --learner: it waits until the node votes");
+  const [unused] = (await isEncrypted(run)) ? [] : await unusedNodeFiles(run);
+  if (unused !== undefined) throw usageError(`${unused.evidence}: first ${unused.remedy}`);
   return withClient(run, async (client) => {
     await addAndWriteFile(run, client, { kind: "add", name, address, vote: !isLearner });
     if (args.flag("wait") && !args.flag("dry-run")) await awaitVote(run, client, name);
@@ -309,8 +312,8 @@ async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined)
     json: { ...told(member), epoch: plan.joined?.epoch, file: path },
     text: [
       `${member.name} is a member without a vote, ${becomes(member)}\n`,
-      `next, on its machine: ${init} --data-dir DIR, then kvd start\n`,
-      isSecret ? "or, with the package: copy the file to /etc/kvd/ there, then systemctl restart kvd\n" : "",
+      isSecret ? `next, copy ${path} to /etc/kvd/ on its machine, and start kvd there\n` : "",
+      `${isSecret ? "without the package" : "next, on its machine"}: ${init} --data-dir DIR, then kvd start\n`,
       note === undefined ? "" : { note: `kvadm: ${note}\n` },
     ],
   });

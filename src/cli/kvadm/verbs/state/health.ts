@@ -14,6 +14,7 @@ import { print, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
+import { unusedNodeFiles } from "../../members/packaged-node.ts";
 
 /** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {
@@ -103,7 +104,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
   const { apiServerFindings, kubeadmFindings, machineFindings } = await import(
     "../../../../tools/migration/move/site-findings.ts"
   );
-  const here = await machineFindings(Date.now());
+  const here = [...(await unusedNodeFiles(run)), ...(await machineFindings(Date.now()))];
   try {
     return await withClient(run, async (client) => {
       const { members, findings } = await probeCluster(client, timeoutOf(run));

@@ -21,14 +21,21 @@ import {
   pollMembers,
 } from "../../../../tools/monitor/poll.ts";
 import { alarmLines, briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
-import { jsonUpgrade, releasesText, upgradeOf, wayBackText } from "../../../../tools/monitor/upgrade.ts";
+import {
+  areAllEmpty,
+  jsonUpgrade,
+  releasesText,
+  upgradeOf,
+  wayBackText,
+} from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
-import { formatOf, printResult } from "../../../shared/program/output.ts";
+import { formatOf, print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
+import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 
 const WATCH_MS = 1_000;
@@ -59,7 +66,9 @@ export const statusCommand: Command = {
   run: status,
 };
 
-function status(run: Run): Promise<ExitCode> {
+async function status(run: Run): Promise<ExitCode> {
+  for (const { evidence, remedy } of await unusedNodeFiles(run))
+    print(run, { note: `warning: ${evidence}: ${remedy}\n` });
   return withClient(run, async (client) => {
     if (!run.args.flag("watch")) {
       const seen = await look(run, client);
@@ -96,10 +105,12 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   ];
   const { verdict, reason } = verdictOn(seen);
   const upgrade = upgradeOf(members);
+  const { kind } = upgrade.wayBack;
+  const isSettled = kind === "none" || (kind === "lasting" && upgrade.releases.size === 1);
   const lines = [
     ...(isBrief ? alarmLines(members) : []),
     ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
-    ...(upgrade.wayBack.kind === "none" || (upgrade.wayBack.kind === "lasting" && upgrade.releases.size === 1)
+    ...(isSettled || areAllEmpty(members)
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     `${verdict}: ${reason}\n`,

@@ -1,0 +1,31 @@
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import type { Finding } from "../../../tools/monitor/findings.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
+
+/** The script of the package that hands a node file to the node when it starts. */
+const FIRST_START = "/usr/lib/kvd/first-start";
+
+/** Whether root addresses the node that the package runs on this machine. */
+export async function isPackaged(run: Run): Promise<boolean> {
+  const { KVD_SERVER_DATA_DIR: directory, KVD_CONFIG: settings = PACKAGED_SETTINGS } =
+    run.terminal.environment;
+  if (directory || settings !== PACKAGED_SETTINGS) return false;
+  return process.getuid?.() === 0 && existsSync(FIRST_START) && (await accessOf(run)).local !== undefined;
+}
+
+/** A node takes its node file only when it starts. Until then it looks healthy, but is not the node that the operator expects. */
+export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
+  if (!existsSync(SETTINGS_DIRECTORY) || !(await isPackaged(run))) return [];
+  return readdirSync(SETTINGS_DIRECTORY)
+    .filter((name) => name.endsWith(".node"))
+    .map((name) => ({
+      severity: "warning",
+      subject: "this host",
+      evidence: `kvd has not used ${join(SETTINGS_DIRECTORY, name)} yet`,
+      consequence: "the node has neither the keys nor the membership that this file gives it",
+      remedy: "run systemctl restart kvd; if that fails, journalctl -u kvd says what to do",
+    }));
+}
