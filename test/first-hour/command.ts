@@ -39,7 +39,8 @@ async function onSite(base: string, packages: readonly string[], isByHand: boole
     return interrupted;
   };
   try {
-    return await Promise.race([use(), interrupted]);
+    const faults = await Promise.race([use(), interrupted]);
+    return isByHand ? [] : faults;
   } catch (error) {
     console.log(await site.journals());
     return [error instanceof Error ? error.message : String(error)];
@@ -60,7 +61,7 @@ await runCheck({ usage: USAGE, options: { debian: TEXTS, "by-hand": FLAG } }, as
   for (const [release, base] of Object.entries(BASES)) {
     if (debian.length > 0 && !debian.includes(release)) continue;
     const faults = await onSite(printed("test/systemd/base.sh", base), packages, settings["by-hand"]);
-    if (faults.length > 0) return faults;
+    if (faults.length > 0 || settings["by-hand"]) return faults;
     console.log(`passed on Debian ${release}`);
   }
   return [];

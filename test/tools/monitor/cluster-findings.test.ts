@@ -1,4 +1,5 @@
 import t from "tap";
+import { slot } from "../../../src/core/base/ids.ts";
 import { clusterFindings } from "../../../src/tools/monitor/cluster-findings.ts";
 import { polled } from "./polled.ts";
 
@@ -24,6 +25,12 @@ t.test("clocks are apart only when they surely are", async (t) => {
   t.match(clusterFindings(polled([clock(0), clock(-800), clock(1)])), [
     { subject: "n2", evidence: /is 800 ms .* behind that of n1$/ },
   ]);
+});
+
+t.test("a new member without data is no sign of an unfinished upgrade", async (t) => {
+  const at = (applied: number) => polled([{ status: { version: "0.6.0", applied: slot(applied) } }]);
+  t.same(clusterFindings(at(0)), []);
+  t.match(clusterFindings(at(9)), [{ evidence: /^the upgrade is not finished/ }]);
 });
 
 t.test("the last backup that any member knows of may be half an hour old", async (t) => {
