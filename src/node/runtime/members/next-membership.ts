@@ -64,7 +64,7 @@ function added(current: Membership, { name, address, vote, key }: AddStep): Memb
   const namesake = memberNamed(current, name);
   if (namesake !== undefined) {
     return refused(
-      `a member called ${name} already exists at ${textOf(namesake.address)}: choose another name`,
+      `a member called ${name} already exists at ${textOf(namesake.address)}: choose another name, or first run kvadm member remove ${name}`,
     );
   }
   const neighbour = current.members.find((member) => isSameAddress(member.address, address));
