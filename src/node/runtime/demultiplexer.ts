@@ -1,6 +1,6 @@
-import { HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
-import type { Message } from "../../core/paxos/messages.ts";
+import type { AcceptMessage, Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
@@ -109,8 +109,12 @@ export class Demultiplexer {
     hosted?.onMessage(from, message);
     if (message.kind === "accept") {
       // An acceptor may always be silent. Promises and heartbeats need next to no space.
-      if (!this.#hasSpaceFor(group, message.slot)) return this.#drop("accept_without_space");
+      if (!this.#hasSpaceFor(group, message)) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
+    }
+    if (message.kind === "chosen") {
+      const bytes = message.values.reduce((sum, value) => sum + value.bytes.length, 0);
+      if (!this.#context.space.admitEntries(bytes)) return this.#drop("page_without_space");
     }
     disks.witness(from, decoded);
     if (isHome) this.#context.quiescence.onReceived(from, decoded);
@@ -119,9 +123,9 @@ export class Demultiplexer {
   }
 
   /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */
-  #hasSpaceFor({ id, consensus, disk }: Group, slot: Slot): boolean {
+  #hasSpaceFor({ id, consensus, disk }: Group, { slot, value }: AcceptMessage): boolean {
     const { space, storage } = this.#context;
-    if (!disk.storesEntries) return false;
+    if (!disk.storesEntries || !space.admitEntries(value.bytes.length)) return false;
     if (slot < consensus.view.chosen + WINDOW_SLOTS) return true;
     return !space.callsFor("limit-votes", id) && storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX;
   }

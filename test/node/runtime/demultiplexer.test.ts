@@ -21,7 +21,10 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
     },
   };
   const context = {
-    space: { callsFor: (action: string) => action === "limit-votes" && isLogOversized },
+    space: {
+      admitEntries: () => true,
+      callsFor: (action: string) => action === "limit-votes" && isLogOversized,
+    },
     storage: { unlearnedEntries: () => entries },
     counters: { add: NOTHING, trafficWith: () => ({ receivedBytes: 0 }) },
     quiescence: { onReceived: NOTHING },

@@ -94,7 +94,7 @@ export function assess(measured: Measurements, limits: SpaceLimits, before?: Ass
   const belowLimit = hasUsed(room, SHORT_PART) ? "short" : "none";
   const pressure = !isAtLimit ? belowLimit : isFreeing ? "freeing" : "full";
   const due = new Map(groups.map((one) => [one.group, actionsOf(facts, one, pressure)]));
-  return { atMs, room, pressure, fitness: fitnessOf(room, isFull, before), due, effort };
+  return { atMs, room, pressure, fitness: fitnessOf(facts, isFull, before), due, effort };
 }
 
 /**
@@ -123,10 +123,14 @@ interface Facts extends Measurements {
   readonly room: Room;
 }
 
-function fitnessOf(room: Room, isFull: boolean, before?: Assessment): Assessment["fitness"] {
+function fitnessOf(
+  { room, lackedBytes = 0 }: Facts,
+  isFull: boolean,
+  before?: Assessment,
+): Assessment["fitness"] {
   const { freeBytes, reserveBytes } = room.tightest;
   const clearance = before?.fitness === "exhausted" ? CLEARANCE : 1;
-  if (freeBytes < clearance * EXHAUSTED_PART * reserveBytes) return "exhausted";
+  if (freeBytes - lackedBytes < clearance * EXHAUSTED_PART * reserveBytes) return "exhausted";
   if (freeBytes < CRITICAL_PART * reserveBytes) return "critical";
   if (isFull) return "full";
   return hasUsed(room, TIGHT_PART) && room.marginBytes < RESERVE_BYTES ? "tight" : "fit";

@@ -43,6 +43,8 @@ export interface Measurements {
   readonly logBytes: number;
   readonly stateBytes: number;
   readonly groups: readonly GroupSpace[];
+  /** The space for entries of another member that this node has had to ignore. */
+  readonly lackedBytes?: number;
 }
 
 /** The space on one disk. */

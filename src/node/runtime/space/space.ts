@@ -24,7 +24,7 @@ import {
 } from "./room.ts";
 
 const LOOK_MS = 1_000;
-/** A follower admits nothing, so it looks sooner when writes at this rate could use up its space before that. */
+/** Other programs write too, so the node looks sooner when writes at this rate could use up its space before that. */
 const BYTES_PER_MS_MAX = 512 * 1024;
 const LOOK_MS_MIN = 50;
 /** An alarm outlasts its cause by this time, so that it does not flap. A margin in bytes might never be reached. */
@@ -65,6 +65,8 @@ export class Space {
   #last: Assessment | undefined;
   /** The space that was promised to writes since the last look. */
   #promisedBytes = 0;
+  /** What the last entries that did not fit would have needed. */
+  #lackedBytes = 0;
   readonly #alarmUntilMs = { disk: Number.NEGATIVE_INFINITY, quota: Number.NEGATIVE_INFINITY };
 
   constructor(
@@ -144,6 +146,20 @@ export class Space {
   }
 
   /**
+   * Admits entries from another member, if they fit. A catch-up can bring more between two looks than the disk has left.
+   * Otherwise the node counts as exhausted until it has that much space.
+   */
+  admitEntries(bytes: number): boolean {
+    const { seen } = this;
+    if (seen === undefined || bytes === 0) return true;
+    const neededBytes = 2 * PAGE_FACTOR * bytes;
+    const fits = seen.freeBytes - this.#promisedBytes - neededBytes >= EXHAUSTED_PART * seen.reserveBytes;
+    if (fits) this.#promisedBytes += neededBytes;
+    else this.#lackedBytes = neededBytes;
+    return fits;
+  }
+
+  /**
    * Whether new files of so many bytes fit. Small ones may take a part of the reserve, because a disk that is nearly
    * full needs them to return space.
    */
@@ -174,9 +190,11 @@ export class Space {
   look(used: Pick<Measurements, "logBytes" | "stateBytes">): void {
     const nowMs = this.#clock.nowMs();
     const disk = this.#disk();
-    const last = assess({ ...used, nowMs, disk, groups: this.#groups() }, this.#limits, this.#last);
+    const measured = { ...used, nowMs, disk, groups: this.#groups(), lackedBytes: this.#lackedBytes };
+    const last = assess(measured, this.#limits, this.#last);
     this.#last = last;
     this.#promisedBytes = 0;
+    if (last.fitness !== "exhausted") this.#lackedBytes = 0;
     this.#trail.note(last.room.tightest.freeBytes, nowMs);
     this.#reportDisk(last);
     this.#reportQuota(last);

@@ -198,3 +198,20 @@ t.test("a lack of inodes raises an alarm, and writes go on", async (t) => {
   t.match(lines, [/inodes/]);
   t.equal(look({ freeInodes: 100 }).alarms, 0);
 });
+
+t.test(
+  "a follower takes only the entries that fit, and is exhausted until the next ones would",
+  async (t) => {
+    const { space, look } = watched({ reserveBytes: 4 * MIB });
+    look({ freeBytes: 6 * MIB });
+    t.same(
+      [MIB, MIB].map((bytes) => space.admitEntries(bytes)),
+      [true, false],
+    );
+    look({ freeBytes: 4.5 * MIB });
+    t.equal(space.fitness, "exhausted");
+    look({ freeBytes: 6 * MIB });
+    t.not(space.fitness, "exhausted");
+    t.ok(space.admitEntries(MIB));
+  },
+);
