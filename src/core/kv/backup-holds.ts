@@ -40,8 +40,11 @@ interface Store {
   readonly timeMs: number;
 }
 
+/** `markedAt` is the store's revision at the latest mark that shares this hold. */
+type MarkedHold = Hold & { readonly markedAt: number };
+
 interface Backup {
-  readonly holds: readonly Hold[];
+  readonly holds: readonly MarkedHold[];
   readonly mapEpoch: number;
 }
 
@@ -54,10 +57,14 @@ export class BackupHolds {
   constructor(marks: readonly Omit<Store, "compacted">[], compacted: number) {
     // A slow backup may depend on an old mark, so it gets the time to renew that hold.
     const renewedMs = (marks.at(-1)?.timeMs ?? 0) + 2 * HOLD_RENEWAL_MS;
-    let holds: readonly Hold[] = [];
+    let holds: readonly MarkedHold[] = [];
     for (const { revision, timeMs } of marks)
       if (revision >= compacted)
-        holds = withHold(holds, { revision, endMs: Math.max(timeMs + HOLD_MS, renewedMs) });
+        holds = withHold(holds, {
+          revision,
+          markedAt: revision,
+          endMs: Math.max(timeMs + HOLD_MS, renewedMs),
+        });
     this.#backups.set(ANONYMOUS, { holds, mapEpoch: 0 });
   }
 
@@ -80,25 +87,34 @@ export class BackupHolds {
     const revision = Math.max(store.compacted, needsFrom === undefined ? marked : needsFrom - 1);
     const isReport = needsFrom !== undefined && id !== ANONYMOUS;
     const kept = isReport ? { holds: [], mapEpoch } : known;
-    const holds = withHold(kept?.holds ?? [], { revision, endMs: store.timeMs + HOLD_MS });
+    const holds = withHold(kept?.holds ?? [], {
+      revision,
+      markedAt: store.revision,
+      endMs: store.timeMs + HOLD_MS,
+    });
     this.#backups.set(id, { holds, mapEpoch: kept?.mapEpoch ?? 0 });
   }
 
-  /** The live backups by their ids. A hold that a compaction has passed protects nothing any more. */
+  /**
+   * The live backups by their ids. A backup may have saved more than it has reported. So a compaction that overrides a hold
+   * only shortens it, unless it also passes the hold's latest mark.
+   */
   live({ compacted, timeMs }: Omit<Store, "revision">): ReadonlyMap<number, Backup> {
     const live = new Map<number, Backup>();
     for (const [id, backup] of this.#backups) {
-      const holds = backup.holds.filter(({ revision, endMs }) => revision >= compacted && endMs > timeMs);
+      const holds = backup.holds
+        .filter(({ markedAt, endMs }) => markedAt >= compacted && endMs > timeMs)
+        .map((hold) => ({ ...hold, revision: Math.max(hold.revision, compacted) }));
       if (holds.length > 0) live.set(id, { ...backup, holds });
     }
     return live;
   }
 }
 
-function withHold(holds: readonly Hold[], added: Hold): readonly Hold[] {
+function withHold(holds: readonly MarkedHold[], added: MarkedHold): readonly MarkedHold[] {
   const last = holds.at(-1);
   if (last === undefined) return [added];
   const isSameStep = Math.floor(last.endMs / STEP_MS) === Math.floor(added.endMs / STEP_MS);
   if (!isSameStep && last.revision < added.revision) return [...holds, added];
-  return holds.with(-1, { revision: Math.min(last.revision, added.revision), endMs: added.endMs });
+  return holds.with(-1, { ...added, revision: Math.min(last.revision, added.revision) });
 }

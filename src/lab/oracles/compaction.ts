@@ -54,10 +54,13 @@ export class Compactions {
       this.#enforced = Math.max(this.#enforced, Number(to_revision));
   }
 
-  /** A live backup has found that the changes from this revision on are no longer complete. */
-  checkGap(from: number): void {
+  /**
+   * A live backup has found that the changes from this revision on are no longer complete. An override that has passed the
+   * backup's mark has ended its hold, even if the backup had already read further.
+   */
+  checkGap(from: number, markedAt: number): void {
     demand(
-      from <= this.#enforced,
+      markedAt < this.#enforced,
       "I48 a live backup has no gap",
       () =>
         `revision ${from} was discarded before a backup had it, and no bound reached beyond ${this.#enforced}`,

@@ -1,3 +1,4 @@
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { copyChanges, HistoryGap, presentPosition } from "../../tools/backup/run/change-feed.ts";
 import { HistoryHolds } from "../../tools/backup/run/history-holds.ts";
 import type { Program } from "./program.ts";
@@ -13,6 +14,8 @@ export class LastingBackup {
   readonly #holds: HistoryHolds;
   /** The first revision that is not saved. Undefined until the first round, and after a gap. */
   #from: number | undefined;
+  /** The revision of the mark with which the last saved round began. The cluster may know nothing later of this backup. */
+  #markedAt = 0;
 
   constructor(program: Program, backupId: number) {
     this.#program = program;
@@ -24,15 +27,18 @@ export class LastingBackup {
     const { client, context } = this.#program;
     const start = await this.#holds.begin(undefined);
     const target = Number(await presentPosition(client, this.#job.signal));
+    const markedAt = start.revisions.get(HOME_GROUP) ?? 0;
+    if (this.#from === undefined) this.#markedAt = markedAt;
     const from = this.#from ?? target;
     const feed = { client, job: this.#job, write: async () => undefined, corrected: (ms: number) => ms };
     try {
       this.#from = Number((await copyChanges(from, target, feed)).to);
+      this.#markedAt = markedAt;
       context.count("situation:backup-round");
     } catch (error) {
       if (!(error instanceof HistoryGap)) throw error;
       this.#from = undefined;
-      return context.listener.compactions.checkGap(from);
+      return context.listener.compactions.checkGap(from, this.#markedAt);
     }
     await this.#holds.release(start);
   }

@@ -25,6 +25,13 @@ t.test("after a restart, an old mark holds until a slow backup has had the time 
   );
 });
 
+t.test("an override of an old mark leaves the changes after a later mark held", async (t) => {
+  const marks = [308, 344].map((revision) => ({ revision, timeMs: 0 }));
+  const holds = new BackupHolds(marks, 0);
+  t.equal(heldAbove(holds, 0, 320), 320);
+  t.equal(heldAbove(holds, 0, 345), Number.POSITIVE_INFINITY);
+});
+
 t.test("a flood of backups takes bounded memory, and none of them loses its hold", async (t) => {
   const holds = new BackupHolds([], 0);
   const store = { revision: 5000, compacted: 0, timeMs: 0 };

@@ -78,7 +78,7 @@ export function needsOf(context: GroupContext): Needs {
 export function oldestHold({ state, homeState, time: { timeMs } }: GroupContext): Hold | undefined {
   const { compacted, sideLog } = state.machine;
   const own = sideLog.holds.live({ compacted, timeMs });
-  const holds = [...own.values()].flatMap((backup) => backup.holds);
+  const holds: Hold[] = [...own.values()].flatMap((backup) => backup.holds);
   const home = homeState.machine;
   for (const [id, backup] of home.sideLog.holds.live({ compacted: home.compacted, timeMs }))
     if (!own.has(id)) holds.push(...backup.holds.map(({ endMs }) => ({ revision: compacted, endMs })));
