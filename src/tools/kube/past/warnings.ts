@@ -45,7 +45,7 @@ export async function warningsOf(
         ? terminating.filter(({ name }) => name.folder === NAMESPACES)
         : [],
       "Pods are encrypted, so kvd cannot wake their controllers; if Pods stay missing, restart kube-controller-manager, " +
-        "and restore those without a controller by their names",
+        "and restore those without a controller from a time before the deletion",
     ),
     ...about(
       [...returning(PODS), ...returning("jobs")].filter(({ staysStill }) => staysStill),

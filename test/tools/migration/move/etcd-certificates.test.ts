@@ -21,7 +21,7 @@ t.test("the way back names each certificate that a client or peer would refuse",
 
   t.match(
     await certificateProblems(flags, false),
-    [/clients/, /peers/],
+    [/clients.*kubeadm init phase certs etcd-server/, /peers/],
     "etcd does not start without its files",
   );
   t.match(await problemsWith(foreign, "10.0.0.1"), [/clients would refuse/, /peers would refuse/]);
