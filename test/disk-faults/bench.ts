@@ -288,10 +288,15 @@ export class Bench {
     for (const { name } of this.#members) this.start(name);
     await this.leader();
     await this.load.writeBase();
+    const { applied } = await this.client.status(this.member(await this.leader()).address, {
+      timeoutMs: TIMEOUT_MS,
+    });
     this.load.begin();
-    await this.until("the logs are cut", async () => {
+    await this.until("the keys are flushed, and the logs are cut", async () => {
       const all = await this.#statuses();
-      return all.every((status) => (status?.firstKept ?? 0) > 1);
+      return all.every(
+        (status) => status !== undefined && status.firstKept > 1 && status.stateDurable >= applied,
+      );
     });
   }
 
