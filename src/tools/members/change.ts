@@ -4,9 +4,11 @@ import { ProgramError } from "../../core/base/program-error.ts";
 import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../core/wire/member-messages.ts";
 import { isAsWanted } from "../../node/runtime/members/next-membership.ts";
+import { pause } from "../../system/io/system-timers.ts";
 import { NODE_TIMEOUT_MS } from "../monitor/poll.ts";
 
 const LOOKS_MAX = 5;
+const KEY_FILE_WAIT_MS = 500;
 
 /**
  * Requests a change to the current membership. Retries if the membership changed meanwhile, for example by an
@@ -28,6 +30,25 @@ export async function changeMembers(
       const { membership } = await operator.members();
       if (idIn(membership, name) !== idIn(first, name)) throw error;
       epoch = membership.epoch;
+    }
+  }
+}
+
+/**
+ * Gives a member its new public key. If the client is that member's root, the change revokes the client's own key. The leader
+ * may then refuse the client before the member has put the new key first in its file, so a refused request is repeated.
+ */
+export async function changeMemberKey(
+  operator: Pick<Operator, "members" | "changeMembers">,
+  name: string,
+  key: Uint8Array,
+): Promise<MembersView> {
+  for (let look = 1; ; look++) {
+    try {
+      return await changeMembers(operator, { step: { kind: "update", name, key }, dryRun: false });
+    } catch (error) {
+      if (!hasCode(error, "forbidden") || look === LOOKS_MAX) throw error;
+      await pause(KEY_FILE_WAIT_MS);
     }
   }
 }

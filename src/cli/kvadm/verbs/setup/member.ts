@@ -12,7 +12,7 @@ import { joinPlan, newKeyPair, nodeFileName } from "../../../../node/settings/cl
 import { formatNodeFile, type NodePlan, plannedMember } from "../../../../node/settings/node-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
-import { changeMembers, memberOfView } from "../../../../tools/members/change.ts";
+import { changeMemberKey, changeMembers, memberOfView } from "../../../../tools/members/change.ts";
 import { untilVoter } from "../../../../tools/members/promotion.ts";
 import { lastStepOf, type Replacement } from "../../../../tools/members/replacement.ts";
 import { hasMajority, outageOf, type PolledMember, pollMembers } from "../../../../tools/monitor/poll.ts";
@@ -182,7 +182,7 @@ function rotateKey(run: Run): Promise<Result> {
     const name = run.args.text("name");
     const { address } = memberNamed((await client.operator.members()).membership, name);
     const key = await client.operator.changeKeys(address, { kind: "new-pair" });
-    const view = await changeMembers(client.operator, { step: { kind: "update", name, key }, dryRun: false });
+    const view = await changeMemberKey(client.operator, name, key);
     return {
       kind: "member_key_rotated",
       json: { node: name, key: toHex(key), epoch: view.membership.epoch },
