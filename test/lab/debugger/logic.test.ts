@@ -10,7 +10,7 @@ import { explain } from "../../../src/lab/debugger/why.ts";
 import { withLeaseLeft } from "../../../src/lab/report/lease-left.ts";
 import { HOSTILE_KEY, incident, linesOf, timelineOf } from "./executions.ts";
 
-const timeline = timelineOf(await linesOf(`${incident()}expect leader n1\n`));
+const timeline = timelineOf(await linesOf(`${incident()}wait -t 2\nexpect leader n1\n`));
 const election = timeline.marked("election").at(-1)!;
 
 const found = (filter: Partial<Filter>): readonly string[] =>
