@@ -4,6 +4,8 @@
  *
  * The leader enforces it by a hand-over (`leader/stepping-aside.ts`), so it holds however a member has come to lead.
  * Elections and other hand-overs also avoid an unfit member, which saves that detour. Fitness affects only liveness.
+ *
+ * A leader that stays full goes beyond the rule: it also hands over to a tight voter, because that one can take writes.
  */
 
 /** From best to worst. The wire carries the index. */

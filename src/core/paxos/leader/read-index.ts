@@ -83,6 +83,7 @@ export class ReadIndex {
         for (const reader of readers) this._answer(reader, position.chosen);
         return;
       }
+      // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its slow pace.
       this._current = { round: position.startRound(), index: position.chosen, readers };
       this._waiting = [];
       assert(this._current.round > 0, "I29: a read waits for a round sent after it arrived");

@@ -24,6 +24,7 @@ export class SteppingAside {
     if (leadership === undefined || !isUnfit(fitness) || nowMs - this._triedMs < RETRY_MS) return;
     const acceptsTight =
       nowMs - (this._fullSinceMs ?? nowMs) >= LASTING_MS && nowMs - this._triedMs >= TIGHT_RETRY_MS;
+    // A tight voter is clearly fitter than a critical one, so asking at that level includes it.
     const target = leadership.successorFor(acceptsTight ? "critical" : fitness);
     if (target === undefined) return;
     this._triedMs = nowMs;

@@ -17,6 +17,9 @@ const BARRIER = { kind: "floor", id: 0, timeoutMs: 1000, consistency: { level: "
 /** On request a file is copied if that returns this part of its rows, and of the least waste. */
 const REQUESTED_PART = 1 / 16;
 
+/** A caller that gives up and asks again leaves its callback behind, and a round can take minutes. */
+const WAITING_MAX = 256;
+
 /** The log, states and snapshots. */
 const KINDS_OF_FILES = 3;
 
@@ -74,6 +77,11 @@ export class Shrinker {
   /** Whether a round is under way or asked for. It needs frequent ticks. */
   get isBusy(): boolean {
     return this.#steps !== undefined || this.#isRequested;
+  }
+
+  /** Whether one more caller may wait for the end of the rounds. */
+  get canAwait(): boolean {
+    return this.#onIdle.length < WAITING_MAX;
   }
 
   get progress(): ShrinkProgress {

@@ -140,9 +140,9 @@ export class Space {
     return isQuorumFull ? QUORUM_FULL : QUOTA_USED_UP;
   }
 
-  /** Call with the size of each command that is admitted. It will be in the log and in the state. */
+  /** Call with the size of each command that is admitted. */
   onAdmitted(bytes: number): void {
-    this.#promisedBytes += 2 * PAGE_FACTOR * bytes;
+    this.#promisedBytes += storedBytesOf(bytes);
   }
 
   /**
@@ -152,7 +152,7 @@ export class Space {
   admitEntries(bytes: number): boolean {
     const { seen } = this;
     if (seen === undefined || bytes === 0) return true;
-    const neededBytes = 2 * PAGE_FACTOR * bytes;
+    const neededBytes = storedBytesOf(bytes);
     const fits = seen.freeBytes - this.#promisedBytes - neededBytes >= EXHAUSTED_PART * seen.reserveBytes;
     if (fits) this.#promisedBytes += neededBytes;
     else this.#lackedBytes = neededBytes;
@@ -244,6 +244,11 @@ export class Space {
     if (isUsedUp || part === undefined) this.#alarms.clear("quota_low");
     else this.#alarms.raise("quota_low", `more than ${part * 100} % of the quota of ${quota} is used`);
   }
+}
+
+/** The space that a command may take. It will be both in the log and in the state. */
+function storedBytesOf(bytes: number): number {
+  return 2 * PAGE_FACTOR * bytes;
 }
 
 function mebibytes(bytes: number): string {

@@ -1,6 +1,7 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { shrinkOf } from "../../../../src/core/wire/disk-figures.ts";
+import { NodeClient } from "../../../../src/lab/node-client.ts";
 import { LAB_WINDOW } from "../../../../src/lab/oracles/compaction.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
@@ -187,4 +188,20 @@ t.test("a round keeps a shard group awake until its long log is truncated", asyn
   const { durable } = state;
   await ended(client.operator.shrink(node(1).address));
   t.ok(consensus.view.firstKept >= durable - SIZED.tailSlots, `${consensus.view.firstKept}`);
+});
+
+t.test("only a bounded number of callers wait for a defragmentation", async (t) => {
+  const { cluster, ended, node, deleteMost } = await filled(1, Number.POSITIVE_INFINITY);
+  await deleteMost();
+  node(1).storage.pace = [200, 300];
+  const host = cluster.newHost("c2");
+  host.start(() => undefined);
+  const client = new NodeClient(node(1).address, cluster.seams(host));
+  const asked = { kind: "shorten-log", keep: 0, shrink: true, defragment: true } as const;
+  const defragment = (timeoutMs: number) =>
+    client.ask({ timeoutMs, request: (id) => ({ ...asked, id, timeoutMs }) });
+  const waiting = Promise.all(Array.from({ length: 256 }, () => defragment(60_000)));
+  await t.rejects(ended(defragment(300)), /too many callers wait/);
+  await ended(waiting);
+  await t.resolves(ended(defragment(60_000)));
 });

@@ -45,7 +45,7 @@ type DataKind =
 export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
 
 export interface ShrinkRequests {
-  readonly shrinker: Pick<Groups["shrinker"], "request">;
+  readonly shrinker: Pick<Groups["shrinker"], "request" | "canAwait">;
 }
 
 /** Answers the requests of operators. */
@@ -143,6 +143,10 @@ export class OperatorRequests {
 
   #shortenLog(origin: Origin, { keep, shrink, defragment }: Extract<Request, { kind: "shorten-log" }>): void {
     const group = this.#group;
+    if (defragment && !this.#shrinker.canAwait) {
+      const message = "too many callers wait for this member's defragmentation; try again later";
+      return group.replies.refuse(origin, failure("overloaded", "not_applied", message));
+    }
     const { chosen, firstKept } = group.consensus.view;
     group.step({ kind: "shorten-log", keep });
     const below = slot(Math.max(firstKept, chosen - keep));
