@@ -95,7 +95,7 @@ if (kind === "bench" && Object.hasOwn(REMOVED_BENCHES, name)) {
   process.exit(2);
 }
 if (!Object.hasOwn(PROGRAMS[kind], name)) {
-  const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(15)}${job}`);
+  const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(20)}${job}`);
   const list = `npm run ${kind} -- NAME [flags]\n\n${lines.join("\n")}`;
   const isUnknown = isNamed && name !== "list";
   if (isUnknown) console.error(`No ${kind} is named "${name}".\n\n${list}`);

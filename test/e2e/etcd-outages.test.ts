@@ -79,7 +79,8 @@ t.test("the door of one node", async (t) => {
 
   await t.test("a delete that has begun ends, although its deadline passes", async (t) => {
     const total = 3 * SLOT_KEYS_MAX;
-    const count = async () => (await client.count({ prefix: "many/" })).count;
+    // A count may have to wait until the whole delete is applied.
+    const count = async () => (await client.count({ prefix: "many/", timeoutMs: 300_000 })).count;
     for (let first = 0; first < total; first += 1000)
       await client.putAll(Array.from({ length: 1000 }, (_, index) => [`many/${first + index}`, ""]));
     for (let timeoutMs = 10; (await count()) === total; timeoutMs *= 2)

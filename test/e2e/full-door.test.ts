@@ -15,6 +15,9 @@ t.test("a door with a quota", { timeout: 300_000 }, async (t) => {
   const { etcd, client, url } = await ownDoors(t, { startArguments: ["--disk-quota", "8MiB"] });
   const compact = (revision = 0) => etcd.call("KV.Compact", { revision });
   const alarms = async () => (await etcd.call("Maintenance.Alarm", {})).alarms;
+  const fill = async (prefix: string) => {
+    for (let count = 0; count < 1000; count++) await put(etcd, `${prefix}/${count}`);
+  };
 
   await t.test("compacted history gives way before a write is refused", async (t) => {
     for (let count = 1; count <= 96; count++) {
@@ -26,10 +29,7 @@ t.test("a door with a quota", { timeout: 300_000 }, async (t) => {
   });
 
   await t.test("a full store refuses writes as etcd does, and stays ready", async (t) => {
-    const fill = async () => {
-      for (let count = 0; count < 1000; count++) await put(etcd, `filler/${count}`);
-    };
-    await t.rejects(fill(), NO_SPACE);
+    await t.rejects(fill("filler"), NO_SPACE);
     await t.rejects(etcd.call("Lease.LeaseGrant", { TTL: 60 }), NO_SPACE);
     // A client that retried would outlast this test.
     await t.rejects(client.put("a", "b", { timeoutMs: 600_000 }), { message: /quota is used up/ });
@@ -44,8 +44,11 @@ t.test("a door with a quota", { timeout: 300_000 }, async (t) => {
 
   await t.test("the first write after a delete and its compaction is taken", async (t) => {
     const range = { key: Buffer.from("filler/"), rangeEnd: Buffer.from("filler0") };
-    const { header } = await etcd.call("KV.DeleteRange", range);
-    await t.rejects(put(etcd, "early"), NO_SPACE, "history that nobody has compacted stays");
+    const { header, deleted } = await etcd.call("KV.DeleteRange", range);
+    // The log counts towards the quota, so its truncation may have made room for a few more writes.
+    await t.rejects(fill("early"), NO_SPACE);
+    const past = await etcd.call("KV.Range", { ...range, revision: header!.revision - 1, countOnly: true });
+    t.equal(past.count, deleted, "history that nobody has compacted stays");
     await compact(header?.revision);
     await t.resolves(put(etcd, "late"));
     t.same(await alarms(), []);
