@@ -152,7 +152,7 @@ class Bench {
       answering: [],
       isCurrent: false,
       salvage: () => undefined,
-      shrinker: { request: () => undefined },
+      shrinker: { request: () => undefined, canAwait: true },
       wake: () => group,
     };
     this.router = new Router(context, groups, new Relay(context, groups), {
