@@ -46,6 +46,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   event: "ev",
   horizontalpodautoscaler: "hpa",
   ingress: "ing",
+  ipaddress: "ip",
   limitrange: "limits",
   namespace: "ns",
   networkpolicy: "netpol",
@@ -62,6 +63,7 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
   serviceaccount: "sa",
   statefulset: "sts",
   storageclass: "sc",
+  volumeattributesclass: "vac",
 };
 
 /** By folder. */

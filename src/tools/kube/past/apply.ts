@@ -5,9 +5,8 @@
 import { SystemClock } from "../../../system/io/system-clock.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { CLAIMS, PODS, pathOf } from "../objects/names.ts";
-import { objectIn } from "../objects/stored-object.ts";
-import { textsAt } from "../objects/tree.ts";
 import type { Candidate } from "./candidate.ts";
+import { endForegroundDeletions } from "./foreground.ts";
 import { markKeyOf } from "./mark.ts";
 import {
   numberOf,
@@ -17,14 +16,13 @@ import {
   planObjects,
   writeObjects,
 } from "./object-restore.ts";
-import { type Cluster, keyOf, recordOf } from "./registry.ts";
+import type { Cluster } from "./registry.ts";
 import { wakeControllers } from "./wake.ts";
 
 const LOOK_EVERY_MS = 2_000;
 const RESCUE_MS_MAX = 120_000;
 /** A Pod that outlasts its grace period by this much has a finalizer or a dead node, so waiting is of no use. */
 const OVERDUE_MS = 20_000;
-const WORKLOAD_VERSIONS = ["apps/v1", "batch/v1"];
 
 /** Writes those objects of a plan that are named. */
 type Write = (plan: ObjectPlan, objects: readonly Candidate[]) => Promise<void>;
@@ -42,7 +40,8 @@ export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<
   const results = plan.isRescue ? await rescue(cluster, plan, write) : [...plan.puts, ...plan.left];
   // The audit trail keeps every delete of a range, with its principal.
   if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
-  return outcomeOf(results, plan.wish);
+  const outcome = outcomeOf(results, plan.wish);
+  return { ...outcome, isIncomplete: outcome.isIncomplete || plan.mayLackPods };
 }
 
 /** Returns what has become of each object. */
@@ -84,25 +83,6 @@ async function rescue(cluster: Cluster, confirmed: ObjectPlan, write: Write): Pr
       `waiting until ${awaited.length > 0 ? "the old Pods have" : "the deletion has"} stopped`,
     );
   }
-}
-
-/**
- * Removes the workloads that only wait for their dependants to go, so that the next plan puts them back as deleted objects.
- * Returns whether there were any. The garbage collector remembers a foreground deletion until it sees the object vanish, and
- * until then it may delete the new Pods too. A terminating claim cannot wait for the next plan, so nothing is removed then.
- */
-async function endForegroundDeletions(cluster: Cluster, due: readonly Candidate[]): Promise<boolean> {
-  const terminating = due.filter(({ fate }) => fate === "terminating");
-  if (terminating.some(({ name }) => name.folder === CLAIMS)) return false;
-  let hasFound = false;
-  for (const { name } of terminating.filter(({ old }) => WORKLOAD_VERSIONS.includes(old.apiVersion ?? ""))) {
-    const [key, record] = [keyOf(cluster, name), await recordOf(cluster, name)];
-    if (!record || textsAt(objectIn(record), "metadata", "finalizers").join() !== "foregroundDeletion")
-      continue;
-    await cluster.client.txn({ if: [{ key, revision: record.modRevision }], do: [{ delete: key }] });
-    hasFound = true;
-  }
-  return hasFound;
 }
 
 /**

@@ -24,7 +24,7 @@ import {
   objectIn,
   uidOf,
 } from "../objects/stored-object.ts";
-import { at, type Fields, listAt, textAt } from "../objects/tree.ts";
+import { at, type Fields, listAt, textAt, textsAt } from "../objects/tree.ts";
 import { restoredValue } from "../objects/update.ts";
 import { type Reference, referenceOf } from "./registry.ts";
 
@@ -126,6 +126,8 @@ export interface Candidate extends Owned {
   readonly fate: "created" | "deleted" | "terminating" | "harmed" | "changed" | "replaced";
   /** The owner references of the old value. */
   readonly owners: readonly Reference[];
+  /** The finalizers for which a terminating object waits. */
+  readonly finalizers: readonly string[];
   /** Undefined if it is to be put back. */
   reason: Reason | undefined;
   readonly bytes: number;
@@ -203,6 +205,7 @@ export function described(name: ObjectName, { before, after, time }: States, mod
     reason: undefined,
     ...ownedOf(old ?? (before ? undefined : now)),
     owners: listAt(old, "metadata", "ownerReferences").map(referenceOf),
+    finalizers: fate === "terminating" ? textsAt(now, "metadata", "finalizers") : [],
     bytes: (before?.value.length ?? 0) + (after?.value.length ?? 0),
     fields: firstFieldLines(changes),
     paths,

@@ -118,7 +118,7 @@ async function candidatesIn(
 export function refuseTooMany(count: number, objectsMax = CANDIDATES_MAX): void {
   if (count > objectsMax)
     throw misuse(
-      `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX}, and kvcli restore any number`,
+      `more than ${objectsMax} objects differ from then; kvcli kube restore takes ${CANDIDATES_MAX} at a time (KUBERNETES.md, Very large restores)`,
     );
 }
 

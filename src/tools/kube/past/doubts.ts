@@ -27,6 +27,10 @@ type Remedy = NonNullable<Doubt["remedy"]>;
 
 const byManifest: Remedy = ({ manifests }) => `apply the output of ${manifests} instead`;
 
+/** A manifest has the stored version, and the API server accepts only the versions that it serves. */
+const byConversion: Remedy = ({ manifests }) =>
+  `convert the output of ${manifests} to the version in kubectl api-resources, and apply that`;
+
 /** Finds the doubts about the objects of one plan. */
 export class Doubts {
   /** The old state of each definition that differs. */
@@ -163,7 +167,10 @@ export class Doubts {
       (!/alpha|beta/.test(apiVersion) || (await this.#once(`${folder} ${apiVersion}`, isInUse)))
     )
       return undefined;
-    return versionDoubt(`it is stored as ${apiVersion}, which the API server no longer writes`, byManifest);
+    return versionDoubt(
+      `it is stored as ${apiVersion}, which the API server may no longer read`,
+      byConversion,
+    );
   }
 
   async #ofCustomResource(review: Review, one: Candidate, name: string): Promise<Doubt | undefined> {
@@ -178,7 +185,7 @@ export class Doubts {
       return now.exists && !isPutBack && this.#oldDefinitions.has(name)
         ? versionDoubt(
             "its definition is encrypted, and has changed since",
-            ({ force }) => `check its versions, and ${force}`,
+            ({ force }) => `make sure that it still has every version that it had then, and ${force}`,
           )
         : undefined;
     if (versions.size === 0) return undefined;
@@ -190,7 +197,7 @@ export class Doubts {
     if (dropped !== undefined)
       return versionDoubt(
         `it ${version ? "is" : "may be"} stored in version ${dropped}, which its definition no longer has`,
-        ({ manifests }) => `add that version again, or convert and apply the output of ${manifests}`,
+        (words) => `add that version again${version ? `, or ${byConversion(words)}` : ""}`,
       );
     const isNamespaced = at(definition, "spec", "scope") === "Namespaced";
     const wantedKind = textAt(definition, "spec", "names", "kind") ?? kind;
@@ -205,10 +212,7 @@ export class Doubts {
     const differs = version !== undefined && (one.current?.apiVersion ?? apiVersion) !== apiVersion;
     if (unlisted !== undefined || differs) {
       if (apiVersion === undefined || at(definition, "spec", "conversion", "strategy") === "Webhook")
-        return versionDoubt(
-          `only the API server can convert it from version ${unlisted ?? version}`,
-          byManifest,
-        );
+        return ofConversion(one, unlisted ?? version, definition);
       one.newApiVersion = apiVersion.replace(/[^/]*$/, storage ?? "$&");
     }
     const schema = at(versions.get(version), "schema", "openAPIV3Schema");
@@ -247,7 +251,7 @@ export class Doubts {
     };
     if (plan.has(pathOf(webhook)) || (await recordOf(registry, webhook))) return undefined;
     return versionDoubt(
-      `the webhook that converts its versions is gone; restore service/${webhook.name} -n ${webhook.namespace} first`,
+      `the webhook that converts its versions is gone; restore service/${webhook.name} -n ${webhook.namespace} and the workload behind it first`,
     );
   }
 
@@ -283,13 +287,25 @@ function versionDoubt(text: string, remedy?: Remedy): Doubt {
   return { code: "unknown_version", text, ...(remedy && { remedy }) };
 }
 
+/** An encrypted object has no manifest, and the API server refuses a manifest in a version that it does not serve. */
+function ofConversion({ old }: Candidate, version: string | undefined, definition: Fields): Doubt {
+  const text = `only the API server can convert it from version ${version}`;
+  if (old.apiVersion === undefined)
+    return versionDoubt(`${text}; add that version to status.storedVersions of its definition first`);
+  if (at(versionsOf(definition).get(version), "served") === true) return versionDoubt(text, byManifest);
+  return versionDoubt(
+    text,
+    (words) => `set served: true for that version in its definition, and ${byManifest(words)}`,
+  );
+}
+
 function ofSealedVolume({ name, old }: Candidate): Doubt | undefined {
   if (name.folder !== VOLUMES || old.encryptionKey === undefined) return undefined;
   return {
     code: "would_erase",
     text: "it is encrypted, so kvd cannot tell whether Kubernetes would erase its files",
     remedy: ({ moment, force }) =>
-      `restore its claim first, name a time when it was bound with ${moment}, and ${force}`,
+      `restore its claim with ${moment} and a time before the claim's deletion; if the claim stays, restore the volume from that time, and ${force}`,
   };
 }
 
@@ -304,13 +320,17 @@ function ofUpdate({ name, old, current, fixedPath }: Candidate): Doubt | undefin
   if (old.isOpaque)
     return {
       code: "unknown_encoding",
-      text: "kvd does not know where its kind has the status",
-      remedy: byManifest,
+      text: "kvd does not know where its kind has the status; delete the object, and restore it then",
     };
   if (isPlainData(name.folder) || (old.apiVersion && current.apiVersion)) return undefined;
   return {
     code: "encrypted",
     text: "it is encrypted, so kvd cannot raise its generation or keep its status",
-    remedy: ({ force }) => `delete the object and restore it then, or ${force}`,
+    remedy: ({ force }) => {
+      // The deletion of a namespace or definition would take its contents along, and perhaps their volumes.
+      if (name.folder === NAMESPACES) return force;
+      if (name.folder === DEFINITIONS) return `make sure that it has gained no version since, and ${force}`;
+      return `delete the object and restore it then, or ${force}`;
+    },
   };
 }

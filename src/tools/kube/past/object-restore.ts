@@ -24,7 +24,7 @@ import { type Cluster, keyOf, recordOf } from "./registry.ts";
 import { type Scope, scopeOfTargets } from "./scope.ts";
 import { chooseUndo, writesOfRestore } from "./undo.ts";
 import { shortagesIn } from "./wake.ts";
-import { warningsOf } from "./warnings.ts";
+import { obstaclesOf, warningsOf } from "./warnings.ts";
 
 const NAMED_OBJECTS_MAX = 10;
 
@@ -48,6 +48,8 @@ export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   readonly warnings: readonly string[];
   /** Whether it has to stop a deletion, or repair what one has left behind. There is work then, even without `puts`. */
   readonly isRescue: boolean;
+  /** Whether Pods may stay missing although every write succeeds. A warning says why. */
+  readonly mayLackPods: boolean;
 }
 
 /** The objects to print, with their values in the order of `puts`. */
@@ -84,8 +86,11 @@ export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise
 /** Whether it is a namespace that is terminating, or that an earlier restore has saved from that, perhaps only halfway. */
 async function isRescued(cluster: Cluster, target: ObjectName, { from }: Restore): Promise<boolean> {
   const record = target.folder === NAMESPACES ? await recordOf(cluster, target) : undefined;
-  if (isTerminating(objectIn(record))) return true;
-  if (record === undefined || typeof from !== "number" || record.createRevision > from) return false;
+  const namespace = objectIn(record);
+  // An encrypted namespace does not show its deletions.
+  if (record === undefined || namespace === undefined) return false;
+  if (isTerminating(namespace)) return true;
+  if (typeof from !== "number" || record.createRevision > from) return false;
   return ((await lastDeletion(cluster, target))?.revision ?? 0) > from;
 }
 
@@ -124,14 +129,18 @@ async function planOf(
   await review(cluster);
   const rounds = roundsOf(chosen.filter(({ reason }) => reason === undefined));
   const outcome = outcomeOf([...rounds.flat(), ...chosen.filter(({ reason }) => reason !== undefined)], wish);
+  const obstacles = wish.asManifests ? [] : await obstaclesOf(cluster, outcome.puts);
+  const mayLackPods = obstacles.length > 0;
   return {
     ...outcome,
+    isIncomplete: outcome.isIncomplete || mayLackPods,
+    mayLackPods,
     wish,
     restore,
     rounds,
     review,
     isRescue: false,
-    warnings: await warningsOf(cluster, outcome.puts, wish),
+    warnings: [...(await warningsOf(cluster, outcome.puts, wish)), ...obstacles],
   };
 }
 

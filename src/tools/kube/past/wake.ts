@@ -5,10 +5,10 @@
 // So kvd shows it a placeholder for each missing Pod, and removes that at once. A placeholder has already ended, and has no
 // node and no labels, so nothing runs it or sends it traffic. The controller then makes the real Pods itself.
 import { TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
-import { PODS } from "../objects/names.ts";
+import { NAMESPACES, PODS } from "../objects/names.ts";
 import { hasEnded, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, textAt } from "../objects/tree.ts";
-import { ownedOf } from "./candidate.ts";
+import { type Candidate, ownedOf } from "./candidate.ts";
 import { packed } from "./ownership.ts";
 import { type Cluster, keyOf, objectsOf, type Registry } from "./registry.ts";
 
@@ -53,9 +53,27 @@ export async function* shortagesIn(
 }
 
 /** Whether the API server encrypts Pods. It may then be unable to read a placeholder, so none is written. */
-export async function encryptsPods(registry: Registry): Promise<boolean> {
-  for await (const { record } of objectsOf(registry, { folder: PODS })) return objectIn(record) === undefined;
+async function encryptsPods(registry: Registry, namespace?: string): Promise<boolean> {
+  for await (const { record } of objectsOf(registry, { folder: PODS, namespace }))
+    return objectIn(record) === undefined;
   return false;
+}
+
+/** The namespaces whose deletion these writes may stop, but in which kvd cannot follow that deletion because of encryption. */
+export async function blindRescuesAmong(
+  registry: Registry,
+  puts: readonly Candidate[],
+): Promise<readonly Candidate[]> {
+  const blind: Candidate[] = [];
+  for (const one of puts.filter(({ name }) => name.folder === NAMESPACES)) {
+    // If encryption was turned on lately, only the Pods that were written since show it.
+    const hidesPods =
+      one.fate === "terminating" &&
+      ((await encryptsPods(registry)) || (await encryptsPods(registry, one.name.name)));
+    const hidesDeletion = one.fate === "changed" && one.current?.encryptionKey !== undefined;
+    if (hidesPods || hidesDeletion) blind.push(one);
+  }
+  return blind;
 }
 
 export async function wakeControllers(cluster: Cluster, namespaces: readonly string[]): Promise<void> {

@@ -1,21 +1,15 @@
 import { SystemClock } from "../../../system/io/system-clock.ts";
-import {
-  CLAIMS,
-  fullLabelOf,
-  labelOf,
-  NAMESPACES,
-  PODS,
-  pathOf,
-  SERVICES,
-  VOLUMES,
-} from "../objects/names.ts";
+import { CLAIMS, fullLabelOf, labelOf, PODS, pathOf, SERVICES, VOLUMES } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { textAt } from "../objects/tree.ts";
 import { addressesOf, type Candidate, guardingClaimOf, halfwayRecords, NODE_PORT } from "./candidate.ts";
 import type { Wish } from "./choice.ts";
+import { rememberedAmong } from "./foreground.ts";
 import { nameOf, type Registry, recordOf } from "./registry.ts";
-import { encryptsPods } from "./wake.ts";
+import { blindRescuesAmong } from "./wake.ts";
+
+const MANUAL = "(KUBERNETES.md, If Pods do not return)";
 
 /** What the return of these objects does not bring back, or may disturb. */
 export async function warningsOf(
@@ -41,11 +35,8 @@ export async function warningsOf(
       "the deletion is still under way, so this restore waits for stopping Pods, and also puts back what is deleted meanwhile",
     ),
     ...about(
-      terminating.length > 0 && (await encryptsPods(registry))
-        ? terminating.filter(({ name }) => name.folder === NAMESPACES)
-        : [],
-      "Pods are encrypted, so kvd cannot wake their controllers; if Pods stay missing, restart kube-controller-manager, " +
-        "and restore those without a controller from a time before the deletion",
+      returning(PODS).filter(({ old }) => old.encryptionKey !== undefined),
+      `an encrypted Pod keeps its old status, so it may fail unless its restartPolicy is Always, and so may its Job ${MANUAL}`,
     ),
     ...about(
       [...returning(PODS), ...returning("jobs")].filter(({ staysStill }) => staysStill),
@@ -53,7 +44,8 @@ export async function warningsOf(
     ),
     ...about(
       puts.filter(({ uid, fate }) => uid === undefined && fate !== "created"),
-      "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun",
+      "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun; " +
+        "if the object vanishes again, name a time before its deletion",
     ),
     ...about(
       await withLostVolumes(registry, claims, returning(VOLUMES)),
@@ -92,6 +84,24 @@ export async function warningsOf(
     ),
     ...(scope.doubt === undefined ? [] : [scope.doubt]),
     ...(await takenAddresses(registry, puts)),
+  ].map(visible);
+}
+
+/** Why Pods may stay missing after these writes, until a person acts. */
+export async function obstaclesOf(
+  registry: Registry,
+  puts: readonly Candidate[],
+): Promise<readonly string[]> {
+  const remedy = `when the old Pods are gone, restart kube-controller-manager, and repeat this restore ${MANUAL}`;
+  return [
+    ...about(
+      rememberedAmong(puts),
+      `the garbage collector remembers its foreground deletion, and may delete its Pods again; ${remedy}`,
+    ),
+    ...about(
+      await blindRescuesAmong(registry, puts),
+      `it or its Pods are encrypted, so kvd cannot replace the Pods that a deletion stops; ${remedy}`,
+    ),
   ].map(visible);
 }
 

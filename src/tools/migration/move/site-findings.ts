@@ -93,7 +93,7 @@ async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
       severity: "critical",
       evidence: `etcd runs on ${member.data_dir}, which lacks all writes since the move`,
       consequence: "its clients read old data, and kvd never sees their writes",
-      remedy: `${stop ?? "stop etcd"}; then restart kvd and etcd's clients`,
+      remedy: `${stop ?? "stop etcd"}; when etcd has stopped, restart kvd and etcd's clients`,
     });
   else if (stop !== undefined)
     found.push({

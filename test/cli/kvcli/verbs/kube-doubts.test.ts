@@ -180,6 +180,26 @@ test("an object comes back only in a version that its definition stores", async 
   }
 });
 
+test("a manifest is advised only if the API server would take it", async (t, client, kvcli) => {
+  await client.put(`${root}${POOL}-plain`, pool("v2"));
+  await client.put(`${root}${POOL}-sealed`, sealed("k"));
+  for (const [value, served, stdout] of [
+    [pool("v1"), true, /v1; apply the output of --manifests/],
+    [pool("v1"), false, /v1; set served: true/],
+    [sealed("k"), true, /v1; add that version to status.storedVersions/],
+  ] as const) {
+    await define(client, ["v1"], ["v1"]);
+    await client.put(root + POOL, value);
+    await client.delete(root + POOL);
+    const versions = [
+      { name: "v1", served },
+      { name: "v2", storage: true },
+    ];
+    await define(client, [], ["v2"], { versions, conversion: { strategy: "Webhook" } });
+    t.match(await kvcli("kube restore pool/a -y"), { status: 1, stdout });
+  }
+});
+
 test("a definition is not rolled back below its objects, and keeps its list of stored versions", async (t, client, kvcli) => {
   await define(client, ["v1beta1"], ["v1beta1"]);
   const first = await moment();
@@ -225,7 +245,8 @@ test("a rollback and its undo look like updates, also after a controller has ans
 test("a rollback leaves what no update could change", async (t, client, kvcli) => {
   await define(client, ["v1"], ["v1"]);
   const withFields = (fields: object) => JSON.stringify({ ...JSON.parse(object("x")), ...fields });
-  await client.put(`${root}deployments/default/other`, sealed("k"));
+  for (const path of ["deployments/default/other", "namespaces/other"])
+    await client.put(root + path, sealed("k"));
   for (const [target, path, old, now, stdout] of [
     [
       "cm/x",
@@ -249,12 +270,13 @@ test("a rollback leaves what no update could change", async (t, client, kvcli) =
       /a rule for changes of spec.zone/,
     ],
     ["deploy/x", "deployments/default/x", sealed("k", "1"), sealed("k", "2"), /cannot raise its generation/],
+    ["ns/x", "namespaces/x", sealed("k", "1"), sealed("k", "2"), /keep its status; add --force/],
     [
       "cj/x",
       "cronjobs/default/x",
       withFields({ apiVersion: "batch/v1beta1", spec: { suspend: true } }),
       withFields({ apiVersion: "batch/v1", spec: { suspend: false } }),
-      /stored as batch\/v1beta1/,
+      /stored as batch\/v1beta1.*convert the output/,
     ],
   ] as const) {
     await client.put(root + path, old);

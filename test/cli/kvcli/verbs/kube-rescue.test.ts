@@ -69,9 +69,38 @@ test("the garbage collector sees the end of a foreground deletion", async (t, cl
       { apiVersion: "batch/v1" },
       { finalizers, deletionTimestamp: "2020-01-01T00:00:00Z" },
     );
-  t.match(await kvcli("kube restore job plain guarded -n shop -y"), { status: 0, stdout: /2 put/ });
+  t.match(await kvcli("kube restore job plain guarded -n shop -y"), {
+    status: 1,
+    stdout: /job\/guarded: the garbage collector remembers.*2 put/s,
+  });
   t.match(await recordOf(client, "jobs/shop/plain"), { version: 1 }, "its key is new");
   t.match(await recordOf(client, "jobs/shop/guarded"), { version: 3 }, "no other finalizer is bypassed");
+});
+
+test("the plan names a foreground deletion that the garbage collector will remember", async (t, client, kvcli) => {
+  const deletion = { finalizers: ["foregroundDeletion"], deletionTimestamp: "2020-01-01T00:00:00Z" };
+  await store(client, "Namespace/shop");
+  for (const metadata of [{}, deletion]) {
+    await store(client, "StatefulSet/db", { apiVersion: "apps/v1" }, metadata);
+    await store(client, "PersistentVolumeClaim/data", {}, { ...metadata, finalizers: [] });
+  }
+  t.match(await kvcli("kube restore sts/db -n shop --dry-run"), { status: 0 });
+  t.match(await kvcli("kube restore sts/db pvc/data -n shop --dry-run"), {
+    status: 1,
+    stdout: /statefulset\/db: the garbage collector.*restart kube-controller-manager/,
+  });
+});
+
+test("the plan names what encryption may keep from running", async (t, client, kvcli) => {
+  const sealed = "k8s:enc:aescbc:v1:k:x";
+  await store(client, "Namespace/shop");
+  for (const name of ["gone", "kept"]) await client.put(`${root}pods/shop/${name}`, sealed);
+  await store(client, "Namespace/shop", {}, { deletionTimestamp: "2020-01-01T00:00:00Z" });
+  await client.delete(`${root}pods/shop/gone`);
+  t.match(await kvcli("kube restore ns/shop --dry-run"), {
+    status: 1,
+    stdout: /pod\/gone: an encrypted Pod.*namespace\/shop: it or its Pods are encrypted/s,
+  });
 });
 
 test("a volume that Kubernetes would erase never lacks its claim", async (t, client, kvcli) => {

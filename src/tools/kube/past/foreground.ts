@@ -1,0 +1,40 @@
+// The garbage collector remembers a foreground deletion until it sees the object vanish. Until then it may delete the object's
+// new Pods too. So a rescue removes such an object if that is safe, and its next plan puts it back as a deleted one.
+import { CLAIMS, PODS } from "../objects/names.ts";
+import { objectIn } from "../objects/stored-object.ts";
+import { textsAt } from "../objects/tree.ts";
+import type { Candidate } from "./candidate.ts";
+import { type Cluster, keyOf, recordOf } from "./registry.ts";
+
+const FOREGROUND = "foregroundDeletion";
+/** Other kinds are never removed: an operator may erase data when it sees its custom resource vanish. */
+const WORKLOAD_VERSIONS = ["apps/v1", "batch/v1"];
+
+/** The workloads that only wait for their dependants to go. A terminating claim cannot wait for the next plan, so there are none then. */
+function removableAmong(puts: readonly Candidate[]): readonly Candidate[] {
+  if (puts.some(({ name, fate }) => name.folder === CLAIMS && fate === "terminating")) return [];
+  return puts.filter(
+    ({ old, finalizers }) =>
+      WORKLOAD_VERSIONS.includes(old.apiVersion ?? "") && finalizers.join() === FOREGROUND,
+  );
+}
+
+/** The owners whose deletion the garbage collector will still remember after a rescue. */
+export function rememberedAmong(puts: readonly Candidate[]): readonly Candidate[] {
+  const removable = new Set(removableAmong(puts));
+  return puts.filter(
+    (one) => one.finalizers.includes(FOREGROUND) && one.name.folder !== PODS && !removable.has(one),
+  );
+}
+
+/** Returns whether there was a workload to remove. */
+export async function endForegroundDeletions(cluster: Cluster, due: readonly Candidate[]): Promise<boolean> {
+  let hasFound = false;
+  for (const { name } of removableAmong(due)) {
+    const [key, record] = [keyOf(cluster, name), await recordOf(cluster, name)];
+    if (!record || textsAt(objectIn(record), "metadata", "finalizers").join() !== FOREGROUND) continue;
+    await cluster.client.txn({ if: [{ key, revision: record.modRevision }], do: [{ delete: key }] });
+    hasFound = true;
+  }
+  return hasFound;
+}
