@@ -67,7 +67,8 @@ export class Trip {
     const before = await this.#ask(site, "on etcd", ...(site.hasUsers ? ["users"] : []));
     assert.ok(Object.values(before.rights).some((rights) => rights !== ""));
     try {
-      await this.#run("n1", `${site.before ?? ""}\nkvadm move plan ${site.plan} --out prod > told`);
+      await this.#run("n1", site.before ?? "");
+      await this.#plan(site);
       if (site.hosts.includes("n2")) {
         const packed = await this.#run("n1", "tar -cz prod | base64 -w0");
         await this.#run("n2", `echo ${packed} | base64 -d | tar -xz`);
@@ -92,6 +93,15 @@ export class Trip {
     await onAll(`if pgrep -u kvd; then exit 1; fi\n${site.start}`);
     assert.deepEqual(await this.#ask(site), onKvd);
     return `moved and came back, with the same rights for ${Object.keys(before.rights).length} kinds of client`;
+  }
+
+  /** If kvd does not understand the file or unit that a drawn site names, this follows the advice to name none. */
+  async #plan({ plan, mayBeRefused }: Site): Promise<void> {
+    const attempt = (words: string) => this.#run("n1", `kvadm move plan ${words} --out prod > told`);
+    await attempt(plan).catch((error: Error) => {
+      if (!mayBeRefused || !error.message.includes("name no file")) throw error;
+      return attempt(plan.replace(/^\S+/, ""));
+    });
   }
 
   #run(host: string, script: string): Promise<string> {
