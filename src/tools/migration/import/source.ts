@@ -96,13 +96,11 @@ export class EtcdSource {
     };
   }
 
-  /** The members, those whose data differ, and the id and version of the one that answers. */
+  /** The members, and the id and version of the one that answers. */
   async cluster() {
     const { members } = await this.#call("Cluster.MemberList", {}).catch(explain);
     const { header, version } = await this.#call("Maintenance.Status", {}).catch(explain);
-    const { alarms } = await this.#call("Maintenance.Alarm", { action: "GET" }).catch(explain);
-    const corruptIds = alarms.flatMap(({ alarm, memberID }) => (alarm === "CORRUPT" ? memberID : []));
-    return { members, corruptIds, version, askedId: present(header, "etcd answers with a header").memberId };
+    return { members, version, askedId: present(header, "etcd answers with a header").memberId };
   }
 
   /** etcd's file, from the endpoint that has answered last. It may take any time. */

@@ -27,7 +27,7 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   if (journal.stage === "returned")
     throw unsafe(
       "returned",
-      "etcd has the data on this machine again: finish kvadm move back on the others, and start etcd",
+      "etcd has the data on this machine again: repeat kvadm move back on all machines, and then start etcd",
     );
   if (journal.stage === "closed") return reopen(move, journal);
   let lost: string | undefined;
@@ -91,6 +91,7 @@ async function reopen(move: Move, { open, member }: Extract<Journal, { open: unk
   const { machine } = move;
   const key = move.plan.is_encrypted ? { backup_key: machine.services.backupKey } : {};
   await fence(member);
+  await machine.write(machine.fileForEtcd(), null);
   await machine.writeSettings(machine.settingsWith(open.settings, key));
   await machine.services.restartNode();
   await asAdmin(move.plan, [member], (client) => untilServing(move, client));

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { dirname, join } from "node:path";
-import { hinted, localError } from "../../../core/base/program-error.ts";
+import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import { tlsOf } from "../../../node/settings/tls-config.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { freePorts } from "../../dev/ports.ts";
@@ -84,25 +84,24 @@ export async function differencesFromEtcd(
       !(await accepts(ports.etcd));
       await pause(LOOK_EVERY_MS, job.signal)
     )
-      if (etcd.stderr.closed || performance.now() - startMs > patienceMs) {
-        const last =
-          said.split("\n").findLast((line) => /fatal|panic|"error"| [CE] \| /.test(line)) ?? said.trim();
-        throw hinted(
-          "etcdConfig",
-          localError(
-            "etcd_start",
-            `etcd does not start: ${last.slice(0, LAST_WORDS_MAX)}; mend its configuration, or name it`,
-          ),
-        );
-      }
+      if (etcd.stderr.closed || performance.now() - startMs > patienceMs) throw startFailure(said);
     const ofScheme =
       ports.etcd.isTls === ports.kvd.isTls
         ? []
         : [`only ${ports.kvd.isTls ? "kvd" : "etcd"} serves with TLS`];
     const differences = await differencesOf(ports, callersOf(flags, login), [], job);
     return [...ofScheme, ...differences.map(({ text }) => text)];
+  } catch (error) {
+    // etcd opens its port before it reads its certificate, so it may still fail to start.
+    throw error instanceof ProgramError && error.code === "etcd_unavailable" ? startFailure(said) : error;
   } finally {
     etcd.kill("SIGKILL");
     await ended;
   }
+}
+
+function startFailure(log: string): Error {
+  const last = log.split("\n").findLast((line) => /fatal|panic|"error"| [CE] \| /.test(line)) ?? log.trim();
+  const message = `etcd does not start: ${last.slice(0, LAST_WORDS_MAX)}; mend its configuration, or name it`;
+  return hinted("etcdConfig", localError("etcd_start", message));
 }

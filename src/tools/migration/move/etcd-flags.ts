@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { parseDocument } from "yaml";
 import { HAND_WRITTEN_BYTES_MAX, readText } from "../../../system/files/text-file.ts";
 
@@ -14,6 +14,8 @@ export interface Remark {
   readonly value: string;
   readonly verdict: "not needed" | "blocking";
   readonly note: string;
+  /** As in `Verdict`. */
+  readonly isFinal?: boolean;
 }
 
 export interface Configuration {
@@ -83,7 +85,13 @@ export class Reading {
       const path = /-(?:file|dir)$/.test(flag) ? hostPath(value) : value;
       flags.set(flag, path ?? value);
       if (path === undefined && NEEDED_PATHS.test(flag))
-        this.#remarks.push({ flag, value, verdict: "blocking", note: ONLY_INSIDE });
+        this.#remarks.push({
+          flag,
+          value,
+          verdict: "blocking",
+          note: ONLY_INSIDE,
+          isFinal: !existsSync(value),
+        });
     }
     const [remarks, unclear] = [this.#remarks, this.#unclear];
     return { source: this.#source, given, flags, remarks, unclear, timeMs: this.#timeMs };

@@ -99,14 +99,14 @@ async function observed(pid: string, process: EtcdProcess): Promise<Observed> {
   const read = await new Reading(pid).ofStart({ words, variables, hostPath, readablePath });
   const flags = new Map(read.flags);
   const remarks = read.remarks.filter(({ flag }) => flag !== "data-dir");
-  const block = (flag: string, note: string, value = read.given.get(flag) ?? "") =>
-    remarks.push({ flag, value, verdict: "blocking", note });
+  const block = (flag: string, note: string, isFinal = false) =>
+    remarks.push({ flag, value: read.given.get(flag) ?? "", verdict: "blocking", note, isFinal });
 
   const [descriptor = "", database = ""] = openFiles(pid).find(([, path]) => path.endsWith(DATABASE)) ?? [];
   const candidates = [join(flags.get("data-dir") ?? "", DATABASE), onHost(pid, database, descriptor)];
   const own = candidates.find((path) => path !== undefined && isSameFile(path, descriptor));
   flags.set("data-dir", (own ?? database).slice(0, -DATABASE.length));
-  if (own === undefined) block("data-dir", "only etcd's container has its data: put them on a volume");
+  if (own === undefined) block("data-dir", "only etcd's container has its data: put them on a volume", true);
 
   const startMs = Date.now() - (uptime() * 1000 - process.identity.startTicks * TICK_MS);
   // etcd reads these only once.

@@ -212,11 +212,27 @@ export function namesIn(directory: string): readonly string[] {
   return existsSync(directory) ? readdirSync(directory).filter((name) => name !== "lost+found") : [];
 }
 
-/** Renames a directory unless it is missing or empty, and returns its new path. */
+/** Renames a directory unless it is missing or empty, and returns where its files are now. */
 export async function setAside(directory: string, path: string): Promise<string | undefined> {
   if (namesIn(directory).length === 0) return undefined;
-  await local(path, () => rename(directory, path));
-  return path;
+  return local(path, () =>
+    rename(directory, path).then(
+      () => path,
+      // A mount point cannot be renamed.
+      (error: NodeJS.ErrnoException) =>
+        error.code === "EBUSY" ? setAsideWithin(directory, namesIn(directory)) : Promise.reject(error),
+    ),
+  );
+}
+
+/** Moves these entries of a directory into a new folder within it, and returns that folder. */
+export function setAsideWithin(directory: string, names: readonly string[]): Promise<string> {
+  const folder = join(directory, `before-${timeStamp()}`);
+  return local(folder, async () => {
+    await mkdir(folder, { recursive: true });
+    for (const name of names) await rename(join(directory, name), join(folder, name));
+    return folder;
+  });
 }
 
 /** The member that is `named`, or else the one with an address of this machine. Rejects with a usage error. */

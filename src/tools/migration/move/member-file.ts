@@ -6,6 +6,7 @@ import { tryLock } from "../../../system/io/kernel/file-lock.ts";
 import { BoltReader, type ReadableFile } from "../bolt/bolt-reader.ts";
 import { openEtcdFile } from "../snapshot/etcd-file.ts";
 import { entriesAbove, type LogEntry, ownerOfLog, segmentsIn } from "../snapshot/etcd-log.ts";
+import { corruptionsIn } from "../snapshot/etcd-store.ts";
 import type { Plan, PlannedMember } from "./plan-file.ts";
 
 // A stopped member has a database and a log. The database has the log's entries up to its raft index. An acknowledged write
@@ -98,8 +99,19 @@ export function listedIds(file: ReadableFile, bucket = "members"): readonly stri
   return Array.from(new BoltReader(file).bucket(bucket) ?? [], ({ key }) => key.toString());
 }
 
-/** Throws unless the log is the member's, and `file` has the members of the plan. */
+/** Every node gets its keys from one file, and that could be the corrupt one. */
+export function corruptionProblems(file: ReadableFile): readonly string[] {
+  return corruptionsIn(file).map(
+    (alarm) =>
+      `${alarm}: while etcd runs, replace the member that differs in etcdctl endpoint hashkv --cluster; ` +
+      "then run etcdctl alarm disarm, and make a new plan",
+  );
+}
+
+/** Throws unless the log is the member's, and `file` has the members of the plan and no alarm CORRUPT. */
 export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableFile): void {
+  const [corruption] = corruptionProblems(file);
+  if (corruption !== undefined) throw new ProgramError(corruption, { reason: "unsafe", code: "corrupt" });
   const segment = segmentsIn(logPath(member)).at(-1);
   if (segment === undefined) {
     const message = `'${logPath(member)}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration`;
@@ -161,6 +173,6 @@ export function entriesOf(log: Buffer, { log: name, raftIndex, lastIndex }: Choi
   if (entries.length >= lastIndex - raftIndex) return entries;
   const message =
     `etcd's logs reach index ${lastIndex}, but the newest file only ${raftIndex}, and the log of ${name} lacks some entries between, ` +
-    "so writes may be missing: start etcd on all machines, stop it with SIGTERM, and repeat the command";
+    "so writes may be missing: start etcd on all machines, and repeat kvadm move run with --wait";
   throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
 }

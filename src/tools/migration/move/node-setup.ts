@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { statfsSync, statSync } from "node:fs";
-import { mkdir, rename, rm } from "node:fs/promises";
+import { existsSync, statfsSync, statSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
@@ -17,7 +17,7 @@ import { dataDirectoryProblem } from "../../../node/storage/directory/data-direc
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
 import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
-import { local, nearestDirectory } from "../../../system/files/whole-file.ts";
+import { nearestDirectory } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
@@ -27,7 +27,7 @@ import { type EtcdStore, readEtcdStore } from "../snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../snapshot/etcd-to-kvd.ts";
 import { ScratchFile } from "../snapshot/scratch-file.ts";
 import { listeningSockets, type Observed, overlap } from "./etcd-process.ts";
-import { type Journal, type Move, namesIn, type Origin, timeStamp, unsafe } from "./machine.ts";
+import { type Journal, type Move, namesIn, type Origin, setAsideWithin, unsafe } from "./machine.ts";
 import { databasePath, isStopped, lockDatabase } from "./member-file.ts";
 import { endpointOf, type PlannedMember, readNodeFile } from "./plan-file.ts";
 import { digestOf } from "./serving.ts";
@@ -69,7 +69,10 @@ export async function prepare(
   const node = readNodeFile(plan, member);
   const directory = machine.dataDirectory();
   if (begun === undefined ? namesIn(directory).length > 0 : await machine.hasAccepted())
-    throw unsafe("not_empty", `kvd has run on this machine: stop it, and move '${directory}' away`);
+    throw unsafe(
+      "not_empty",
+      `kvd has run on this machine: stop it, and move everything out of '${directory}'`,
+    );
   if (machine.services.isConfined && directory !== machine.services.dataDirectory)
     await demandWritable(directory);
   lockDatabase(member)?.();
@@ -96,6 +99,12 @@ export async function prepare(
 /** A rehearsal runs outside the unit's sandbox, so it would not notice this. */
 async function demandWritable(directory: string): Promise<void> {
   const property = await propertiesOf("kvd.service");
+  // ReadWritePaths does not override this.
+  if (property("ProtectHome").includes("yes") && /^\/(?:home|root)\//.test(directory))
+    throw localError(
+      "file",
+      `kvd.service cannot see '${directory}': set a data_dir outside /home and /root in kvd.yaml`,
+    );
   const listed = (name: string) => property(name).flatMap((paths) => paths.split(" "));
   const folders = [
     ...listed("StateDirectory").map((name) => join("/var/lib", name)),
@@ -103,7 +112,8 @@ async function demandWritable(directory: string): Promise<void> {
   ];
   if (folders.some((folder) => join(directory, "/").startsWith(join(folder.replace(/^[-+]+/, ""), "/"))))
     return;
-  throw localError("file", `kvd.service may not write to '${directory}': add a drop-in with ReadWritePaths=`);
+  const remedy = `run systemctl edit kvd, and add the lines [Service] and ReadWritePaths=${directory}`;
+  throw localError("file", `kvd.service may not write to '${directory}': ${remedy}`);
 }
 
 /** Does not spell out the node's own address, so that the door follows a change of it. */
@@ -217,13 +227,16 @@ async function writeNode(
   const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
   // Only an earlier attempt can have left these, and its node has never run.
   for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
+  // The node must also own the parents that are made for it, or it could not enter them.
+  let topmost = directory;
+  while (!existsSync(dirname(topmost))) topmost = dirname(topmost);
   await initDataDirectory(
     directory,
     { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
     crypto,
     { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
   ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
-  await machine.handOver(directory);
+  await machine.handOver(topmost);
   const { copies, pem } = prepared.tls;
   for (const [path, { content }] of copies) await machine.write(path, content);
   const originals = new Map([...copies].map(([path, { original }]) => [path, original]));
@@ -249,12 +262,8 @@ async function writeNode(
 
 /** A backup continues only its own cluster. The directory itself may be a mounted disk. */
 async function setAsideBackup(directory: string): Promise<void> {
-  const earlier = join(directory, `before-${timeStamp()}`);
-  for (const name of namesIn(directory).filter((one) => BACKUP_FOLDER.test(one)))
-    await local(earlier, async () => {
-      await mkdir(earlier, { recursive: true });
-      await rename(join(directory, name), join(earlier, name));
-    });
+  const folders = namesIn(directory).filter((name) => BACKUP_FOLDER.test(name));
+  if (folders.length > 0) await setAsideWithin(directory, folders);
 }
 
 /** Says which file a damage is in. */

@@ -17,7 +17,7 @@ import { isObserved, observe, processOfMember, runningEtcds } from "./etcd-proce
 import { formatRecord, recordName } from "./etcd-record.ts";
 import { KUBEADM_MANIFEST } from "./kubeadm.ts";
 import { type Login, loginOf, sourceOf } from "./live-etcd.ts";
-import { listedIds } from "./member-file.ts";
+import { corruptionProblems, listedIds } from "./member-file.ts";
 import { assumedFlags, setupOf } from "./member-setup.ts";
 import { confirmed, readSource } from "./own-etcd.ts";
 import {
@@ -207,12 +207,9 @@ async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, jo
     const cluster = await source.cluster();
     const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
     const ids = listedIds(file);
+    const problems = [...corruptionProblems(file)];
     const store = await ScratchFile.during(tmpdir(), (scratch) => readEtcdStore(file, scratch, job)).finally(
       () => file.close(),
-    );
-    const problems = cluster.corruptIds.map(
-      (id) =>
-        `etcd has the alarm CORRUPT for the member ${idText(id)}: replace that member, and run etcdctl alarm disarm`,
     );
     try {
       store.census.demandFit();

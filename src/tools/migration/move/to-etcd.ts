@@ -9,6 +9,7 @@ import { hinted, localError, ProgramError } from "../../../core/base/program-err
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
+import { showKey } from "../../../system/text/key-text.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
@@ -39,6 +40,9 @@ import { untilServing } from "./serving.ts";
 // The way back runs on every machine, with the meeting and the journal of the move (to-kvd.ts). Each machine rehearses
 // it first. Once all are there, each closes its door. The first member then saves the cluster as a file of etcd, and each restores that with
 // etcd's own tool. A machine stops its node only when etcd's directory is ready.
+//
+// A machine may fail after others have stopped their nodes, and kvd can then no longer save a file. So the first member offers
+// its file only after it has restored it, and every machine keeps taking part until all have restored it.
 
 const REQUEST_MS = 30_000;
 
@@ -90,6 +94,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       if (journal.stage === "closed") {
         await check();
         meeting.tell({ isReady: true });
+        if (journal !== begun) await meeting.gather("begun the way back", (note) => note.isReady);
         await closeDoor(move, meeting, journal);
         revision = saves ? await save(move, meeting, journal, path) : await fetch(meeting, saver, path);
         if (revision < journal.revision)
@@ -102,7 +107,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       }
       meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, { file: path });
       const kept = await machine.retire(journal);
-      if (saves) await meeting.gather("restored the file", (note) => note.isDone);
+      await meeting.gather("restored the file", (note) => note.isDone);
       await rm(path);
       return { member, kept };
     });
@@ -113,9 +118,9 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
 
 function adviceAt(stage: Journal["stage"] | undefined): string {
   if (stage === "returned")
-    return "etcd has the data here; before you start it, repeat this command here and on the machines that lack them";
+    return "etcd has the data here: repeat this command on all machines, and start etcd once it has the data on every machine that is left";
   if (stage === "closed")
-    return "the door is closed: repeat this command on all machines, or open it again with kvadm move abort";
+    return "the door is closed: repeat this command on all machines, or, if etcd has the data on none of them yet, run kvadm move abort on all";
   return "nothing was changed here; if a machine is gone for good, run kvadm member remove first";
 }
 
@@ -144,11 +149,10 @@ async function returningOf(move: Move, begun: Journal | undefined, force: boolea
     );
   const { members, revision } = await asAdmin(plan, plan.members, async (client) => {
     const { membership } = await client.operator.members({ signal: job.signal });
-    const { revision, groups } = await client.status(
-      present(membership.members[0], "it has a member").address,
-    );
-    if (groups !== undefined)
-      throw unsafe("sharded", "etcd has no shards: merge them first, as SHARDING.md says");
+    const { revision } = await client.get("kvadm move", { signal: job.signal });
+    const [sharded] = (await client.shards.view({ signal: job.signal })).map.prefixes;
+    if (sharded !== undefined)
+      throw unsafe("sharded", `etcd has no shards: first run kvadm shard merge ${showKey(sharded.prefix)}`);
     const members = membership.members.map(({ name, address }) =>
       returningMember(plan, name, formatEndpoint(address)),
     );
@@ -257,13 +261,15 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
     for (const [setting, flag, isOn] of checks)
       if (isOn && member.settings[setting] === undefined)
         reasons.push(
-          `kvd has ${setting}, and etcd has no ${flag}: add it, and name that configuration with --etcd-config`,
+          `kvd has ${setting}, and etcd has no ${flag}: add it to etcd's flags (a config file overrides them all), and name that configuration with --etcd-config`,
         );
     const isChecking = measures?.settings.get("etcd.trust_authority") === "off" && move.plan.is_encrypted;
-    const onNote = (note: string) =>
-      note.includes(WOULD_ACCEPT) || (isChecking && note === NO_CHECKS)
-        ? reasons.push(note)
-        : move.job.onNote(note);
+    const onNote = (note: string): void => {
+      if (note.includes(WOULD_ACCEPT))
+        reasons.push(`${note}; kvd cannot check that, so then run kvadm move back with --force`);
+      else if (isChecking && note === NO_CHECKS) reasons.push(note);
+      else move.job.onNote(note);
+    };
     // All machines may rehearse at once, and a node keeps only its newest snapshot.
     await saveTo(sink, client, { ...move, job: { ...move.job, onNote } }, endpointOf(member.endpoint));
   });
@@ -277,7 +283,6 @@ function saveTo(sink: Sink, client: Client, { machine, job }: Move, sender?: Add
 }
 
 async function closeDoor({ machine }: Move, meeting: Meeting, journal: Returning): Promise<void> {
-  await meeting.gather("begun the way back", (note) => note.isReady);
   await machine.record(journal);
   await machine.services.stopBackup();
   await machine.writeSettings(
@@ -296,9 +301,7 @@ async function save(move: Move, meeting: Meeting, { members }: Returning, path: 
     // The trial has shown the notes.
     return saveTo(sink, client, { ...move, job: { ...move.job, onNote: () => undefined } });
   });
-  const { revision } = (await saving.finally(() => sink.abandon())).manifest.machine;
-  meeting.tell({ fileRevision: revision }, { file: path });
-  return revision;
+  return (await saving.finally(() => sink.abandon())).manifest.machine.revision;
 }
 
 /** Returns the file's revision. */

@@ -129,13 +129,14 @@ async function rehearseUntilStop(
       const missing = [...(await call.others(signal))].flatMap(([{ name }, state]) =>
         state === "ready" ? [] : name,
       );
-      const text = `do not stop etcd yet: this command has not rehearsed on ${missing.join(", ")}`;
+      const text = `do not stop etcd yet: this command has not rehearsed on ${missing.join(", ")}, or a firewall blocks kvd's UDP port`;
       if (missing.length === 0) break;
       if (text !== told) say(text);
       told = text;
     }
+    // A firewall may block only the calls to this machine, and only the others notice that.
     say(
-      `all machines are ready: stop etcd on each now, here with ${(await starterOf(move, own))?.remedy ?? "SIGTERM"}`,
+      `all machines are ready: if they all say so, stop etcd on each now, here with ${(await starterOf(move, own))?.remedy ?? "SIGTERM"}`,
     );
     for (;;) await pause(LOOK_EVERY_MS, signal);
   } catch (error) {

@@ -23,7 +23,7 @@ export interface Verdict {
   readonly note: string;
   /** The settings of kvd that it gives. Those of `tls` name etcd's own files. */
   readonly settings: Readonly<Record<string, string>>;
-  /** It cannot be given up, because no door would be left. */
+  /** It cannot be given up, because kvd would have no door, or would lack a file that it needs. */
   readonly isFinal?: boolean;
 }
 
@@ -133,7 +133,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   cors: (value) =>
     value === "*"
       ? notNeeded("it is etcd's default")
-      : blocking("the door refuses browsers: give them kvd's HTTP"),
+      : blocking("kvd refuses requests from the web pages of other sites"),
   "quota-backend-bytes": numbered((bytes) =>
     bytes <= 0
       ? notNeeded("without a quota, kvd uses what the disk has")

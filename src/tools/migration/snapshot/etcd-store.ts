@@ -81,8 +81,7 @@ export async function readEtcdStore(
   if (orphans > 0)
     job.onNote(`${orphans} keys name a lease that the file lacks; as in etcd, they never expire`);
   const principals = rowsOfAuthStore(auth, (name, reason) => census.addMisfit(Buffer.from(name), reason));
-  noteAccess(auth, job);
-  noteCorruption(bolt, job);
+  noteEmptyPermissions(auth, job);
   return { file, hash, hasHash: bolt.hasHash, raftIndex, floor, keys, leases, auth, principals, census };
 }
 
@@ -95,9 +94,17 @@ export function founderConflict({ users }: AuthStore, id: string): string | unde
   );
 }
 
-function noteAccess(auth: AuthStore, job: Job): void {
+/** Warnings for an operator who restores the file by hand. `kvadm move` deals with these matters itself. */
+export function noteRisks({ file, auth }: EtcdStore, job: Job): void {
   const conflict = founderConflict(auth, FOUNDER);
   if (conflict !== undefined) job.onNote(conflict);
+  for (const alarm of corruptionsIn(file))
+    job.onNote(
+      `${alarm}; do not use that member's file (etcdctl member list and endpoint hashkv --cluster tell which it is)`,
+    );
+}
+
+function noteEmptyPermissions(auth: AuthStore, job: Job): void {
   for (const { name, permissions } of auth.roles)
     if (permissions.some(({ key }) => key.length === 0))
       job.onNote(
@@ -105,18 +112,15 @@ function noteAccess(auth: AuthStore, job: Job): void {
       );
 }
 
-/** Every member's file has the alarms of the whole cluster. */
-function noteCorruption(bolt: BoltReader, job: Job): void {
-  for (const { key, offset } of bolt.bucket("alarm") ?? []) {
+/** Describes each alarm CORRUPT. Every member's file has the alarms of the whole cluster. */
+export function corruptionsIn(file: ReadableFile): readonly string[] {
+  return [...(new BoltReader(file).bucket("alarm") ?? [])].flatMap(({ key, offset }) => {
     const { alarm, memberID } = decodeRow("AlarmMember", { value: key, offset });
+    if (alarm !== "CORRUPT") return [];
     const member =
       memberID === 0n ? "a member that it could not identify" : `the member ${memberID.toString(16)}`;
-    if (alarm === "CORRUPT")
-      job.onNote(
-        `etcd has raised the alarm CORRUPT against ${member}, whose keys differ from the others'; ` +
-          "do not use that member's file (etcdctl member list and endpoint hashkv --cluster tell which it is)",
-      );
-  }
+    return `etcd has raised the alarm CORRUPT against ${member}, whose keys differ from the others'`;
+  });
 }
 
 function readMeta(rows: Iterable<FoundRow>): Pick<EtcdStore, "floor" | "raftIndex"> {

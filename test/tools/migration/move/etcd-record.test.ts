@@ -41,7 +41,7 @@ async function siteOf(t: Test) {
       async () => (await fetch(`${client}/health`).catch(() => undefined))?.ok,
       WAIT_MS,
     );
-    return { pid: `${child.pid}`, command, stop };
+    return { pid: `${child.pid}`, client, command, stop };
   };
   const kvadm = (...words: string[]) => runProgram("kvadm", ["move", ...words], { timeoutMs: WAIT_MS });
   return {
@@ -70,6 +70,18 @@ t.test("after the stop, a trace of a later process blocks", options, async (t) =
   t.match(await run("--dry-run"), { status: 5 });
   await blocked.stop();
   t.match(await run(), { status: 5, stderr: /blocking: --listen-metrics-urls/ });
+});
+
+t.test("an alarm CORRUPT blocks, even if etcd raises it after the plan", options, async (t) => {
+  const { start, plan, run } = await siteOf(t);
+  const { pid, client, stop } = await start("m");
+  t.match(await plan(pid), { status: 0 });
+  const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT" });
+  await fetch(`${client}/v3/maintenance/alarm`, { method: "POST", body });
+  const stderr = /CORRUPT against a member that it could not identify.*alarm disarm/;
+  t.match(await plan(pid), { status: 5, stderr });
+  await stop();
+  t.match(await run(), { status: 8, stderr });
 });
 
 t.test("of two etcds with the same ids, only the chosen one moves", options, async (t) => {

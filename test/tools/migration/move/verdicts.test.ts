@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
 import { isInstalled } from "../../../../bench/systems/processes.ts";
+import { Reading } from "../../../../src/tools/migration/move/etcd-flags.ts";
 import { assumedFlags, setupOf } from "../../../../src/tools/migration/move/member-setup.ts";
 import { settingsOfVersion, verdictsOf } from "../../../../src/tools/migration/move/verdicts.ts";
 
@@ -69,6 +70,11 @@ t.test("a flag that kvd cannot keep blocks, until the operator gives it up", asy
 t.test("no flag can be given up if that leaves no door", async (t) => {
   for (const urls of ["http://10.0.0.1:2379", "unix://etcd.sock:0"])
     t.strictSame(blockingOf({ "listen-client-urls": urls }, ["listen-client-urls"]), ["listen-client-urls"]);
+});
+
+t.test("a path that only etcd's container has cannot be given up", async (t) => {
+  const read = new Reading("pod").ofFlags(new Map([["wal-dir", "/only/inside"]]), () => undefined);
+  t.match(verdictsOf(read, { ignored_flags: ["wal-dir"], settings: {} }).at(-1), { verdict: "blocking" });
 });
 
 t.test("plain HTTP beyond loopback is carried over only on request", async (t) => {

@@ -1,6 +1,6 @@
 import { titledText } from "../../../../system/text/table.ts";
 import type { EtcdFile } from "../../../../tools/migration/snapshot/etcd-file.ts";
-import { type EtcdStore, readEtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
+import { type EtcdStore, noteRisks, readEtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
 import { ScratchFile } from "../../../../tools/migration/snapshot/scratch-file.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Run } from "../../../shared/program/command.ts";
@@ -15,9 +15,11 @@ export function withEtcdStore<Value>(
   use: (store: EtcdStore) => Promise<Value>,
 ): Promise<Value> {
   return runJob(run, "nothing was made", (job) =>
-    ScratchFile.during(directory, async (scratch) =>
-      use(await readEtcdStore(file, scratch, job).finally(file.demandUnchanged)),
-    ),
+    ScratchFile.during(directory, async (scratch) => {
+      const store = await readEtcdStore(file, scratch, job).finally(file.demandUnchanged);
+      noteRisks(store, job);
+      return use(store);
+    }),
   );
 }
 

@@ -221,7 +221,9 @@ function nextSteps({ configurations, problems, files }: SiteReport, directory: s
   const ofFlags =
     flags.length === 0
       ? []
-      : [`blocking: --${flags.join(", --")}; mend that, or accept the difference with --ignore ${flags}`];
+      : [
+          `blocking: --${flags.join(", --")}; see the notes above, and then restart etcd with other flags, or accept the difference with --ignore ${flags}`,
+        ];
   if (files === undefined)
     return [...new Set(final), ...ofFlags, ...problems.map(problemText)].map((line) => ({
       note: `kvadm: ${line}\n`,

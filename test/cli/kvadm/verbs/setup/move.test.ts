@@ -77,7 +77,11 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   });
   t.notOk(existsSync(plan), "an unknown flag leaves no plan");
   describe(1);
-  t.match(await kvadm(...planning), { status: 0, stdout: /1 keys, 0 leases and 2 users/ });
+  t.match(await kvadm(...planning), {
+    status: 0,
+    stdout: /1 keys, 0 leases and 2 users/,
+    stderr: /^(?![^$]*cluster new)/,
+  });
   t.match(await on(0, "run"), { status: 8, stderr: /etcd runs on this machine/ });
 
   await stopEtcd();
@@ -121,6 +125,16 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
     WAIT_MS,
   );
   t.notMatch((await on(0, "back", "--dry-run")).stderr, "kvd-backup");
+  // Each member in turn fails to make etcd's directory, after its rehearsal has passed.
+  for (const member of MEMBERS) {
+    const failing = `case "$*" in *rehearsal*) ;; *--name=n${member}*) exit 1 ;; esac`;
+    const restorer = isInstalled("etcdutl") ? "etcdutl" : "etcdctl";
+    writeFileSync(join(dir, "restorer"), `#!/bin/sh\n${failing}\nexec ${restorer} "$@"`, { mode: 0o755 });
+    t.match(await Promise.all(MEMBERS.map((one) => on(one, "back", `--etcdutl=${dir}/restorer`))), [
+      { stderr: member === 0 ? /the door is closed: repeat/ : /etcd has the data here: repeat/ },
+      { stderr: /the door is closed: repeat/ },
+    ]);
+  }
   await onAll("back");
   await etcd.startAll();
   t.equal(await get(), "on kvd");
