@@ -214,13 +214,14 @@ export function namesIn(directory: string): readonly string[] {
 
 /** Renames a directory unless it is missing or empty, and returns where its files are now. */
 export async function setAside(directory: string, path: string): Promise<string | undefined> {
-  if (namesIn(directory).length === 0) return undefined;
+  const names = namesIn(directory).filter((name) => !name.startsWith("before-"));
+  if (names.length === 0) return undefined;
   return local(path, () =>
     rename(directory, path).then(
       () => path,
       // A mount point cannot be renamed.
       (error: NodeJS.ErrnoException) =>
-        error.code === "EBUSY" ? setAsideWithin(directory, namesIn(directory)) : Promise.reject(error),
+        error.code === "EBUSY" ? setAsideWithin(directory, names) : Promise.reject(error),
     ),
   );
 }

@@ -1,4 +1,4 @@
-import { existsSync, statSync } from "node:fs";
+import { existsSync, lstatSync, statSync } from "node:fs";
 import { chown, mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Client } from "../../../client/client.ts";
@@ -68,8 +68,10 @@ interface BackOptions {
 export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOptions): Promise<Returned> {
   const { machine } = move;
   await machine.services.demandUsable();
-  const restorer = await restorerOf(tool);
   const begun = machine.journal();
+  const hasReturned = begun?.stage === "returned";
+  // Such a machine restores nothing more, and its etcdutl may have been borrowed from an image.
+  const restorer = hasReturned ? "" : await restorerOf(tool);
   const journal = begun !== undefined && "open" in begun ? begun : await returningOf(move, begun, force);
   const { member, members } = journal;
   if (journal.stage === "closed" && existsSync(databasePath(member))) {
@@ -87,7 +89,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
     await Meeting.tryPort(meetingOptions);
     return { member, kept: undefined, pauseMs: await check() };
   }
-  if (journal.stage === "returned" && !existsSync(path)) return { member, kept: undefined };
+  if (hasReturned && !existsSync(path)) return { member, kept: undefined };
   try {
     return await Meeting.during(meetingOptions, async (meeting) => {
       let { revision } = journal;
@@ -107,8 +109,12 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       }
       meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, { file: path });
       const kept = await machine.retire(journal);
-      await meeting.gather("restored the file", (note) => note.isDone);
-      await rm(path);
+      const silent = await awaitOthers(meeting, members, hasReturned);
+      if (silent.length === 0) await rm(path);
+      else
+        move.job.onNote(
+          `there was no answer from ${silent.join(", ")}; if etcd has the data there too, or that machine is lost, delete '${path}'`,
+        );
       return { member, kept };
     });
   } catch (error) {
@@ -116,11 +122,32 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
   }
 }
 
+/**
+ * Waits until all machines have restored the file. When the command is repeated, others may have finished long ago. Their
+ * silence is then no failure, and this returns their names.
+ */
+async function awaitOthers(
+  meeting: Meeting,
+  members: Returning["members"],
+  isRepeated: boolean,
+): Promise<readonly string[]> {
+  const silent: string[] = [];
+  const all = members.map(({ name }) => name);
+  for (const names of isRepeated ? all.map((name) => [name]) : [all])
+    await meeting
+      .gather("restored the file", (note) => note.isDone, names)
+      .catch((error: unknown) => {
+        if (!(isRepeated && error instanceof ProgramError && error.code === "unreached")) throw error;
+        silent.push(...names);
+      });
+  return silent;
+}
+
 function adviceAt(stage: Journal["stage"] | undefined): string {
   if (stage === "returned")
     return "etcd has the data here: repeat this command on all machines, and start etcd once it has the data on every machine that is left";
   if (stage === "closed")
-    return "the door is closed: repeat this command on all machines, or, if etcd has the data on none of them yet, run kvadm move abort on all";
+    return "the door is closed: repeat this command on all machines; to stay on kvd, run kvadm move abort on all, but only if none has reported that etcd has the data";
   return "nothing was changed here; if a machine is gone for good, run kvadm member remove first";
 }
 
@@ -221,6 +248,12 @@ async function rehearse(
   { restorer, force }: { readonly restorer: string; readonly force: boolean },
 ): Promise<number> {
   const { member } = journal;
+  const log = member.wal_dir;
+  if (log && existsSync(log) && lstatSync(log).dev !== statSync(dirname(log)).dev)
+    throw localError(
+      "file",
+      `etcd's --wal-dir '${log}' is a mount point, so it cannot be replaced: unmount it`,
+    );
   const directory = join(member.data_dir, "rehearsal");
   return inTemporary(directory, async () => {
     const [path, trial, startMs] = [
@@ -317,7 +350,7 @@ async function fetch(meeting: Meeting, saver: string, path: string): Promise<num
   return present(revisions.get(saver), "it has answered");
 }
 
-/** Replaces the member's data. The old ones stay beside them, and each directory itself may be a mounted disk. */
+/** Replaces the member's data. The old ones stay beside them, and the data directory itself may be a mounted disk. */
 async function restore(
   { job }: Move,
   { member, members }: Pick<Returning, "member" | "members">,

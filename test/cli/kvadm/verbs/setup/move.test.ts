@@ -136,6 +136,12 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
     ]);
   }
   await onAll("back");
+  // A machine that was killed in its last step still has this file, and the others have left.
+  writeFileSync(join(home(1), "etcd.db"), "");
+  t.match(await on(1, "back", "--timeout=1s", "--etcdutl=/missing"), {
+    status: 0,
+    stderr: /no answer from n0/,
+  });
   await etcd.startAll();
   t.equal(await get(), "on kvd");
   const { users } = await asRoot(0, (client) => client.call("Auth.UserList", {}));
