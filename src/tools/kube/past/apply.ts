@@ -35,13 +35,21 @@ export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<
   const number = numberOf(plan);
   const mark =
     number === undefined ? undefined : { put: markKeyOf(cluster, number), value: plan.wish.scope.label };
-  const write: Write = (current, objects) => writeObjects(cluster, current, new Set(objects), mark);
+  let { obstacles } = plan;
+  const write: Write = (current, objects) => {
+    // The deletion may have gone further since the plan was shown.
+    if (obstacles.length === 0) {
+      obstacles = current.obstacles;
+      for (const obstacle of obstacles) cluster.onNote(obstacle);
+    }
+    return writeObjects(cluster, current, new Set(objects), mark);
+  };
   if (!plan.isRescue) await write(plan, plan.puts);
   const results = plan.isRescue ? await rescue(cluster, plan, write) : [...plan.puts, ...plan.left];
   // The audit trail keeps every delete of a range, with its principal.
   if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
   const outcome = outcomeOf(results, plan.wish);
-  return { ...outcome, isIncomplete: outcome.isIncomplete || plan.mayLackPods };
+  return { ...outcome, isIncomplete: outcome.isIncomplete || obstacles.length > 0 };
 }
 
 /** Returns what has become of each object. */

@@ -1,6 +1,6 @@
 // The garbage collector remembers a foreground deletion until it sees the object vanish. Until then it may delete the object's
 // new Pods too. So a rescue removes such an object if that is safe, and its next plan puts it back as a deleted one.
-import { CLAIMS, PODS } from "../objects/names.ts";
+import { CLAIMS } from "../objects/names.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { textsAt } from "../objects/tree.ts";
 import type { Candidate } from "./candidate.ts";
@@ -22,9 +22,9 @@ function removableAmong(puts: readonly Candidate[]): readonly Candidate[] {
 /** The owners whose deletion the garbage collector will still remember after a rescue. */
 export function rememberedAmong(puts: readonly Candidate[]): readonly Candidate[] {
   const removable = new Set(removableAmong(puts));
-  return puts.filter(
-    (one) => one.finalizers.includes(FOREGROUND) && one.name.folder !== PODS && !removable.has(one),
-  );
+  // The kinds of the core group own no Pods, except for the ReplicationController.
+  const mayOwnPods = ({ name, old }: Candidate) => old.apiVersion !== "v1" || name.folder === "controllers";
+  return puts.filter((one) => one.finalizers.includes(FOREGROUND) && mayOwnPods(one) && !removable.has(one));
 }
 
 /** Returns whether there was a workload to remove. */

@@ -48,8 +48,8 @@ export interface ObjectPlan extends Outcome, Pick<Choice, "review"> {
   readonly warnings: readonly string[];
   /** Whether it has to stop a deletion, or repair what one has left behind. There is work then, even without `puts`. */
   readonly isRescue: boolean;
-  /** Whether Pods may stay missing although every write succeeds. A warning says why. */
-  readonly mayLackPods: boolean;
+  /** Those of the warnings that say why Pods may stay missing although every write succeeds. */
+  readonly obstacles: readonly string[];
 }
 
 /** The objects to print, with their values in the order of `puts`. */
@@ -130,11 +130,10 @@ async function planOf(
   const rounds = roundsOf(chosen.filter(({ reason }) => reason === undefined));
   const outcome = outcomeOf([...rounds.flat(), ...chosen.filter(({ reason }) => reason !== undefined)], wish);
   const obstacles = wish.asManifests ? [] : await obstaclesOf(cluster, outcome.puts);
-  const mayLackPods = obstacles.length > 0;
   return {
     ...outcome,
-    isIncomplete: outcome.isIncomplete || mayLackPods,
-    mayLackPods,
+    isIncomplete: outcome.isIncomplete || obstacles.length > 0,
+    obstacles,
     wish,
     restore,
     rounds,

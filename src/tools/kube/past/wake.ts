@@ -79,7 +79,9 @@ export async function blindRescuesAmong(
 export async function wakeControllers(cluster: Cluster, namespaces: readonly string[]): Promise<void> {
   const { client, signal } = cluster;
   if (await encryptsPods(cluster)) return;
-  for await (const { controller, missing } of shortagesIn(cluster, namespaces)) {
+  const plain: string[] = [];
+  for (const namespace of namespaces) if (!(await encryptsPods(cluster, namespace))) plain.push(namespace);
+  for await (const { controller, missing } of shortagesIn(cluster, plain)) {
     const puts = Array.from({ length: missing }, () => placeholderFor(controller)).map((pod) => ({
       put: keyOf(cluster, { folder: PODS, ...pod.metadata }),
       value: JSON.stringify(pod),

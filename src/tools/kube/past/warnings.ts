@@ -36,7 +36,7 @@ export async function warningsOf(
     ),
     ...about(
       returning(PODS).filter(({ old }) => old.encryptionKey !== undefined),
-      `an encrypted Pod keeps its old status, so it may fail unless its restartPolicy is Always, and so may its Job ${MANUAL}`,
+      `an encrypted Pod keeps its old status; unless its restartPolicy is Always, the Pod and its Job may fail ${MANUAL}`,
     ),
     ...about(
       [...returning(PODS), ...returning("jobs")].filter(({ staysStill }) => staysStill),
@@ -100,7 +100,7 @@ export async function obstaclesOf(
     ),
     ...about(
       await blindRescuesAmong(registry, puts),
-      `it or its Pods are encrypted, so kvd cannot replace the Pods that a deletion stops; ${remedy}`,
+      `it or its Pods are encrypted, so kvd cannot replace the Pods that a deletion stops; if it is being deleted: ${remedy}`,
     ),
   ].map(visible);
 }

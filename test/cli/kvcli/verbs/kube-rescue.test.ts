@@ -197,3 +197,20 @@ test("a Pod that never restarts gets a new uid, and keeps its dependants", async
   t.strictSame(ownedOf(await storedAt(client, "secrets/shop/own")).ownerUids, [uid]);
   t.match(await kvcli("kube restore pod/once -n shop -y"), { status: 0, stdout: /nothing to restore/ });
 });
+
+test("a rescue names a foreground deletion that begins after its plan", async (t, client) => {
+  const deletionTimestamp = "2020-01-01T00:00:00Z";
+  await store(client, "Namespace/shop");
+  await store(client, "StatefulSet/db", { apiVersion: "apps/v1" });
+  const { revision } = await store(client, "Namespace/shop", {}, { deletionTimestamp });
+  const notes: string[] = [];
+  const cluster = { ...JOB, client, onNote: (note: string) => void notes.push(note) };
+  const scope = await scopeOf(cluster, { words: ["ns/shop"] });
+  const plan = await planObjects(cluster, { scope, from: revision - 1, rollsBack: false });
+  t.notOk(plan.isIncomplete);
+
+  const finalizers = ["foregroundDeletion", "example.com/guard"];
+  await store(client, "StatefulSet/db", { apiVersion: "apps/v1" }, { finalizers, deletionTimestamp });
+  t.match(await applyObjects(cluster, plan), { isIncomplete: true, left: [] });
+  t.match(notes.join(), "statefulset/db: the garbage collector remembers");
+});

@@ -54,7 +54,7 @@ export function ObjectDialog({ row, identity, onClose }: ObjectProps): VNode {
         <>
           {shown?.isIncomplete && (
             <p class="notice warning">
-              The restore is incomplete. The list says why it leaves an object, and what{" "}
+              The restore is incomplete. The list and the warnings say why, and what{" "}
               <code>kvcli kube restore</code> can do about it.
             </p>
           )}
