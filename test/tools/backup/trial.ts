@@ -96,6 +96,12 @@ export class BackupTrial {
       await this.#backUp();
       if (left.size % 4 === 0) await this.#checkOffer();
     }
+    // A random file is often one that no offered moment needs. The last moment always needs the newest full copy.
+    const { name, files } = present(this.#directory().folders.at(-1), "the backup has a folder");
+    for (const file of files) if (file.endsWith(".snap")) this.#harmFile("cut file", name, file);
+    const offered = this.#spans().at(-1);
+    if (offered !== undefined) await this.#check(offered.untilMs);
+    await this.#backUp();
   }
 
   async #cause(fault: Fault): Promise<void> {
@@ -132,8 +138,12 @@ export class BackupTrial {
     const disk = new TrialDisk(this.#volume);
     this.#reachedMs = undefined;
     if (fault === "oldest folder removed") return disk.remove(`${PATH}/${folders[0]?.name}`);
-    if (files.size === 0) return;
-    const path = `${PATH}/${name}/${this.#random.pick([...files])}`;
+    if (files.size > 0) this.#harmFile(fault, name, this.#random.pick([...files]));
+  }
+
+  #harmFile(fault: Fault, name: string, file: string): void {
+    const [disk, path] = [new TrialDisk(this.#volume), `${PATH}/${name}/${file}`];
+    this.#reachedMs = undefined;
     const bytes = disk.read(path);
     disk.remove(path);
     if (fault === "cut file") disk.overwrite(path, [bytes.subarray(0, this.#random.below(bytes.length))]);
