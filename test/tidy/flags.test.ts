@@ -31,7 +31,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "monitor/cluster-probe.ts": ["--endpoints", "--key-file"],
   // A hint can only end a message, and these flags stand in the middle of one.
   "backup/format/encryption.ts": ["--identity"],
-  "migration/move/to-etcd.ts": ["--etcd-config"],
+  "migration/move/to-etcd.ts": ["--etcd-config", "--wal-dir"],
 };
 
 function flagsIn({ text }: SourceFile): readonly { readonly flag: string; readonly line: number }[] {

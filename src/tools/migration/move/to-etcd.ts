@@ -118,6 +118,13 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       return { member, kept };
     });
   } catch (error) {
+    // The others have served again since the file was saved, so a repetition would meet the same file.
+    if (error instanceof ProgramError && error.code === "old_file")
+      throw withAdvice(
+        error,
+        `do not start etcd yet; on the machines other than ${saver}, run kvadm move abort, ` +
+          `then kvadm member remove ${saver} once, and then kvadm move back`,
+      );
     throw withAdvice(error, adviceAt(machine.journal()?.stage));
   }
 }
@@ -249,10 +256,12 @@ async function rehearse(
 ): Promise<number> {
   const { member } = journal;
   const log = member.wal_dir;
+  // Unmounting is no remedy: once the disk is mounted again, etcd would replay its log from before the move.
   if (log && existsSync(log) && lstatSync(log).dev !== statSync(dirname(log)).dev)
     throw localError(
       "file",
-      `etcd's --wal-dir '${log}' is a mount point, so it cannot be replaced: unmount it`,
+      `etcd's --wal-dir '${log}' is a mount point, so it cannot be replaced: ` +
+        `change that flag to '${log}/log', and name that configuration with --etcd-config`,
     );
   const directory = join(member.data_dir, "rehearsal");
   return inTemporary(directory, async () => {
