@@ -134,10 +134,11 @@ async function rehearseUntilStop(
       if (text !== told) say(text);
       told = text;
     }
-    // A firewall may block only the calls to this machine, and only the others notice that.
     say(
-      `all machines are ready: if they all say so, stop etcd on each now, here with ${(await starterOf(move, own))?.remedy ?? "SIGTERM"}`,
+      `all machines are ready: stop etcd on each now, here with ${(await starterOf(move, own))?.remedy ?? "SIGTERM"}`,
     );
+    // A firewall may block only the calls to this machine, and only the others notice that.
+    say("first make sure that every machine has printed that line");
     for (;;) await pause(LOOK_EVERY_MS, signal);
   } catch (error) {
     const isGone = error instanceof ProgramError && error.code === "etcd_unavailable";
