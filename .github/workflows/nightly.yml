@@ -16,22 +16,24 @@ jobs:
       matrix:
         command:
           - sh -c '.ci/install-programs && npm test -- --all --no-skips'
-          - bin/kvlab run --seeds 1..500
-          - npm run check -- torture
+          - bin/kvlab run --seeds "${DAY}000..${DAY}499"
+          - bin/kvlab run --shards --seeds "${DAY}500..${DAY}699"
+          - npm run check -- torture --seed "$DAY"
+          - npm run check -- torture --shards --seed "$DAY"
           - npm run check -- failover
           - npm run check -- hardship catch-up
-          - npm run check -- hardship datagrams
+          - npm run check -- hardship datagrams --seed "$DAY"
           - npm run check -- hardship connections
           - npm run check -- hardship crowd
           - npm run check -- hardship links
-          - npm run check -- disk-faults
-          - npm run check -- power-cut
+          - npm run check -- disk-faults --seed "$DAY"
+          - npm run check -- power-cut --seed "$DAY"
           - npm run check -- paths
-          - npm run check -- soak
-          - npm run check -- rolling
+          - npm run check -- soak --seed "$DAY"
+          - npm run check -- rolling --seed "$DAY"
           - sh -c 'git fetch --unshallow && npm run check -- rolling --from ea25902f'
-          - npm run check -- transfer
-          - npm run check -- reshard
+          - npm run check -- transfer --seed "$DAY"
+          - npm run check -- reshard --seed "$DAY"
           - npm run check -- undo
           - npm run check -- undo --kube
           - npm run check -- mutants
@@ -44,6 +46,8 @@ jobs:
         with:
           node-version: 24
       - run: npm ci
+      - name: Take tonight's seeds from the date
+        run: date -u +DAY=%y%m%d | tee -a "$GITHUB_ENV"
       - run: sudo env "PATH=$PATH" ${{ matrix.command }}
   installed:
     runs-on: ubuntu-24.04
