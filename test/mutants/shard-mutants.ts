@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { Directory } from "../../src/client/calls/directory.ts";
 import { executorOf } from "../../src/client/calls/target.ts";
 import { present } from "../../src/core/base/assert.ts";
+import { HOME_GROUP } from "../../src/core/base/ids.ts";
 import { Writer } from "../../src/core/calls/writer.ts";
 import { Draft } from "../../src/core/kv/draft.ts";
 import { ExactlyOnce } from "../../src/core/kv/exactly-once/exactly-once.ts";
@@ -17,6 +18,7 @@ import * as plans from "../../src/core/kv/shards/plans.ts";
 import * as walk from "../../src/core/kv/shards/walk.ts";
 import * as refusals from "../../src/core/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../src/node/runtime/cluster-clock.ts";
+import { CommitQueue } from "../../src/node/runtime/commit-queue.ts";
 import { Group } from "../../src/node/runtime/group.ts";
 import { Groups } from "../../src/node/runtime/groups/groups.ts";
 import * as shardReads from "../../src/node/runtime/requests/reads/shard-reads.ts";
@@ -42,6 +44,18 @@ function rewriteSteps(rewrite: (step: MoveStep, part: MovePart) => MoveStep): vo
 }
 
 const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
+  {
+    name: "group-votes-before-write",
+    breaks: "in every group but home, promises and votes leave before they are on disk",
+    detectors: [SHARD_SWARM],
+    apply() {
+      override(
+        CommitQueue.prototype,
+        "add",
+        (add) => (group, effects) => add(group, effects) && group === HOME_GROUP,
+      );
+    },
+  },
   {
     name: "adopted-before-release",
     breaks: "the target group serves as soon as its copy has caught up",

@@ -1,5 +1,5 @@
 import { present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP, type NodeId, slot } from "../../core/base/ids.ts";
+import { type GroupId, HOME_GROUP, type NodeId, type Slot, slot } from "../../core/base/ids.ts";
 import { equalValues } from "../../core/paxos/value.ts";
 import type { FoundingIdentity } from "../../node/storage/format/identity-record.ts";
 import type { LogWrite, Storage } from "../../node/storage/storage.ts";
@@ -17,9 +17,9 @@ export class DiskRecord {
   startCount = 0;
   /** The members that it has met. */
   readonly peers = new Set<NodeId>();
-  /** The watermark of home's state. */
-  stateWatermark = slot(1);
+  readonly stateWatermarks = new Map<GroupId, Slot>();
   readonly #logs = new Map([[HOME_GROUP, new LogImage()]]);
+  readonly #removedLogs = new Map<GroupId, LogImage>();
   #pending: readonly LogWrite[] = [];
 
   constructor(identity: FoundingIdentity) {
@@ -28,6 +28,16 @@ export class DiskRecord {
 
   log(group: GroupId): LogImage {
     return present(this.#logs.get(group), "a group is added before it is used");
+  }
+
+  /** Empty before the group is added. It outlasts the group, because the member's votes may still be under way. */
+  lastLog(group: GroupId): LogImage {
+    return this.#logs.get(group) ?? this.#removedLogs.get(group) ?? new LogImage();
+  }
+
+  /** The watermark of home's state. */
+  get stateWatermark(): Slot {
+    return this.stateWatermarks.get(HOME_GROUP) ?? slot(1);
   }
 
   get groups(): readonly GroupId[] {
@@ -47,6 +57,7 @@ export class DiskRecord {
   }
 
   onRemoving(group: GroupId): void {
+    this.#removedLogs.set(group, this.lastLog(group));
     this.#logs.delete(group);
   }
 

@@ -1,14 +1,19 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
+import { present } from "../../core/base/assert.ts";
 import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
 import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
+import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
+import { fixedMembership } from "../../node/runtime/groups/groups.ts";
 import type { Step } from "../../node/runtime/step.ts";
 import { getOrSet } from "../maps.ts";
+import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
 import { demand } from "../oracles/violation.ts";
 import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
+import { credentialsOf, FOUNDER, keysOfNodes } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
 import { clientHost } from "../world/host.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
@@ -30,7 +35,7 @@ export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" 
   readonly onPart?: (group: GroupId, part: MovePart) => void;
 }
 
-/** Real nodes in virtual time, with a ledger that checks all that their groups choose. */
+/** Real nodes in virtual time. An oracle checks the protocol of each group, and a ledger all that the groups choose. */
 export class ShardedCluster {
   readonly scheduler = new Scheduler();
   readonly trace: Trace;
@@ -38,10 +43,13 @@ export class ShardedCluster {
   readonly ledger: Ledger;
   /** The founders, and then the nodes that may join. */
   readonly members: readonly Member[];
+  /** In the order of `members`; empty if links are plain. */
+  readonly keys: readonly NodeKeys[];
   readonly #options: ShardedClusterOptions;
   readonly #openClient: TransportFactory;
   /** By group and watermark. */
   readonly #stateHashes = new Map<string, number>();
+  readonly #protocols = new Map<GroupId, ProtocolOracle>();
   #membership: Membership;
   #sockets = 0;
 
@@ -62,24 +70,31 @@ export class ShardedCluster {
     this.#openClient = openTransport;
     this.#membership = genesis;
     this.ledger = new Ledger({
+      author: plan.transport === "encrypted" ? { kind: "principal", id: FOUNDER } : undefined,
       crypto,
       count: (name) => trace.count(name),
       onPart: (group, part) => this.#onPart(group, part),
     });
+    this.keys = plan.transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
     this.members = everybody.members.map((_, index) => {
       const member: Member = new Member(index, everybody, clusterId, {
         ...world,
         random: random.fork(),
         openTransport,
+        keys: this.keys[index],
         clockRate: plan.clockRates[index],
         electionTimeoutMs: plan.electionTimeoutsMs[index],
         sizes: plan.sizes,
         onStep: (_name, step) => this.#onStep(member, step),
+        onCrash: () => {
+          for (const protocol of this.#protocols.values()) protocol.onDeath(index);
+        },
       });
       member.storage.pace = plan.pace;
       scheduler.after(random.below(300), () => member.start());
       return member;
     });
+    this.#watch(HOME_GROUP, genesis);
   }
 
   /** The newest membership that any node has. */
@@ -90,6 +105,10 @@ export class ShardedCluster {
   /** The nodes of that membership. */
   get present(): readonly Member[] {
     return this.members.filter(({ id }) => memberOf(this.#membership, id) !== undefined);
+  }
+
+  protocolOf(group: GroupId): ProtocolOracle {
+    return present(this.#protocols.get(group), "a group begins in the map");
   }
 
   /** A machine for clients. */
@@ -108,6 +127,7 @@ export class ShardedCluster {
     return {
       network: this.network.open({ host, local }),
       openTransport,
+      credentials: plan.transport === "encrypted" ? credentialsOf(FOUNDER, crypto) : undefined,
       clock: host,
       timers: host,
       random: random.fork(),
@@ -134,9 +154,20 @@ export class ShardedCluster {
     }
   }
 
+  #watch(group: GroupId, genesis: Membership): void {
+    const names = this.members.map(({ name }) => `${name} in group ${group}`);
+    const diskOf = (index: number) => present(this.members[index], "the member exists").disk;
+    this.#protocols.set(group, new ProtocolOracle({ names, group, genesis, diskOf }));
+  }
+
   #onStep(member: Member, step: Step): void {
     this.#options.observer?.onStep(this.scheduler.nowMs, member.name, step);
-    for (const entry of step.effects.chosen) this.ledger.onChosen(step.group, entry);
+    this.protocolOf(step.group).onStep(member.id - 1, step);
+    for (const entry of step.effects.chosen) {
+      this.ledger.onChosen(step.group, entry);
+      for (const { id, members } of this.ledger.map.groups)
+        if (!this.#protocols.has(id)) this.#watch(id, fixedMembership(members));
+    }
     if (step.group !== HOME_GROUP || step.view.epoch <= this.#membership.epoch) return;
     const before = this.present;
     this.#membership = member.groups[0]?.consensus.membership ?? this.#membership;

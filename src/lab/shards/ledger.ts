@@ -5,7 +5,9 @@ import type { Crypto } from "../../core/base/seams.ts";
 import { dooms } from "../../core/kv/clearings.ts";
 import type { Batch, Command, RequestIdentity, Result } from "../../core/kv/command.ts";
 import { changedKeysMax, keysOfOperation } from "../../core/kv/command.ts";
+import { type Binding, decodeBindings } from "../../core/kv/exactly-once/bindings.ts";
 import { ExactlyOnce } from "../../core/kv/exactly-once/exactly-once.ts";
+import type { Author } from "../../core/kv/history/authors.ts";
 import type { ChangeRecord } from "../../core/kv/history/change-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { CommandOutcome } from "../../core/kv/outcome.ts";
@@ -23,6 +25,8 @@ import { checkNextMap, checkOwners } from "./map-rules.ts";
 import { familyOf, type GroupTime, Reference } from "./reference.ts";
 
 export interface LedgerOptions {
+  /** The principal of all clients, if links are encrypted. */
+  readonly author?: Author | undefined;
   readonly crypto: Crypto;
   /** Counts an event for the report. */
   readonly count: (name: string) => void;
@@ -35,7 +39,7 @@ export interface LedgerOptions {
  * to a replica of its own, to learn which commands are executed. The reference store must then give the same answers.
  */
 export class Ledger {
-  readonly reference = new Reference();
+  readonly reference: Reference;
   readonly #options: LedgerOptions;
   readonly #replicas = new Map<GroupId, LoneReplica>();
   /** By group and slot. */
@@ -43,7 +47,10 @@ export class Ledger {
   /** By request id. */
   readonly #executed = new Map<
     string,
-    Pick<Command, "identity" | "operation"> & { readonly outcome: CommandOutcome }
+    Pick<Command, "identity" | "operation"> & {
+      readonly outcome: CommandOutcome;
+      readonly binding: Binding | undefined;
+    }
   >();
   /** The groups that were declared lost. Their own logs still say that they serve their shards. */
   readonly #lost = new Set<GroupId>();
@@ -51,6 +58,7 @@ export class Ledger {
 
   constructor(options: LedgerOptions) {
     this.#options = options;
+    this.reference = new Reference(options.author);
   }
 
   get map(): ShardMap {
@@ -116,9 +124,9 @@ export class Ledger {
     const table = new ExactlyOnce(
       Array.from(replica.rows.executed, ([slot, records]) => ({ slot, records })),
     );
-    for (const [id, { identity, operation }] of this.#executed) {
+    for (const [id, { identity, operation, binding }] of this.#executed) {
       if (
-        table.examine(identity, () => 0, timeMs).kind === "answered" ||
+        table.examine(identity, () => 0, timeMs, binding).kind === "answered" ||
         keysOfOperation(operation).length === 0
       )
         continue;
@@ -170,9 +178,10 @@ export class Ledger {
       }
     };
     if (batch.commands.length === 0) followClearings(() => true);
+    const bindings = batch.bindings && decodeBindings(batch.bindings, batch.commands);
     for (const [index, command] of batch.commands.entries()) {
       const outcome = outcomes[index];
-      if (outcome === undefined || !this.#isExecution(command, outcome)) continue;
+      if (outcome === undefined || !this.#isExecution(command, outcome, bindings?.[index])) continue;
       followClearings((key) =>
         keysOfOperation(command.operation).some(({ start }) => equalBytes(start, key)),
       );
@@ -190,7 +199,11 @@ export class Ledger {
   }
 
   /** False for a repeated request, and for one that was refused before its keys were read. */
-  #isExecution({ identity, operation }: Command, outcome: CommandOutcome): boolean {
+  #isExecution(
+    { identity, operation }: Command,
+    outcome: CommandOutcome,
+    binding: Binding | undefined,
+  ): boolean {
     const { repeated } = outcome.kind === "result" ? outcome : outcome.failure;
     const refusal = repeated ? "repeated" : outcome.kind === "failure" ? outcome.failure.code : undefined;
     this.#options.count(refusal === undefined ? `operation:${operation.kind}` : `refusal:${refusal}`);
@@ -201,7 +214,7 @@ export class Ledger {
       "I20 a request is executed once",
       () => `request ${id}, a ${operation.kind}`,
     );
-    this.#executed.set(id, { identity, operation, outcome });
+    this.#executed.set(id, { identity, operation, outcome, binding });
     return true;
   }
 

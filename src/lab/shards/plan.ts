@@ -40,8 +40,6 @@ export function drawShardPlan(
     ...plan,
     groupsMax: random.pick([2, 3, 4, 8]),
     orderEveryMs: random.pick([400, 1000, 3000]),
-    // Encryption would double the cost of a run, and does not depend on groups.
-    transport: plan.transport === "encrypted" ? "packets" : plan.transport,
     strikeChance: random.pick([0, 0.03, 0.1]),
     hasBallast: random.isLucky(0.15),
     busyMs: random.pick([2000, 6000]),

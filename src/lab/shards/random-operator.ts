@@ -84,6 +84,7 @@ export class RandomOperator {
   async #changeMembers({ operator }: Client): Promise<void> {
     const { epoch, members, nextNodeId } = this.#cluster.membership;
     const joining = this.#cluster.members[nextNodeId - 1];
+    const key = this.#cluster.keys[nextNodeId - 1]?.pairs[0]?.publicKey;
     const voters = members.filter(({ role }) => role === "voter");
     const spare = members.filter(
       ({ role }) => members.length > GROUP_SIZE && (role !== "voter" || voters.length > 2),
@@ -93,7 +94,7 @@ export class RandomOperator {
     else if (joining !== undefined)
       await operator.changeMembers({
         epoch,
-        step: { kind: "add", name: joining.name, address: joining.address, vote: true },
+        step: { kind: "add", name: joining.name, address: joining.address, vote: true, ...(key && { key }) },
       });
   }
 }

@@ -2,6 +2,7 @@ import type { KeyChange } from "../../client/replies.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Clearing, dooms } from "../../core/kv/clearings.ts";
 import type { Operation } from "../../core/kv/command.ts";
+import type { Author } from "../../core/kv/history/authors.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { SourceState } from "../../core/kv/shards/page-maker.ts";
@@ -61,6 +62,12 @@ export class Reference {
   #moment = 0;
   /** The moment of the last reset of the time. The versions up to it count as older than any time. */
   #resetMoment = 0;
+  readonly #author: Author;
+
+  /** All clients write as `author`. */
+  constructor(author: Author = { kind: "anonymous" }) {
+    this.#author = author;
+  }
 
   /** The number of changes so far. */
   get moment(): number {
@@ -90,6 +97,12 @@ export class Reference {
       if (record && dooms(clearing, textBytes(key), record))
         this.#doomed.set(key, { revision: clearing.revision, wallMs });
     }
+  }
+
+  /** Whether a client was told the time and the author of a version. */
+  isSignedLike({ wallMs, isExpiry }: Version, { time, author }: KeyChange): boolean {
+    const right = isExpiry ? { kind: "expiry" } : this.#author;
+    return time?.getTime() === wallMs && equalData(author, wallMs === undefined ? undefined : right);
   }
 
   onTimeReset(): void {
@@ -226,12 +239,6 @@ export class Reference {
     });
     this.#versions.set(key, versions);
   }
-}
-
-/** Whether a client was told the time and the author of a version. The lab's sharded clusters have no principals. */
-export function isSignedLike({ wallMs, isExpiry }: Version, { time, author }: KeyChange): boolean {
-  const kind = isExpiry ? "expiry" : "anonymous";
-  return time?.getTime() === wallMs && author?.kind === (wallMs === undefined ? undefined : kind);
 }
 
 function recordText(record: KeyRecord | undefined): string {

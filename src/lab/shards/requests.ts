@@ -8,7 +8,7 @@ import { LargeDelete } from "../workload/large-delete.ts";
 import { asRefusal } from "../workload/retries.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { PREFIXES } from "./plan.ts";
-import { inEffect, isSignedLike, type Reference, type Version } from "./reference.ts";
+import { inEffect, type Reference, type Version } from "./reference.ts";
 
 export const REQUESTS = [
   "register",
@@ -203,7 +203,7 @@ export class Requests {
         index >= 0 && (newer ?? index + 1) === index + 1 && equalData(versions[index]?.record, record);
       demand(isNext, "a history has no gaps", () => `${key} at revision ${change.revision}`);
       demand(
-        isSignedLike(inEffect(versions[index] as Version), change),
+        reference.isSignedLike(inEffect(versions[index] as Version), change),
         "a change has its time and author",
         () => `${key} at revision ${change.revision}`,
       );

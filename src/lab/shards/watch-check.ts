@@ -2,7 +2,7 @@ import type { WatchEvent } from "../../client/replies.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { demand } from "../oracles/violation.ts";
-import { isSignedLike, type Reference, type Version } from "./reference.ts";
+import type { Reference, Version } from "./reference.ts";
 
 /** Checks that one watch delivers each key's changes exactly once and in order. */
 export class WatchCheck {
@@ -36,7 +36,7 @@ export class WatchCheck {
       key.startsWith(this.prefix) &&
       equalData(version?.record, event.kind === "put" ? event.record : undefined);
     demand(version !== undefined && isReal, "a watch delivers only real changes", about);
-    demand(isSignedLike(version, event), "a change has its time and author", about);
+    demand(this.#reference.isSignedLike(version, event), "a change has its time and author", about);
     demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch delivers nothing twice", about);
     const before = this.#reference.versionsOf(key).findLast(({ moment }) => moment < version.moment)?.record;
     // A group does not keep the old records of keys that have left it.

@@ -39,7 +39,7 @@ export function observeStorage(storage: Storage, observer: StorageObserver): voi
   const isNew = (part: object): boolean => !observed.has(part) && observed.add(part).has(part);
   wrap(storage, "state", (stateOf) => (group) => {
     const state = stateOf(group);
-    if (isNew(state)) observeState(state, pass, group === HOME_GROUP ? record : undefined);
+    if (isNew(state)) observeState(state, pass, (watermark) => record?.stateWatermarks.set(group, watermark));
     return state;
   });
   wrap(storage, "snapshots", (snapshotsOf) => (group) => {
@@ -101,16 +101,16 @@ function observeLog(storage: Storage, { pass, onLearned, mayBeDamaged, record }:
 function observeState(
   state: StateStorage,
   pass: StorageObserver["pass"],
-  record: DiskRecord | undefined,
+  onWatermark: (durable: Slot) => void,
 ): void {
-  if (record !== undefined && !state.isLost) record.stateWatermark = state.recovered.watermark;
+  if (!state.isLost) onWatermark(state.recovered.watermark);
   wrap(
     state,
     "flush",
     (flush) => (flushBatch, done, isBehind) =>
       passing(pass, ["slice"], done, (passed) => {
         const onDurable = (): void => {
-          if (record !== undefined) record.stateWatermark = flushBatch.watermark;
+          onWatermark(flushBatch.watermark);
           passed();
         };
         flush(flushBatch, onDurable, isBehind);

@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, type Ballot, HOME_GROUP, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { BALLOT_ZERO, type Ballot, type GroupId, type NodeId, type Slot } from "../../../core/base/ids.ts";
 import type { Write } from "../../../core/paxos/effects.ts";
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
@@ -80,8 +80,8 @@ export class MemberTrack {
   }
 
   /** Called at the first step of a process, with what its disk holds. */
-  onBirth(disk: DiskRecord): void {
-    const { summary, entries } = disk.log(HOME_GROUP);
+  onBirth(disk: DiskRecord, group: GroupId): void {
+    const { summary, entries } = disk.log(group);
     this.isNew = false;
     this.grants = new Grants(this.name, disk.startCount > 1);
     this.handedOver = BALLOT_ZERO;

@@ -1,6 +1,7 @@
 import {
   type Ballot,
   formatBallot,
+  type GroupId,
   HOME_GROUP,
   type NodeId,
   nodeId,
@@ -25,19 +26,22 @@ import { checkStep } from "./step-rules.ts";
 export interface ProtocolOracleOptions {
   /** The names of the nodes 1, 2, ..., including those that become members later. */
   readonly names: readonly string[];
+  /** Home by default. */
+  readonly group?: GroupId;
   readonly genesis: Membership;
   /** Returns the member's disk as it is now. */
   readonly diskOf: (index: number) => DiskRecord;
   /** Called when a member is the first to learn a slot. The slots ascend without a gap. */
-  readonly onChosen: (slot: Slot, value: Value, node: string) => void;
+  readonly onChosen?: (slot: Slot, value: Value, node: string) => void;
 }
 
 /**
- * Checks every step of every member, and every disk that a dead process leaves, against the rules of the protocol. It
+ * Checks every step of one group, and every disk that a dead process leaves, against the rules of the protocol. It
  * observes from outside, and never trusts what a member believes.
  */
 export class ProtocolOracle {
   readonly #options: ProtocolOracleOptions;
+  readonly #group: GroupId;
   readonly #acceptances: Acceptances;
   readonly #tracks: readonly MemberTrack[];
   readonly #governing: GoverningHistory;
@@ -48,6 +52,7 @@ export class ProtocolOracle {
 
   constructor(options: ProtocolOracleOptions) {
     this.#options = options;
+    this.#group = options.group ?? HOME_GROUP;
     const { names, genesis } = options;
     this.#governing = new GoverningHistory(genesis);
     this.#acceptances = new Acceptances((at, set) => {
@@ -115,7 +120,7 @@ export class ProtocolOracle {
   }
 
   #checkImage(track: MemberTrack, disk: DiskRecord): void {
-    const log = disk.log(HOME_GROUP);
+    const log = disk.lastLog(this.#group);
     track.statements.onImage(log);
     // Writes that were under way when the last process died may have reached the disk. From here on they count.
     for (const entry of log.entries.values()) this.#onHeld(track, entry, log);
@@ -128,7 +133,7 @@ export class ProtocolOracle {
   }
 
   #onBirth(track: MemberTrack, disk: DiskRecord, { view }: Step): void {
-    track.onBirth(disk);
+    track.onBirth(disk, this.#group);
     this.#checkImage(track, disk);
     demand(
       view.promised === track.promised,
@@ -145,7 +150,7 @@ export class ProtocolOracle {
 
   #onReceived(track: MemberTrack, from: NodeId, message: Message): void {
     const sender = this.#trackOf(from - 1);
-    const log = (): LogImage => this.#options.diskOf(from - 1).log(HOME_GROUP);
+    const log = (): LogImage => this.#options.diskOf(from - 1).lastLog(this.#group);
     if (message.kind === "promise") sender.statements.onPromise(message.ballot, log());
     else if (message.kind === "accepted") {
       sender.statements.onAccepted(message.ballot, message.slots, log());
@@ -163,7 +168,7 @@ export class ProtocolOracle {
         return;
       case "prepare":
         demand(
-          sent.disk.log(HOME_GROUP).summary.promised >= message.ballot,
+          sent.disk.lastLog(this.#group).summary.promised >= message.ballot,
           "I8 a round is on disk before it is used",
           () => `${track.name} prepares ${formatBallot(message.ballot)}`,
         );
@@ -193,7 +198,7 @@ export class ProtocolOracle {
       this.#onProposed(track, write.entry);
     }
     if (write.kind !== "truncate") return;
-    const watermark = disk.stateWatermark;
+    const watermark = disk.stateWatermarks.get(this.#group) ?? slot(1);
     demand(
       watermark >= write.below,
       "I17 truncation never passes the node's state",
@@ -236,7 +241,7 @@ export class ProtocolOracle {
   }
 
   #epochOnDisk(node: NodeId): number {
-    const { membership } = this.#options.diskOf(node - 1).log(HOME_GROUP).summary;
+    const { membership } = this.#options.diskOf(node - 1).lastLog(this.#group).summary;
     return membership?.membership.epoch ?? this.#options.genesis.epoch;
   }
 
@@ -271,7 +276,7 @@ export class ProtocolOracle {
     if (at !== this.#learnedMax) return;
     this.#learnedMax = track.learned;
     this.#governing.onChosen(at, value);
-    this.#options.onChosen(at, value, track.name);
+    this.#options.onChosen?.(at, value, track.name);
   }
 
   /** I31: from a watermark, a member may learn only what it accepted at that leader's ballot. */
@@ -327,7 +332,7 @@ export class ProtocolOracle {
   #promisedBy(ballot: Ballot): MemberSet {
     let set: MemberSet = 0;
     for (const [index, { id }] of this.#tracks.entries()) {
-      const { promised } = this.#options.diskOf(index).log(HOME_GROUP).summary;
+      const { promised } = this.#options.diskOf(index).lastLog(this.#group).summary;
       if (promised >= ballot) set |= memberBit(id);
     }
     return set;
@@ -338,7 +343,7 @@ export class ProtocolOracle {
     let floor = this.#learnedMax;
     for (const [index, { id }] of this.#tracks.entries()) {
       if (!this.isMember(id)) continue;
-      const { firstKept } = this.#options.diskOf(index).log(HOME_GROUP).summary;
+      const { firstKept } = this.#options.diskOf(index).lastLog(this.#group).summary;
       if (firstKept < floor) floor = firstKept;
     }
     this.#acceptances.forgetBelow(floor);

@@ -371,7 +371,7 @@ export class Groups {
 }
 
 /** Links, names and disks are home's business, so only the ids count. Epoch 2 needs no founding. */
-function fixedMembership(ids: readonly NodeId[]): Membership {
+export function fixedMembership(ids: readonly NodeId[]): Membership {
   const members = ids.map(
     (id): Member => ({
       id,

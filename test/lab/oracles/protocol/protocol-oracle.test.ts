@@ -223,7 +223,7 @@ t.test("a new leader gives what it asked of the one before, and no index of its 
 t.test("the log is truncated below what every state holds", async (t) => {
   const world = new World().choose();
   t.throws(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }), /^I17/);
-  for (const disk of world.disks) disk.stateWatermark = slot(2);
+  for (const disk of world.disks) disk.stateWatermarks.set(HOME_GROUP, slot(2));
   t.doesNotThrow(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }));
 });
 

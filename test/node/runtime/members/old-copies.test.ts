@@ -1,5 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
+import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
@@ -48,6 +49,8 @@ for (const [name, isPaused, heldWrites] of [
     // The lab's checks would end the run as soon as the logs differ.
     const { scheduler } = cluster;
     cluster.ledger.onChosen = () => undefined;
+    cluster.protocolOf(HOME_GROUP).onStep = () => undefined;
+    cluster.protocolOf(HOME_GROUP).onDeath = () => undefined;
     cluster.runFor = async (ms, isDone = () => false) => {
       for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= 50)
         await scheduler.run(scheduler.nowMs + 50, settledPromises, () => false);
