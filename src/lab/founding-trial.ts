@@ -1,3 +1,4 @@
+import { Endpoint } from "../core/transport/endpoint.ts";
 import { OneFounding } from "./oracles/protocol/one-founding.ts";
 import { demand } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
@@ -5,7 +6,6 @@ import { genesisOf, Member } from "./world/member.ts";
 import { Scheduler, type SeededRun } from "./world/scheduler.ts";
 import { SeededRandom } from "./world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "./world/simulated-network.ts";
-import { WholeMessageTransport } from "./world/whole-message-transport.ts";
 
 /** How long members come, go and lose their disks. A cluster is founded within its first second or two. */
 const TROUBLE_MS = 5_000;
@@ -116,7 +116,7 @@ export class FoundingTrial {
           crypto,
           oracle: this.#foundings,
           random: random.fork(),
-          openTransport: (options, deps) => new WholeMessageTransport(options, deps),
+          openTransport: (options, deps) => new Endpoint(options, deps),
           onDown: (member) => this.#startWithin(member, DOWN_MS_MAX),
         }),
     );

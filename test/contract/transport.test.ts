@@ -1,6 +1,5 @@
 import t from "tap";
 import { Endpoint } from "../../src/core/transport/endpoint.ts";
-import { WholeMessageTransport } from "../../src/lab/world/whole-message-transport.ts";
 import { encrypted, MEMBER, PRINCIPAL } from "../core/transport/encrypted-endpoint.ts";
 import { transportContract } from "./transport-contract.ts";
 
@@ -14,8 +13,4 @@ t.test("endpoint, encrypted between members", async (t) => {
 
 t.test("endpoint, encrypted by a principal's key", async (t) => {
   transportContract(t, encrypted(PRINCIPAL));
-});
-
-t.test("plain", async (t) => {
-  transportContract(t, (options, deps) => new WholeMessageTransport(options, deps));
 });

@@ -4,10 +4,10 @@ import { FAULTS } from "../../src/lab/world/swarm-plan.ts";
 import { runSeed } from "./swarm-run.ts";
 
 const SMALL = { faultsForMs: 5000 };
-const TRANSPORTS = ["packets", "encrypted", "whole-message"] as const;
+const TRANSPORTS = ["packets", "encrypted"] as const;
 
 /** A small cluster with each transport, run twice. */
-const SEEDS = [67, 34, 45];
+const SEEDS = [67, 34];
 const runs = new Map<string, { first: SimulationResult; again: SimulationResult }>();
 
 t.before(async () => {
@@ -27,7 +27,7 @@ for (const transport of TRANSPORTS) {
 }
 
 t.test("another seed gives another run", async (t) => {
-  t.not(runs.get("packets")?.first.digest, runs.get("whole-message")?.first.digest);
+  t.not(runs.get("packets")?.first.digest, runs.get("encrypted")?.first.digest);
 });
 
 t.test("a run in which too little happens has failed", async (t) => {

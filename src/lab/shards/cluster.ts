@@ -58,7 +58,7 @@ export class ShardedCluster {
     const { scheduler } = this;
     const trace = new Trace(crypto, () => scheduler.nowMs, observer);
     const network = new SimulatedNetwork({ scheduler, trace, random: random.fork() }, plan.weather);
-    network.joinsPackets = plan.transport !== "whole-message";
+    network.joinsPackets = true;
     const openTransport = transportOf(plan.transport);
     const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);
     const everybody = withJoiners(genesis, plan.joiners, plan.isOneHost);

@@ -22,7 +22,6 @@ import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
 import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
-import { WholeMessageTransport } from "../world/whole-message-transport.ts";
 
 /** How often the status of every member is checked. */
 const INSPECT_EVERY_MS = 250;
@@ -48,9 +47,7 @@ const WAKING_MS_MAX = 500;
 
 /** How members and clients open their transports in a world of this kind. */
 export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
-  if (kind === "encrypted") return openEncrypted;
-  return (options, deps) =>
-    kind === "whole-message" ? new WholeMessageTransport(options, deps) : new Endpoint(options, deps);
+  return kind === "encrypted" ? openEncrypted : (options, deps) => new Endpoint(options, deps);
 }
 
 export interface SwarmWorldOptions extends SeededRun {
@@ -94,7 +91,7 @@ export class SwarmWorld {
     this.trace = new Trace(options.crypto, () => this.scheduler.nowMs, options.observer);
     const deps = { scheduler: this.scheduler, random: this.random.fork(), trace: this.trace };
     this.#network = new SimulatedNetwork(deps, plan.weather);
-    this.#network.joinsPackets = plan.transport !== "whole-message";
+    this.#network.joinsPackets = true;
     this.history = new History(() => this.scheduler.nowMs);
     this.slots = new SlotOracle(options.crypto, () => this.members.map(({ disk }) => disk));
     const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);

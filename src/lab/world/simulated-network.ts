@@ -84,7 +84,7 @@ export class SimulatedNetwork {
   readonly #slow = new Map<string, number>();
   #natPorts = 0;
   weather: NetworkConditions;
-  /** Whether packets that leave together may arrive as one datagram. Only the real transport takes those apart. */
+  /** Whether packets that leave together may arrive as one datagram. The transport takes those apart. */
   joinsPackets = false;
 
   constructor(context: Omit<WorldContext, "network">, weather: NetworkConditions) {

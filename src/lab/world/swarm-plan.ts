@@ -11,7 +11,7 @@ import type { NetworkConditions } from "./simulated-network.ts";
 export const CONDITIONS = [
   "loss", // datagrams are lost
   "duplicate", // datagrams arrive twice
-  "garble", // a bit of a datagram flips; only in real packets, which have a checksum
+  "garble", // a bit of a datagram flips
   "straggle", // datagrams come after what was sent later
   "drift", // monotonic clocks run fast or slow
 ] as const;
@@ -82,9 +82,10 @@ export type Incident = Exclude<Fault, (typeof CONDITIONS)[number]>;
 
 /** The fewest kinds of incident in a seed, because not every one can happen in every run. */
 const INCIDENTS_MIN = 5;
-const PACKETS_CHANCE = 0.25;
-/** The share of the worlds with real packets in which these are encrypted. */
-const ENCRYPTED_CHANCE = 0.4;
+/** Encryption makes a run slower, so most seeds go without it. */
+const ENCRYPTED_CHANCE = 0.25;
+/** The share of the seeds that may draw `garble`. Above the transport, it looks like any other loss. */
+const GARBLE_CHANCE = 0.25;
 /** Faults that need another member. */
 const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
   "isolate-leader",
@@ -152,8 +153,8 @@ export interface SwarmPlan {
   /** Nodes that are not members at first, and may join. */
   readonly joiners: number;
   readonly isOneHost: boolean;
-  /** Whether messages travel in real packets, which may be encrypted, or each as one datagram of its own. */
-  readonly transport: "packets" | "encrypted" | "whole-message";
+  /** Whether the packets are plain or encrypted. */
+  readonly transport: "packets" | "encrypted";
   readonly workload: Workload;
   readonly weather: NetworkConditions;
   readonly pace: DiskPace;
@@ -222,12 +223,7 @@ export function drawPlan(
   without: readonly Fault[] = [],
 ): SwarmPlan {
   const members = random.pick([3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 1, 2, 4, 6, 7]);
-  const isEncrypted = random.isLucky(ENCRYPTED_CHANCE);
-  const transport = random.isLucky(PACKETS_CHANCE)
-    ? isEncrypted
-      ? "encrypted"
-      : "packets"
-    : "whole-message";
+  const transport = random.isLucky(ENCRYPTED_CHANCE) ? "encrypted" : "packets";
   // Everything is drawn before any fault is left out, so that the rest of the world stays as it is.
   const drawn = drawFaults(random, members, transport);
   const faults = drawn.filter((fault) => !without.includes(fault));
@@ -287,9 +283,10 @@ function drawFaults(
   members: number,
   transport: SwarmPlan["transport"],
 ): readonly Fault[] {
+  const mayGarble = random.isLucky(GARBLE_CHANCE);
   const possible = FAULTS.filter(
     (fault) =>
-      (fault !== "garble" || transport !== "whole-message") &&
+      (fault !== "garble" || mayGarble) &&
       (members > 1 || !NEED_TWO.has(fault)) &&
       (members > 2 || (!NEED_THREE.has(fault) && fault !== "absence")),
   );

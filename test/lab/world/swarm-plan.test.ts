@@ -8,17 +8,15 @@ const plans: readonly SwarmPlan[] = Array.from({ length: SEEDS }, (_, seed) =>
   drawPlan(new SeededRandom(seed), 55_000),
 );
 
-t.test("every size from 1 to 7 and every fault is drawn, a quarter with real packets", async (t) => {
+t.test("every size from 1 to 7 and every fault is drawn, a quarter with encryption", async (t) => {
   t.strictSame([...new Set(plans.map(({ members }) => members))].sort(), [1, 2, 3, 4, 5, 6, 7]);
   const drawn = new Set(plans.flatMap(({ faults }) => faults));
   t.strictSame(
     FAULTS.filter((fault) => !drawn.has(fault)),
     [],
   );
-  const packets = plans.filter(({ transport }) => transport !== "whole-message").length;
-  t.ok(Math.abs(packets / SEEDS - 0.25) < 0.05, `${packets} of ${SEEDS}`);
   const encrypted = plans.filter(({ transport }) => transport === "encrypted").length;
-  t.ok(Math.abs(encrypted / packets - 0.4) < 0.1, `${encrypted} of ${packets}`);
+  t.ok(Math.abs(encrypted / SEEDS - 0.25) < 0.05, `${encrypted} of ${SEEDS}`);
 });
 
 t.test("every seed has several kinds of incident, each with a weight", async (t) => {
@@ -30,10 +28,8 @@ t.test("every seed has several kinds of incident, each with a weight", async (t)
 });
 
 t.test("nothing is drawn that the world cannot stand", async (t) => {
-  for (const { faults, members, transport, weather } of plans) {
+  for (const { faults, members } of plans) {
     if (members < 3) t.notOk(faults.includes("damage"), "data on only one disk cannot be recovered");
-    if (transport === "whole-message")
-      t.equal(weather.garbleChance, 0, "without checksums nothing is garbled");
   }
 });
 

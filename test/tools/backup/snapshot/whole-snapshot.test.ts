@@ -18,7 +18,6 @@ const VALUE_BYTES = 80_000;
 const KEYS = Array.from({ length: 40 }, (_, index) => `s/${index}`).toSorted();
 /** No node keeps a snapshot for itself. */
 const PLAN = {
-  transport: "whole-message",
   sizes: { ...SIZES, ringSectors: 256, commitSectorsMax: 64 },
   waste: { bytesMin: 1000, afterMs: Number.POSITIVE_INFINITY },
 } as const;

@@ -48,7 +48,10 @@ t.test("the logs can be truncated as soon as a member has caught up from a snaps
     for (let count = 0; count < PUTS; count++) await ended(client.put("k", "v"));
     await cluster.runFor(6000);
     const kept = [];
-    for (const { address } of others) {
+    for (const member of others) {
+      const { address } = member;
+      // The cluster adds slots of its own, and only flushed ones can go.
+      await cluster.runFor(6000, () => member.status()?.stateDurable === member.status()?.chosen);
       const below = await ended(client.operator.shortenLog(address, 0));
       await cluster.runFor(500);
       kept.push(below - (await ended(client.operator.status(address))).firstKept);

@@ -11,7 +11,6 @@ import { virtualCluster } from "../../virtual-cluster.ts";
 const [KEYS, VALUE_BYTES] = [100, 40_000];
 /** No node keeps a snapshot for itself. */
 const PLAN = {
-  transport: "whole-message",
   sizes: { ...SIZES, ringSectors: 256, commitSectorsMax: 64 },
   waste: { bytesMin: 1000, afterMs: Number.POSITIVE_INFINITY },
   tailSlots: 5,
@@ -39,7 +38,8 @@ const { openSectors } = SimulatedDisk.prototype;
 SimulatedDisk.prototype.openSectors = function (path, options) {
   const file = openSectors.call(this, path, options);
   const write: typeof file.write = (bytes, offset, done) => {
-    written.journal += bytes.length;
+    // A shorter write holds no value, and is mostly the padding of its sector.
+    if (bytes.length >= VALUE_BYTES) written.journal += bytes.length;
     file.write(bytes, offset, done);
   };
   return { ...file, write };
