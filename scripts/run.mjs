@@ -24,6 +24,10 @@ const PROGRAMS = {
       "shuts the file system of a node down under load (as root)",
     ],
     engine: ["test/engine/command.ts", "stresses the storage engine, and counts its pages"],
+    "backup-month": [
+      "test/endurance/backup-month-command.ts",
+      "a shortened month of backups on disks that are 83 % full (as root)",
+    ],
     soak: ["test/endurance/soak-command.ts", "an hour of mixed load, during which no resource may grow"],
     rolling: ["test/endurance/rolling-command.ts", "restarts and upgrades one node at a time under load"],
     transfer: ["test/endurance/transfer-command.ts", "sends a large snapshot while both sides are killed"],

@@ -34,6 +34,7 @@ jobs:
           - sh -c 'git fetch --unshallow && npm run check -- rolling --from ea25902f'
           - npm run check -- transfer --seed "$DAY"
           - npm run check -- reshard --seed "$DAY"
+          - npm run check -- backup-month
           - npm run check -- undo
           - npm run check -- undo --kube
           - npm run check -- mutants

@@ -6,6 +6,7 @@ import type { AnswerTo, Question } from "../core/calls/question.ts";
 import { type PulledSnapshot, pullSnapshot, type SnapshotAge } from "../core/calls/snapshot-pull.ts";
 import type { BackupProgress } from "../core/kv/backup-holds.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
+import type { BackupUse } from "../core/wire/backup-use.ts";
 import { shrinkOf } from "../core/wire/disk-figures.ts";
 import type { HistoryReport } from "../core/wire/history-report.ts";
 import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
@@ -165,6 +166,11 @@ export class Operator {
   /** Tells a node that a backup has all changes up to this time. The node reports it in its metrics. */
   async reportBackup(address: Address, until: Date, options: RequestOptions = {}): Promise<void> {
     await this.#ask(nodeAt(address), { kind: "backup", untilMs: until.getTime() }, options);
+  }
+
+  /** Tells a node what a backup takes of its disk. The node shows that in its status and its alarms. */
+  async reportBackupUse(address: Address, use: BackupUse, options: RequestOptions = {}): Promise<void> {
+    await this.#ask(nodeAt(address), { kind: "backup", untilMs: 0, use }, options);
   }
 
   /** Like `reportBackup`, but the whole cluster stores the time. */

@@ -51,6 +51,10 @@ const FIGURES = {
   disk_unused_bytes: "bytes",
   /** An estimate of what a defragmentation returns besides the unused bytes: the log, and the history below the floor. */
   disk_expendable_bytes: "bytes",
+  /** What kvd's own backups take of the disk. */
+  disk_backup_bytes: "bytes",
+  /** Present while the room on the disk limits such a backup: how far back it still reaches. */
+  disk_backup_since_ms: "time",
   /** These six are the fields of `ShrinkProgress`. */
   shrink_phase: "code",
   shrink_copied_bytes: "bytes",
@@ -113,6 +117,8 @@ const FAMILIES = {
   "copy_sent_bytes_*": "bytes",
   "copy_total_bytes_*": "bytes",
   "copy_rate_*": "bytes/s",
+  /** By folder of the data directory: identifies its file system, so that a backup can tell that it shares it. */
+  "disk_id_*": "code",
   /** By gRPC's method, and by its status code. */
   "etcd_calls_*": "count",
   "etcd_failures_*": "count",

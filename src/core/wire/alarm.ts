@@ -20,6 +20,8 @@ export const ALARM_KINDS = {
   quota_low: "warning",
   /** Some work, such as a snapshot, waits for room on the disk. */
   no_room: "warning",
+  /** A backup on the member's disk saves nothing, or no full copy, because the member needs the room. */
+  backup_paused: "warning",
   /** The process lacks file descriptors, memory, address space or threads, or a port has all the connections it may have. */
   at_limit: "warning",
   behind: "warning",

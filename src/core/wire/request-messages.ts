@@ -5,6 +5,7 @@ import type { UsageQuestion } from "../kv/history/usage.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import type { CopyCursor } from "../kv/shards/page.ts";
 import type { Scope } from "../kv/shards/shard.ts";
+import type { BackupUse } from "./backup-use.ts";
 import type { ChangeMembersRequest } from "./member-messages.ts";
 
 /**
@@ -196,8 +197,8 @@ type Question =
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
   /** Has a quarantined node fetch a state from another member; answered with a pong. */
-  /** A backup has all changes up to this wall-clock time. */
-  | { readonly kind: "backup"; readonly id: number; readonly untilMs: number }
+  /** A backup has all changes up to this wall-clock time. With `use`, it reports only that. */
+  | { readonly kind: "backup"; readonly id: number; readonly untilMs: number; readonly use?: BackupUse }
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
   | ChangeKeysRequest
   /** Asks for the hash of the state at the watermark `at`; 0 means the applied watermark. */

@@ -9,6 +9,7 @@ import {
 import { AUDIT_QUESTION } from "../kv/audit/page.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { COPY_CURSOR } from "../kv/shards/page.ts";
+import { BACKUP_USE } from "./backup-use.ts";
 import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
 import { stepBody, stepField } from "./clients/member-fields.ts";
 import { keyChangeBody, keyChangeField } from "./clients/principal-fields.ts";
@@ -23,6 +24,7 @@ import {
   declaredPayload,
   FLAG,
   type Generated,
+  optional,
   positive,
   shaped,
   slot,
@@ -196,6 +198,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   backup: declared(TYPE.backupRequest, kvd.BackupRequest, backupRefusal, {
     ...untimed("backup"),
     untilMs: count("time"),
+    use: optional(shaped(BACKUP_USE)),
   }),
   refetch: declared(TYPE.refetchRequest, kvd.RefetchRequest, adminRefusal, timed("refetch")),
   "change-keys": declared(TYPE.changeKeysRequest, kvd.ChangeKeysRequest, adminRefusal, {

@@ -11,7 +11,7 @@ import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import { UNMENDED_ENGINE } from "../../core/wire/engine-status.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
-import { diskGauge } from "../../system/io/disk-space.ts";
+import { diskGauge, diskIdFigures } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
 import { whyUnmended } from "../../system/io/lmdb-engine.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
@@ -194,6 +194,7 @@ function gauges(
   log: Log,
 ): Pick<NodeDeps, "disk" | "machine" | "directorySize"> {
   const disk = diskGauge(directory);
+  const ids = diskIdFigures(directory);
   const directorySize = new DirectorySize(
     () => directoryBytes(directory),
     new SystemClock(),
@@ -204,7 +205,10 @@ function gauges(
   return {
     disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
     directorySize,
-    machine: survivable(machine, new Map(), { log, event: "machine_not_measured" }),
+    machine: survivable(() => new Map([...machine(), ...ids]), new Map(ids), {
+      log,
+      event: "machine_not_measured",
+    }),
   };
 }
 

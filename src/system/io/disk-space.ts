@@ -1,5 +1,7 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync, statSync } from "node:fs";
+import type { Figure } from "../../core/base/figures.ts";
 import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
 /** The free space for this process on the file system of a directory. */
@@ -19,8 +21,7 @@ export function diskSpace(directory: string): FileSystemSpace {
  */
 export function diskGauge(dataDirectory: string): () => DiskSpace {
   const { dev } = statSync(dataDirectory);
-  const elsewhere = readdirSync(dataDirectory)
-    .filter((name) => /^(?:log|groups|state-\d+)$/.test(name))
+  const elsewhere = foldersOf(dataDirectory)
     .map((name) => `${dataDirectory}/${name}`)
     .filter((path) => (statSync(path, { throwIfNoEntry: false })?.dev ?? dev) !== dev);
   const log = `${dataDirectory}/log`;
@@ -35,6 +36,48 @@ export function diskGauge(dataDirectory: string): () => DiskSpace {
       ...(elsewhere.includes(log) && { logDisk: diskSpace(log) }),
     };
   };
+}
+
+function foldersOf(dataDirectory: string): readonly string[] {
+  return readdirSync(dataDirectory).filter((name) => /^(?:log|groups|state-\d+)$/.test(name));
+}
+
+/** The id of a data directory's disk, and those of its folders that lie elsewhere. */
+export function diskIdFigures(dataDirectory: string): readonly Figure[] {
+  const own = diskIdOf(dataDirectory);
+  const folders = foldersOf(dataDirectory).map(
+    (name): Figure => [`disk_id_${name}`, diskIdOf(`${dataDirectory}/${name}`)],
+  );
+  return [["disk_id_data", own], ...folders.filter(([, id]) => id !== own)];
+}
+
+/**
+ * A number that is equal for two directories if they draw on the same free space, also from different containers. It holds
+ * until the machine boots again. It is 0 if the system does not tell.
+ */
+export function diskIdOf(directory: string): number {
+  try {
+    const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8");
+    return createHash("sha256")
+      .update(`${boot} ${deviceOf(directory)}`)
+      .digest()
+      .readUIntBE(0, 6);
+  } catch {
+    return 0;
+  }
+}
+
+/** stat(2) gives each subvolume of btrfs and each dataset of ZFS a device of its own, so this asks for the mount. */
+function deviceOf(directory: string): string {
+  const file = openSync(directory, "r");
+  try {
+    const id = /^mnt_id:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${file}`, "utf8"))?.[1];
+    const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
+    const mount = mounts.find((line) => line.startsWith(`${id} `)) ?? "";
+    return / - (zfs [^/ ]+)/.exec(mount)?.[1] ?? mount.split(" ")[2] ?? `${statSync(directory).dev}`;
+  } finally {
+    closeSync(file);
+  }
 }
 
 const blockBytesByDirectory = new Map<string, number>();

@@ -62,6 +62,7 @@ export function nodeFindings(member: Answered): readonly Finding[] {
     ...filling(member, measures),
     ...waste(member),
     ...noRoomForCopy(member, measures),
+    ...shortBackup(member, measures),
     ...oldSnapshot(member, measures),
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
@@ -225,6 +226,21 @@ function noRoomForCopy({ name, status }: Answered, measures: NodeMeasures): read
       evidence: `its disk is too small for a copy of its state: that needs ${formatBytes(stateBytes + reserve)}, and ${formatBytes(available)} are free`,
       consequence: "it may be unable to shrink its files, to serve a backup, or to send or fetch a snapshot",
       remedy: "free space on its disk or enlarge it",
+    },
+  ];
+}
+
+function shortBackup({ name }: Answered, measures: NodeMeasures): readonly Finding[] {
+  const backup = allFigures(measures, { bytes: "disk_backup_bytes", sinceMs: "disk_backup_since_ms" });
+  if (backup === undefined) return [];
+  return [
+    {
+      severity: "advice",
+      subject: name,
+      evidence: `kvd's own backup takes ${formatBytes(backup.bytes)} of its disk, and has no room to grow`,
+      consequence: `the backup gives up its oldest folders early, and reaches back to ${new Date(backup.sinceMs).toISOString()}`,
+      remedy:
+        "free space on its disk, or move the backup to another one (BACKUP_DIR in /etc/default/kvd-backup)",
     },
   ];
 }

@@ -127,7 +127,7 @@ export class Status {
       disk_used_bytes: usage?.usedBytes,
       disk_usable_bytes: usage?.usableBytes,
     });
-    return [...own, ...shrinkFigures(shrinker.progress), ...this.#copies()];
+    return [...own, ...space.backups.figures, ...shrinkFigures(shrinker.progress), ...this.#copies()];
   }
 
   /** A defragmentation also renews the snapshot, if the node keeps one. That is then about as large as the state. */

@@ -4,6 +4,7 @@ import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
 import type { QuorumSpace } from "../../../core/paxos/fitness.ts";
 import type { Alarms } from "../health/alarms.ts";
 import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
+import { LocalBackups } from "./local-backups.ts";
 import {
   type Assessment,
   assess,
@@ -55,6 +56,7 @@ const FREEING = failure(
 
 /** Measures the node's disks, keeps the latest assessment (`pressure.ts`) for the other parts, and raises its alarms. */
 export class Space {
+  readonly backups: LocalBackups;
   readonly #limits: SpaceLimits;
   readonly #clock: Clock;
   readonly #alarms: Pick<Alarms, "raise" | "clear">;
@@ -75,6 +77,7 @@ export class Space {
     alarms: Pick<Alarms, "raise" | "clear">,
     disk: () => DiskSpace,
   ) {
+    this.backups = new LocalBackups(clock);
     this.#limits = limits;
     this.#clock = clock;
     this.#alarms = alarms;
@@ -199,6 +202,9 @@ export class Space {
     this.#reportDisk(last);
     this.#reportQuota(last);
     this.#reportInodes(disk);
+    const { problem } = this.backups;
+    if (problem === undefined) this.#alarms.clear("backup_paused");
+    else this.#alarms.raise("backup_paused", problem);
   }
 
   /** Writes go into files that exist, so a node without inodes stays fit. */
@@ -221,10 +227,12 @@ export class Space {
       fitness === "exhausted"
         ? "writes are refused, and this node accepts no more log entries"
         : "writes are refused while this node leads";
+    const { bytes } = this.backups;
+    const backup = bytes > 0 ? `; kvd's own backup takes ${mebibytes(bytes)}` : "";
     // The text does not say how much is free now, since each change of it is a line in the log.
     this.#alarms.raise(
       "disk_full",
-      `less than ${mebibytes(reserveBytes)} are free on the disk${which}: ${what}`,
+      `less than ${mebibytes(reserveBytes)} are free on the disk${which}: ${what}${backup}`,
     );
   }
 

@@ -30,6 +30,9 @@ const RECORD = z.object({
   folder_changes: whole,
   folder_bytes: whole,
   keep: z.object({ ms: whole, days: whole, weeks: whole }).optional(),
+  shared_disk: z
+    .object({ backup: whole, reserve_bytes: whole, state_bytes: whole, log_bytes: whole })
+    .optional(),
   after_gap: z.boolean().optional(),
   reason: z.string().optional(),
   earlier: z.record(z.string(), whole).optional(),

@@ -51,6 +51,11 @@ export class BackupWriter {
     return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
   }
 
+  /** Asks the disk for each file, so it is slow for a large folder. */
+  bytesOf({ name, files }: Folder): number {
+    return [...files].reduce((sum, file) => sum + this.#disk.size(join(this.path, name, file)), 0);
+  }
+
   /** The directory as it is now. */
   read(): BackupDirectory {
     return new BackupDirectory(this.path, this.#disk);

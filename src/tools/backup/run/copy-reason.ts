@@ -7,6 +7,7 @@ const TEXTS = {
   clocks: "the cluster's clocks were set back",
   age: "the last one is older than --full-every",
   size: "the changes have outgrown the last one",
+  room: "the node on this disk needs the room that the changes take",
   upgrade: "the last one is from before the upgrade to 0.4.0",
   shards: "the changes may lack TTLs under a sharded prefix",
   principal: "a principal is new, or has a new key",

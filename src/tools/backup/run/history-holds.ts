@@ -41,6 +41,11 @@ export class HistoryHolds {
     return this.renew();
   }
 
+  /** Lets the unsaved changes up to now go, because they take room at every node. Never rejects. */
+  async giveUp(map: ShardMap | undefined): Promise<void> {
+    await Promise.allSettled([this.begin(map).then((now) => this.release(now))]);
+  }
+
   /** Never rejects: a group that misses a report only keeps its history for longer. */
   async renew(): Promise<void> {
     const { revisions, mapEpoch } = this.#saved;

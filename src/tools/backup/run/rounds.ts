@@ -13,9 +13,11 @@ import {
   NODE_TIMEOUT_MS,
   noLeaderError,
   type PolledMember,
+  pollMembers,
 } from "../../monitor/poll.ts";
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
+import type { ByteOutput } from "../format/encryption.ts";
 import { CLOCK_ERROR_MS, doubtText, isSetBack } from "../format/round-times.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
@@ -31,6 +33,7 @@ import {
 } from "./change-feed.ts";
 import { believedMs, RoundTimes } from "./clocks.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
+import { type DiskRoom, NoRoom, type Shortfall } from "./disk-room.ts";
 import { areGroupsQuiet, copyGroupLogs, presentGroupLogs } from "./group-logs.ts";
 import { HistoryHolds } from "./history-holds.ts";
 import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
@@ -68,6 +71,8 @@ export interface BackupContext extends Source {
   readonly clock: Clock;
   readonly writer: BackupWriter;
   readonly settings: BackupSettings;
+  /** Without it, the backup takes whatever the disk gives. */
+  readonly room?: DiskRoom;
 }
 
 /** What one round has written. */
@@ -96,7 +101,7 @@ interface Break {
 /** The fields of a record that describe the cluster at one moment. */
 type Facts = Pick<
   BackupRecord,
-  "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms" | "keep"
+  "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms" | "keep" | "shared_disk"
 >;
 
 /** Brings a directory up to date with a cluster, round by round. */
@@ -125,6 +130,7 @@ export class Rounds {
   /** The cluster that the directory belongs to, in hex. The client itself would go on with a restored one. */
   #clusterId: string | undefined;
   #reportedMs = 0;
+  #shortfall: Shortfall | undefined;
 
   /** Throws RecipientsNeeded. */
   constructor(context: BackupContext) {
@@ -140,18 +146,41 @@ export class Rounds {
 
   /**
    * Saves every change that is acknowledged by now, and a full copy if one is due. Rejects with HistoryGap if the
-   * changes after that copy are lost.
+   * changes after that copy are lost, and with NoRoom while the backup must pause.
    */
   async next(): Promise<Round> {
+    const { room, job } = this.#context;
+    const round = await this.#round().catch(async (error: unknown) => {
+      if (room !== undefined && !job.signal.aborted) await this.#afterFailure(room, error);
+      throw error;
+    });
+    await room?.onRound(this.#shortfall, round.full !== undefined);
+    return round;
+  }
+
+  /** A full disk may be the cause, and may have cost the cluster its leader. Its members still tell what they need. */
+  async #afterFailure(room: DiskRoom, error: unknown): Promise<void> {
+    if (error instanceof NoRoom) this.#shortfall = "paused";
+    else
+      await Promise.allSettled([
+        pollMembers(this.#context.client, NODE_TIMEOUT_MS).then((all) => room.onPoll(all)),
+      ]);
+    await room.onRound(this.#shortfall, false);
+    if (error instanceof NoRoom && this.#hasSideLog) await this.#holds.giveUp(this.#map);
+  }
+
+  async #round(): Promise<Round> {
     const { job, writer } = this.#context;
     if (this.#isFirstRound) await writer.removeUnfinished();
     await this.#checkFiles();
     const saved = await this.#catchUp(this.#isFirstRound);
     const due = this.#reasonForCopy();
-    if ("cause" in this.#chain && due !== "first")
-      job.onNote(`the backup has a gap, because ${reasonText(this.#chain.cause)}`);
     const lacksKeepRule = due !== undefined && this.#lacksKeepRule();
-    const full = due === undefined ? undefined : await this.#copy(due, lacksKeepRule);
+    const full =
+      due === undefined
+        ? undefined
+        : await this.#copy(due, lacksKeepRule).catch((error: unknown) => this.#postpone(error));
+    this.#shortfall = due !== undefined && full === undefined ? "no-copy" : undefined;
     const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
     const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(full);
     if (this.#isFirstRound && !this.#hasSideLog)
@@ -221,6 +250,7 @@ export class Rounds {
     const ageMs = last.until_ms - full.until_ms;
     if (ageMs >= this.#context.settings.fullEveryMs) return "age";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes)) return "size";
+    if (this.#context.room?.gainsByCopy(last)) return "room";
     if (this.#hasSideLog && last.side === undefined) return "upgrade";
     if (this.#map && !last.group_logs) return "shards";
     if (this.#hasSideLog) return undefined;
@@ -232,8 +262,11 @@ export class Rounds {
 
   /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
   async #copy(due: CopyReason, keepsAll: boolean): Promise<BackupRecord> {
-    const { client, job, writer, settings } = this.#context;
+    const { client, job, writer, settings, room } = this.#context;
     const { facts: before } = await this.#poll();
+    await room?.claimCopy(job.signal);
+    if ("cause" in this.#chain && due !== "first")
+      job.onNote(`the backup has a gap, because ${reasonText(due)}`);
     const last = "cause" in this.#chain ? undefined : this.#chain.last;
     const side = this.#hasSideLog && (last?.side?.to ?? (await presentSidePosition(this.#context)));
     const position = last?.to ?? (await presentPosition(client, job.signal));
@@ -251,7 +284,11 @@ export class Rounds {
     const folder = folderName((folders.at(-1)?.number ?? 0) + 1, before.until_ms);
     const file = { folder, index: 0, recipients: [...settings.recipients], bytesBefore: 0 };
     const full = await writer.addFolder(file, async (write) => {
-      const sink = { write, finish: async () => undefined, abandon: async () => undefined };
+      const sink = {
+        write: this.#withinRoom(write),
+        finish: async () => undefined,
+        abandon: async () => undefined,
+      };
       const { manifest } = await saveWhole(sink, undefined, {
         ...this.#context,
         maxAgeMs: 0,
@@ -267,6 +304,18 @@ export class Rounds {
     });
     this.#chain = { full, last: full };
     return full;
+  }
+
+  /** If a full copy does not fit, the chain before it goes on. Throws any other error again. */
+  #postpone(error: unknown): undefined {
+    if (!(error instanceof NoRoom) || "cause" in this.#chain) throw error;
+    if (this.#shortfall !== "no-copy") this.#context.job.onNote(error.message);
+  }
+
+  #withinRoom(write: ByteOutput["write"], completesCopy = false): ByteOutput["write"] {
+    const { room, job } = this.#context;
+    if (room === undefined) return write;
+    return (piece) => room.claim(piece.length, job.signal, completesCopy).then(() => write(piece));
   }
 
   #lacksKeepRule(): boolean {
@@ -290,6 +339,7 @@ export class Rounds {
     if ("cause" in this.#chain) return 0;
     const { full, last } = this.#chain;
     const { facts: polled, leader } = await this.#poll();
+    await this.#context.room?.claim(0, this.#context.job.signal, last.index === 0);
     // After the clock was set back, this round ends the folder. Its changes keep the times that the former clock gave them.
     const reachedMs = isSetBack(last, this.#clockMs) ? this.#changesMs : polled.until_ms;
     const facts = { ...polled, until_ms: Math.max(last.until_ms, reachedMs) };
@@ -337,7 +387,7 @@ export class Rounds {
         client,
         job,
         backupId,
-        write,
+        write: this.#withinRoom(write, last.index === 0),
         corrected: times.corrected,
         onSideEntry: times.onSideEntry,
       };
@@ -369,7 +419,7 @@ export class Rounds {
   }
 
   async #poll(): Promise<{ readonly facts: Facts; readonly leader: PolledMember }> {
-    const { client, timeoutMs, job, writer } = this.#context;
+    const { client, timeoutMs, job, writer, room } = this.#context;
     // This request waits for an election to end.
     await client.operator.watermark({ signal: job.signal });
     const members = await awaitMembers(client, timeoutMs, hasLeader);
@@ -384,6 +434,7 @@ export class Rounds {
       const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: name a new directory`;
       throw new ProgramError(message, { reason: "unsafe", code: "foreign_cluster" });
     }
+    room?.onPoll(members);
     const { principals } = await client.principals({ signal: job.signal });
     const clocksMs = members.flatMap((member) => member.status?.measures?.wallMs ?? []);
     this.#clockMs = believedMs(status.measures.wallMs, clocksMs);
@@ -404,6 +455,7 @@ export class Rounds {
       ),
       leader_lease_ms: status.leaderLeaseMs,
       keep: this.#keep,
+      ...(room?.shared && { shared_disk: room.shared }),
     };
     return { facts, leader };
   }

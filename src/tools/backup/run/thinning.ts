@@ -17,7 +17,7 @@ export interface KeepRule {
 const DEFAULT_KEEP: KeepRule = { ms: 3 * DAY_MS, days: 7, weeks: 4 };
 
 /** A full copy is exact only together with its first file of changes. */
-const COPY_RECORDS = 2;
+export const COPY_RECORDS = 2;
 
 /** The directory's rule, with the parts that a run names. */
 export function keepRuleOf(stored: KeepRule | undefined, named: Partial<KeepRule>): KeepRule {

@@ -56,7 +56,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
       alarms: alarms.texts.length,
     };
   };
-  return { look, tick, lines, space, now, home, others };
+  return { alarms, look, tick, lines, space, now, home, others };
 }
 
 t.test("below the reserve writes are refused, above it they are taken again", async (t) => {
@@ -215,3 +215,16 @@ t.test(
     t.ok(space.admitEntries(MIB));
   },
 );
+
+t.test("a full disk's alarm says what kvd's own backup takes, for as long as that reports", async (t) => {
+  const { space, now, alarms } = watched({});
+  const texts = () => {
+    space.look({ logBytes: 0, stateBytes: 0 });
+    return alarms.texts;
+  };
+  now.freeBytes = 100 * MIB;
+  space.backups.onReport({ backup: 1, bytes: 30 * MIB, sinceMs: 1, room: "paused" });
+  t.match(texts(), [/; kvd's own backup takes 30 MiB$/, /has paused/]);
+  now.ms += 3_600_000;
+  t.match(texts(), [/while this node leads$/]);
+});

@@ -5,7 +5,7 @@ import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/text/size.ts";
 import { HOLD_RENEWAL_MS } from "../../../../core/kv/backup-holds.ts";
-import { diskSpace } from "../../../../system/io/disk-space.ts";
+import { diskIdOf, diskSpace } from "../../../../system/io/disk-space.ts";
 import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
 import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
@@ -15,6 +15,7 @@ import { refuseInvalidRecipients } from "../../../../tools/backup/format/encrypt
 import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
+import { DiskRoom, NoRoom, type RoomGauge } from "../../../../tools/backup/run/disk-room.ts";
 import {
   type BackupContext,
   type BackupSettings,
@@ -22,7 +23,6 @@ import {
   type Round,
   Rounds,
 } from "../../../../tools/backup/run/rounds.ts";
-import { shrinkTo } from "../../../../tools/backup/run/size-limit.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { hintedMessage } from "../../../shared/program/hints.ts";
@@ -32,7 +32,8 @@ import type { Result } from "../../../shared/program/result.ts";
 import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
-const MEASURE_EVERY_MS = 5 * 60_000;
+/** Between two rounds, a run looks this often at the free space. */
+const WATCH_MS = 1_000;
 const NO_KEEP_RULE =
   "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
 /** A stopped run has this long for its last round, which is well within the time that systemd allows. */
@@ -86,24 +87,20 @@ async function backUp(run: Run): Promise<Result> {
       withSource(run, async (source) => {
         // A line of progress would stay between the results of a run that follows.
         const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
-        const context = {
-          ...source,
-          job: shown,
-          clock: new SystemClock(),
-          writer,
-          settings,
-          backupId: idOf(path),
-        };
+        const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(path) };
+        const room = new DiskRoom(base, { diskId: diskIdOf(path), space: () => diskSpace(path), limit });
+        const context = { ...base, settings, room };
         const rounds = new Rounds(context);
-        const next = limit === undefined ? () => rounds.next() : limited(rounds, context, limit);
         const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
         try {
-          const round = await next();
+          const round = await (args.flag("follow") ? nextWithRoom(rounds, everyMs, context) : rounds.next());
           if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
           const first = resultOf(path, round);
           if (!args.flag("follow")) return first;
           printResult(run, first);
-          return await follow(run, next, everyMs, context).finally(() => saveLastRound(run, rounds, context));
+          return await follow(run, rounds, everyMs, context).finally(() =>
+            saveLastRound(run, rounds, context),
+          );
         } finally {
           renewals.cancel();
         }
@@ -172,51 +169,49 @@ async function settingsOf({ args }: Run): Promise<BackupSettings> {
   };
 }
 
-/** The bytes of `--keep-size`, given those of the disk. */
-type SizeLimit = (diskBytes: number) => number;
-
-function sizeLimitOf({ args }: Run): SizeLimit | undefined {
+function sizeLimitOf({ args }: Run): RoomGauge["limit"] {
   const text = args.optionalText("keep-size");
   if (text === undefined) return undefined;
   const [percent, bytes] = [Number(/^(\d+(?:\.\d+)?) ?%$/.exec(text)?.[1]), sizeBytes(text)];
-  if (percent > 0 && percent <= 100) return (diskBytes) => (diskBytes * percent) / 100;
-  if (bytes) return () => bytes;
+  const name = "--keep-size";
+  if (percent > 0 && percent <= 100) return { name, bytes: (diskBytes) => (diskBytes * percent) / 100 };
+  if (bytes) return { name, bytes: () => bytes };
   throw usageError(`--keep-size: '${text}' is neither a size such as 10GiB, nor a share from 1% to 100%`);
 }
 
-/** Rounds that keep the limit after each full copy, and now and then between them. */
-function limited(
-  rounds: Rounds,
-  { writer, job, clock }: BackupContext,
-  limit: SizeLimit,
-): () => Promise<Round> {
-  let dueMs = Number.NEGATIVE_INFINITY;
-  return async () => {
-    const round = await rounds.next();
-    if (round.full === undefined && clock.nowMs() < dueMs) return round;
-    dueMs = clock.nowMs() + MEASURE_EVERY_MS;
-    const bytesMax = limit(diskSpace(writer.path).totalBytes);
-    const { removed, bytes } = await shrinkTo(writer, bytesMax);
-    const allowed = `--keep-size allows ${formatBytes(bytesMax)}`;
-    if (removed.length > 0) job.onNote(`removed ${removed.join(", ")} early, because ${allowed}`);
-    if (bytes > bytesMax) job.onNote(`the newest folder alone has ${formatBytes(bytes)}, and ${allowed}`);
-    return round;
-  };
+/** The next round that has room. The backup pauses until then. */
+async function nextWithRoom(rounds: Rounds, everyMs: number, context: BackupContext): Promise<Round> {
+  for (let isPaused = false; ; isPaused = true) {
+    try {
+      const round = await rounds.next();
+      if (isPaused) context.job.onNote("the backup has room again, and goes on");
+      return round;
+    } catch (error) {
+      if (!(error instanceof NoRoom)) throw error;
+      if (!isPaused) context.job.onNote(error.message);
+    }
+    await rest(everyMs, context);
+  }
+}
+
+async function rest(ms: number, { job, room }: BackupContext): Promise<void> {
+  let leftMs = ms;
+  for (; room?.shared !== undefined && leftMs > WATCH_MS; leftMs -= WATCH_MS) {
+    await pause(WATCH_MS, job.signal);
+    await room.watch();
+  }
+  await pause(leftMs, job.signal);
 }
 
 /** Outlasts any outage of the cluster. It prints only full copies and outages, because rounds are many. */
-async function follow(
-  run: Run,
-  next: () => Promise<Round>,
-  everyMs: number,
-  { job, writer }: BackupContext,
-): Promise<never> {
+async function follow(run: Run, rounds: Rounds, everyMs: number, context: BackupContext): Promise<never> {
+  const { job, writer } = context;
   const memory = new IdleMemory();
   for (let isFailing = false; ; ) {
     if (everyMs >= LONG_PAUSE_MS) await memory.release();
-    await pause(everyMs, job.signal);
+    await rest(everyMs, context);
     try {
-      const round = await next();
+      const round = await nextWithRoom(rounds, everyMs, context);
       if (round.full !== undefined || isFailing) printResult(run, resultOf(writer.path, round));
       isFailing = false;
     } catch (error) {

@@ -103,7 +103,8 @@ export class OperatorRequests {
           ...logPage(storage.logReader(group.id), consensus.view, request),
         });
       case "backup":
-        this.#context.measures.onBackup(request.untilMs);
+        if (request.use === undefined) this.#context.measures.onBackup(request.untilMs);
+        else this.#context.space.backups.onReport(request.use);
         return replies.answer(origin, { kind: "pong" });
       case "refetch":
         if (group.snapshots.refetch()) return replies.answer(origin, { kind: "pong" });

@@ -1,0 +1,45 @@
+import { type Figure, knownFigures } from "../../../core/base/figures.ts";
+import type { Clock } from "../../../core/base/seams.ts";
+import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
+import type { BackupUse } from "../../../core/wire/backup-use.ts";
+
+const BACKUPS_MAX = 16;
+
+/** The backups that share this node's disk, as they report themselves. The node may not be allowed to read their files. */
+export class LocalBackups {
+  readonly #clock: Clock;
+  #reports: readonly (BackupUse & { readonly atMs: number })[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  onReport(use: BackupUse): void {
+    const others = this.#reports.filter(({ backup }) => backup !== use.backup);
+    this.#reports = [...others, { ...use, atMs: this.#clock.nowMs() }].slice(-BACKUPS_MAX);
+  }
+
+  get bytes(): number {
+    return this.#live().reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** The text of the alarm, if one is due. */
+  get problem(): string | undefined {
+    const rooms = this.#live().map(({ room }) => room);
+    if (!rooms.includes("paused") && !rooms.includes("no-copy")) return undefined;
+    const what = rooms.includes("paused") ? "has paused" : "has paused its full copies";
+    return `the backup on this node's disk ${what}, because the node needs the room: free space, or move the backup to another disk`;
+  }
+
+  get figures(): readonly Figure[] {
+    return knownFigures({
+      disk_backup_bytes: this.bytes || undefined,
+      disk_backup_since_ms: this.#live().find(({ room }) => room !== "ample")?.sinceMs || undefined,
+    });
+  }
+
+  /** A backup that has fallen silent may have been moved or deleted. */
+  #live(): readonly BackupUse[] {
+    return this.#reports.filter(({ atMs }) => this.#clock.nowMs() - atMs < HOLD_MS);
+  }
+}
