@@ -1,11 +1,11 @@
-import { failure, KvdError } from "../core/base/errors.ts";
+import { failure, isUnfitValue, KvdError } from "../core/base/errors.ts";
 import type { Client } from "./client.ts";
 
 const SHOWN_BYTES = 60;
 
 /** Rethrows a modification's error. If the stored value caused it, adds the current value to the message. */
 export async function withStoredValue(client: Client, key: Uint8Array, error: unknown): Promise<never> {
-  if (!(error instanceof KvdError) || !/^the stored value is not/.test(error.message)) throw error;
+  if (!(error instanceof KvdError) || !isUnfitValue(error.failure)) throw error;
   const { record } = await client.get(key).catch(() => ({ record: undefined }));
   if (record === undefined) throw error;
   const message = `${error.message}: it is '${shown(record.value)}'`;

@@ -13,7 +13,7 @@ const FLAG = /(?<![\w-])--(?!this\.)[a-z][a-z-]+/g;
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   // These are flags of etcd and its tools.
   "import/document-entries.ts": ["--keys-only"],
-  "migration/snapshot/kvd-to-etcd.ts": ["--client-crl-file"],
+  "migration/snapshot/etcd-access.ts": ["--client-crl-file"],
   "migration/move/verdicts.ts": [
     "--trusted-ca-file",
     "--cert-file",

@@ -134,6 +134,14 @@ export function compacted(revision: number, oldest: number): Failure {
   return { ...failure("compacted", "not_applied", message), oldest };
 }
 
+/** Begins the message of a modification that the key's value does not allow. Results are stored, so the words must stay. */
+export const UNFIT_VALUE = "the stored value is not";
+
+/** A bad argument has the same code, so only the text tells the two apart. */
+export function isUnfitValue({ code, message }: Failure): boolean {
+  return code === "bad_value" && message.startsWith(UNFIT_VALUE);
+}
+
 /** For a read that has waited in vain for a range delete to end. */
 export const STILL_DELETING = failure(
   "behind",

@@ -81,12 +81,13 @@ async function convert(
     onNote: () => {},
   };
   try {
-    if (own !== undefined) return await etcdBuckets(own, scratch, job);
+    if (own !== undefined) return (await etcdBuckets(own, scratch, job)).buckets;
   } catch (error) {
     if (!(error instanceof SnapshotFileError)) throw error;
   }
   // Only the node can discard a damaged snapshot, and it does so when it reads the damaged chunk.
-  return etcdBuckets(await receivedStream({ manifest, chunks: pulled.chunks() }, scratch, job), scratch, job);
+  const stream = await receivedStream({ manifest, chunks: pulled.chunks() }, scratch, job);
+  return (await etcdBuckets(stream, scratch, job)).buckets;
 }
 
 async function askNode(servedBy: string, call: DoorCall, timers: Timers): Promise<PulledSnapshot> {

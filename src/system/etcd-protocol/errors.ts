@@ -35,6 +35,9 @@ export class EtcdError extends Error {
   }
 }
 
+/** The connection or the stream ended before the server had given the call a status. */
+export class NoAnswerError extends EtcdError {}
+
 /** etcd's clients recognise these errors by their code and their exact text. */
 const KNOWN = {
   emptyKey: ["InvalidArgument", "etcdserver: key is not provided"],

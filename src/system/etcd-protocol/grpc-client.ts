@@ -9,7 +9,7 @@ import { unescape as percentDecoded } from "node:querystring";
 import { assert } from "../../core/base/assert.ts";
 import { SystemTimers } from "../io/system-timers.ts";
 import { decode, encodeFrame, type MessageName } from "./codec.ts";
-import { EtcdError, GRPC_CODES } from "./errors.ts";
+import { EtcdError, GRPC_CODES, NoAnswerError } from "./errors.ts";
 import { FrameReader } from "./frames.ts";
 import { METHODS, type Signatures } from "./messages.generated.ts";
 import type { Method, Sparse } from "./schema.ts";
@@ -185,7 +185,7 @@ class Responses {
       // The rest of the response may be on its way. Node 24 silently gives up a connection after 1,000 frames for streams
       // that were reset, so later calls get a new one.
       if (frames.heldBytes > 0) this.#stream.session?.close();
-      this.abandon(new EtcdError("Unavailable", `no answer from ${this.#url}: ${this.#loss}`));
+      this.abandon(new NoAnswerError("Unavailable", `no answer from ${this.#url}: ${this.#loss}`));
     }
     if (this.#status instanceof EtcdError) throw this.#status;
   }

@@ -111,7 +111,7 @@ t.test("a snapshot from the middle of a range delete shows none of the deleted k
     const chunks = items.flatMap((item) =>
       item.kind === "chunk" ? [sealChunk(crypto, item.index, item.content)] : [],
     );
-    const buckets = await etcdBuckets(await receivedStream({ manifest, chunks }, file, job), file, job);
+    const { buckets } = await etcdBuckets(await receivedStream({ manifest, chunks }, file, job), file, job);
     const rows = readerOf(await snapshotOf(buckets)).bucket("key") ?? [];
     const keys = Array.from(rows, ({ value }) => keyText(decode("KeyValue", value).key));
     t.same(keys, ["a/99"], "in etcd's format too");

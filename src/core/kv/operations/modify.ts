@@ -1,6 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import { type Failure, failure } from "../../base/errors.ts";
+import { type Failure, failure, UNFIT_VALUE } from "../../base/errors.ts";
 import { keyAccess } from "../access/key-access.ts";
 import { decimalText, parseDecimal, within64Bits } from "../arguments/decimal.ts";
 import { fence, field, flag, key, previous } from "../arguments/fields.ts";
@@ -107,7 +107,7 @@ function nextNumber(
   const given = parseDecimal(argument);
   const stored = present === undefined ? undefined : parseDecimal(present.value);
   if (given === undefined || (present !== undefined && stored === undefined)) {
-    return badValue("the stored value is not a signed 64-bit integer in decimal text");
+    return badValue(`${UNFIT_VALUE} a signed 64-bit integer in decimal text`);
   }
   if (kind === "incr") {
     const sum = within64Bits((stored ?? 0n) + given);
@@ -130,7 +130,7 @@ function* merged(present: KeyRecord | undefined, argument: Uint8Array, draft: Dr
   const patch = yield* readJson(argument, mustPause);
   if (typeof patch === "string") return badValue(`the patch is not JSON: ${patch}`);
   const target = present === undefined ? undefined : yield* readJson(present.value, mustPause);
-  if (typeof target === "string") return badValue(`the stored value is not JSON: ${target}`);
+  if (typeof target === "string") return badValue(`${UNFIT_VALUE} JSON: ${target}`);
   const value = yield* mergeJson(target, patch, mustPause);
   return value.length > bytesMax ? outgrown(value.length, bytesMax) : { kind: "value", value };
 }

@@ -11,6 +11,7 @@ import { rightsProblem, rightsText, userNameProblem } from "../access/access-cha
 import { extended, type Principal, ROLES_BEFORE_0_4 } from "../access/principal.ts";
 import { type Field, field } from "../arguments/fields.ts";
 import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
+import { withdrawalAct } from "../audit/withdrawals.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
 
@@ -86,7 +87,7 @@ export const principalRotate = operation({
   result: {},
   access: () => "admin",
   versionNeeded: ({ id }) => versionForId(id),
-  acts: ({ id }) => [{ what: "key", detail: `rotated the key of ${id}` }],
+  acts: ({ id }) => [withdrawalAct("rotated", id)],
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
     const present = principals.get(id);
     if (present === undefined) return { kind: "failure", failure: principalNotFound(id) };
@@ -110,7 +111,7 @@ export const principalRevoke = operation({
   result: {},
   access: () => "admin",
   versionNeeded: ({ id }) => versionForId(id),
-  acts: ({ id }) => [{ what: "key", detail: `revoked ${id}` }],
+  acts: ({ id }) => [withdrawalAct("revoked", id)],
   apply({ id }, draft) {
     const { principals, revision } = draft;
     if (principals.get(id) === undefined) return { kind: "failure", failure: principalNotFound(id) };

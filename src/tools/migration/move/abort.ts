@@ -2,13 +2,16 @@ import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { hinted } from "../../../core/base/program-error.ts";
+import { figureOf } from "../../../core/base/figures.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
+import { accessDigest } from "../snapshot/etcd-access.ts";
 import { fence } from "./fence.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
 import { endRehearsal } from "./rehearsal.ts";
 import { startBackup, untilServing } from "./serving.ts";
+import { saveTo } from "./to-etcd.ts";
 
 const ANSWER_MS = 3_000;
 
@@ -73,18 +76,38 @@ async function writesSince(
   const writes = Math.max(origin.revision, ...statuses.map(({ revision }) => revision)) - origin.revision;
   if (writes > 0)
     return `kvd has taken ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;
-  if (
-    audit?.entries.some(
-      ({ who, detail }) => who !== undefined && !detail.split(/[\s'"]/).some(isBackupPrincipal),
-    )
-  )
-    return "users or roles have changed in kvd, which etcd's files lack";
+  const isTrailWhole = statuses.every(({ measures }) => !figureOf(measures, "audit_dropped"));
+  const changes = isTrailWhole ? audit?.entries.length : undefined;
+  const lost = audit && statuses.length > 0 && (await accessChange(move, client, origin, changes));
+  if (lost) return lost;
   if (audit !== undefined && statuses.length > members.length / 2) return undefined;
   // Every member must accept the first entry before the cluster takes a write.
   const isOwnSilent = !statuses.some(({ name }) => name === own.name);
   if (statuses.some(({ end }) => end <= FIRST_SLOT)) return undefined;
   if (isOwnSilent && (await move.machine.hasAccepted()) === false) return undefined;
   return "kvd has served, and no majority answers, so it may have writes that etcd's files lack, unless this command has succeeded on another machine";
+}
+
+/** Undefined if kvd has the users and roles that etcd had. `changes` is how often they were changed, if that is known. */
+async function accessChange(
+  move: Move,
+  client: Client,
+  origin: Origin,
+  changes: number | undefined,
+): Promise<string | undefined> {
+  try {
+    const { principals } = await client.principals({ timeoutMs: ANSWER_MS, signal: move.job.signal });
+    // Each node adds a principal for its backup. If nothing else has happened, the abort needs no snapshot, and no room for one.
+    if (changes === principals.filter(({ id, role }) => role === "backup" && isBackupPrincipal(id)).length)
+      return undefined;
+    const nothing = async () => undefined;
+    const { access } = await saveTo({ write: nothing, finish: nothing, abandon: nothing }, client, move);
+    if (accessDigest(access) === origin.access) return undefined;
+    return `users or roles ${origin.access ? "have" : "may have"} changed in kvd, which etcd's files lack`;
+  } catch (error) {
+    if (move.job.signal.aborted || !(error instanceof KvdError || error instanceof ProgramError)) throw error;
+    return `kvd may have users or roles that etcd's files lack, and they cannot be compared (${error.message})`;
+  }
 }
 
 async function reopen(move: Move, { open, member }: Extract<Journal, { open: unknown }>): Promise<Aborted> {

@@ -35,6 +35,8 @@ const ORIGIN = z.object({
   keys: z.number(),
   /** Of all keys with their values and revisions. */
   digest: z.string(),
+  /** The digest of the users and roles. A journal from before 0.8.0 lacks it. */
+  access: z.string().optional(),
 });
 export type Origin = z.infer<typeof ORIGIN>;
 

@@ -21,6 +21,7 @@ import { nearestDirectory } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
+import { accessDigest, etcdAccessOf } from "../snapshot/etcd-access.ts";
 import type { EtcdFile } from "../snapshot/etcd-file.ts";
 import type { LogEntry } from "../snapshot/etcd-log.ts";
 import { type EtcdStore, readEtcdStore } from "../snapshot/etcd-store.ts";
@@ -257,6 +258,10 @@ async function writeNode(
     revision: store.keys.revision,
     keys: store.census.keys,
     digest: await digestOf(store.keys.current("hashed")),
+    access: accessDigest({
+      ...etcdAccessOf(store.principals, []),
+      keyed: keys?.founder ? [keys.founder.id] : [],
+    }),
   };
 }
 

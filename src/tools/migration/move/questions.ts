@@ -9,7 +9,7 @@ import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
-import { EtcdError, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
+import { EtcdError, isEtcdError, NoAnswerError } from "../../../system/etcd-protocol/errors.ts";
 import { GrpcClient } from "../../../system/etcd-protocol/grpc-client.ts";
 import { certificatesIn } from "../../../system/io/certificates.ts";
 import { showKey } from "../../../system/text/key-text.ts";
@@ -217,7 +217,7 @@ async function answerOf(store: string, port: Port, call: () => Promise<unknown>)
     if (!(error instanceof EtcdError)) throw error;
     if (isEtcdError(error, "authNotEnabled")) return undefined;
     if (REFUSALS.includes(error.code)) return error.message.trim();
-    if (port.isTls && error.message.startsWith("no answer from")) return "it ends the handshake";
+    if (port.isTls && error instanceof NoAnswerError) return "it ends the handshake";
     if (attempts === ATTEMPTS || error.code === "Canceled") throw notServing(store, error.message);
   }
 }

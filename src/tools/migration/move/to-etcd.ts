@@ -11,10 +11,8 @@ import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { local, nearestDirectory, WholeFile } from "../../../system/files/whole-file.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
-import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
-import { saveForEtcd } from "../snapshot/etcd-save.ts";
-import { NO_CHECKS, WOULD_ACCEPT } from "../snapshot/kvd-to-etcd.ts";
+import { type SavedForEtcd, saveForEtcd } from "../snapshot/etcd-save.ts";
 import { differencesFromEtcd, trialMember } from "./back-rehearsal.ts";
 import { certificateProblems } from "./etcd-certificates.ts";
 import { etcdImage, KUBEADM_MANIFEST, PARKED_MANIFEST } from "./kubeadm.ts";
@@ -306,19 +304,25 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
           `kvd has ${setting}, and etcd has no ${flag}: add it to etcd's flags (a config file overrides them all), and name that configuration with --etcd-config`,
         );
     const isChecking = measures?.settings.get("etcd.trust_authority") === "off" && move.plan.is_encrypted;
-    const onNote = (note: string): void => {
-      if (note.includes(WOULD_ACCEPT))
-        reasons.push(`${note}; kvd cannot check that, so then run kvadm move back with --force`);
-      else if (isChecking && note === NO_CHECKS) reasons.push(note);
-      else move.job.onNote(note);
-    };
     // All machines may rehearse at once, and a node keeps only its newest snapshot.
-    await saveTo(sink, client, { ...move, job: { ...move.job, onNote } }, endpointOf(member.endpoint));
+    const { access } = await saveTo(sink, client, move, endpointOf(member.endpoint));
+    for (const { kind, text } of access.findings) {
+      if (kind === "withdrawn")
+        reasons.push(`${text}; kvd cannot check that, so then run kvadm move back with --force`);
+      else if (kind === "unchecked" && isChecking) reasons.push(text);
+      else move.job.onNote(text);
+    }
   });
   return reasons;
 }
 
-function saveTo(sink: Sink, client: Client, { machine, job }: Move, sender?: Address): Promise<Saved> {
+/** Saves the cluster as it is now, in etcd's format. */
+export function saveTo(
+  sink: Sink,
+  client: Client,
+  { machine, job }: Move,
+  sender?: Address,
+): Promise<SavedForEtcd> {
   const limits = { timeoutMs: REQUEST_MS, chunkTimeoutMs: undefined, maxAgeMs: 0 };
   const fetching = { client, sender, ...limits, needsQuorum: true, job };
   return saveForEtcd(sink, dirname(machine.fileForEtcd()), fetching);
@@ -340,8 +344,7 @@ async function save(move: Move, meeting: Meeting, { members }: Returning, path: 
   const sink = await WholeFile.create(path, true);
   const saving = asAdmin(move.plan, members, async (client) => {
     await untilServing(move, client);
-    // The trial has shown the notes.
-    return saveTo(sink, client, { ...move, job: { ...move.job, onNote: () => undefined } });
+    return saveTo(sink, client, move);
   });
   return (await saving.finally(() => sink.abandon())).manifest.machine.revision;
 }

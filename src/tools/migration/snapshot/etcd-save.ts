@@ -4,23 +4,26 @@ import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
 import { awaitMembers, hasLeader } from "../../monitor/poll.ts";
 import { boltSnapshot } from "../bolt/bolt-writer.ts";
+import type { EtcdAccess } from "./etcd-access.ts";
 import { etcdBuckets, refuseSharded } from "./kvd-to-etcd.ts";
 import { receivedStream } from "./row-pages.ts";
 import { ScratchFile } from "./scratch-file.ts";
 import { Stage } from "./stage.ts";
 
+export type SavedForEtcd = Saved & { readonly access: EtcdAccess };
+
 /** Saves a cluster as a snapshot of etcd. `directory` is for a temporary file. The result has the size and hash of etcd's file. */
-export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<Saved> {
+export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<SavedForEtcd> {
   const { client, timeoutMs, job } = fetching;
   const members = await awaitMembers(client, timeoutMs, hasLeader);
   const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
   refuseSharded(home.manifest);
   const manifest = { ...home.manifest, bytes: 0 };
-  await ScratchFile.during(directory, async (scratch) => {
+  const access = await ScratchFile.during(directory, async (scratch) => {
     const stream = await receivedStream({ ...home, chunks: home.chunks() }, scratch, job);
-    const buckets = await etcdBuckets(stream, scratch, job);
+    const converted = await etcdBuckets(stream, scratch, job);
     let stage: Stage | undefined;
-    for await (const { blob, remainingBytes } of boltSnapshot(buckets)) {
+    for await (const { blob, remainingBytes } of boltSnapshot(converted.buckets)) {
       await sink.write(blob);
       stage ??= new Stage(job, "wrote", blob.length + remainingBytes);
       await stage.advance(blob.length);
@@ -28,7 +31,8 @@ export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetch
       // The last piece is the hash.
       manifest.hash = blob;
     }
+    return converted.access;
   });
   await sink.finish();
-  return { manifest, node: home.servedBy, groups: [] };
+  return { manifest, node: home.servedBy, groups: [], access };
 }

@@ -3,35 +3,26 @@ import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { decodeShape } from "../../../core/base/shape.ts";
-import { isKeyless } from "../../../core/base/verifier.ts";
-import type { Principal } from "../../../core/kv/access/principal.ts";
-import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
+import { AUDIT_ENTRY, type AuditEntry } from "../../../core/kv/audit/entry.ts";
 import type { AuditRow } from "../../../core/kv/audit/trail.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
-import type { MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
-import { isBackupPrincipal } from "../../../node/settings/backup-key.ts";
-import { FOUNDER } from "../../../node/settings/cluster-secrets.ts";
+import type { MachineMeta, PrincipalRow, ReplacedRow } from "../../../core/kv/state.ts";
 import type { RowTable } from "../../../node/storage/format/schema.ts";
 import { visibleKey, visibleRow } from "../../../node/storage/format/visible-row.ts";
 import type { StoredStream } from "../../../node/storage/offline/stored-stream.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { damaged } from "../../../node/storage/snapshots/snapshot-file.ts";
-import { type AuthStore, authStoreOf } from "../../../system/etcd-protocol/auth-store.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type Buckets, type NewRow, newRow } from "../bolt/bolt-writer.ts";
 import { authBuckets } from "./auth-buckets.ts";
 import { COMPACTION_ROWS, revisionKey } from "./buckets.ts";
+import { type EtcdAccess, etcdAccessOf } from "./etcd-access.ts";
 import { KeyBucket } from "./key-bucket.ts";
 import { LeaseBucket } from "./lease-bucket.ts";
 import { type RowPage, rowPages } from "./row-pages.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 import { Stage } from "./stage.ts";
-
-/** The way back stops at notes with these words. */
-export const NO_CHECKS =
-  "etcd will not check the users' passwords and rights until you run etcdctl auth enable";
-export const WOULD_ACCEPT = "etcd would admit any former one of";
 
 const TABLES: readonly RowTable[] = [
   "keys",
@@ -58,18 +49,22 @@ export function refuseSharded({ machine }: SnapshotManifest): void {
  * Converts a snapshot that has passed `refuseSharded`. The buckets are valid while the stream and the scratch file are open. The
  * scratch file gets the keys, but no values. Rejects with SnapshotFileError.
  */
-export async function etcdBuckets(stream: StoredStream, scratch: ScratchFile, job: Job): Promise<Buckets> {
+export async function etcdBuckets(
+  stream: StoredStream,
+  scratch: ScratchFile,
+  job: Job,
+): Promise<{ readonly buckets: Buckets; readonly access: EtcdAccess }> {
   const { machine, bytes } = stream.manifest;
   const keys = new KeyBucket(stream, scratch, job.signal);
   const leases = new LeaseBucket(machine.timeMs);
-  const principals = new Map<string, Principal | undefined>();
-  const withdrawn = new Set<string>();
+  const principals: PrincipalRow[] = [];
+  const trail = new Map<number, readonly AuditEntry[]>();
   const stage = new Stage(job, "indexed", bytes);
   try {
     for (const page of rowPages(stream, [{ start: 0, end: bytes }])) {
       for (const row of rowsOf(page, machine)) {
-        if (row.table === "principals") principals.set(row.id, row.principal);
-        else if (row.table === "audit") withdrawn.add(withdrawnIn(row) ?? "");
+        if (row.table === "principals") principals.push(row);
+        else if (row.table === "audit") trail.set(row.id, entriesIn(row));
         else if (row.table === "leases" || row.table === "expiries") leases.add(row);
         else if (row.table === "keys" || row.table === "events" || row.table === "replaced")
           keys.add(row, page);
@@ -82,54 +77,21 @@ export async function etcdBuckets(stream: StoredStream, scratch: ScratchFile, jo
   }
   job.onProgress(undefined, "the keys are being sorted");
   await keys.finish((key, leaseId) => leases.newLeaseOf(key, leaseId));
-  const auth = authStoreOf(
-    // The nodes' own backups end with kvd. In etcd they would be users who may read everything.
-    [...principals].flatMap(([id, principal]) =>
-      principal && !isBackupPrincipal(id) ? { id, principal } : [],
-    ),
-  );
-  noteChangedAccess(auth, job);
-  if ([...principals.values()].some((one) => one && !isKeyless(one.verifier)))
-    noteWithdrawn(auth, withdrawn, job);
-  return {
+  const access = etcdAccessOf(principals, [...trail.values()].flat());
+  const buckets = {
     ...EMPTY_BUCKETS,
-    ...authBuckets(auth),
+    ...authBuckets(access.auth),
     key: keys,
     lease: leases,
     meta: { [Symbol.iterator]: () => metaRows(keys) },
   };
+  return { buckets, access };
 }
 
-function noteChangedAccess({ isEnabled, users }: AuthStore, job: Job): void {
-  if (!isEnabled && users.length > 0) job.onNote(NO_CHECKS);
-  // Every encrypted cluster has the founder, whose key is meant for kvadm.
-  const names = users
-    .filter((user) => user.passwordHash === "" && user.name !== FOUNDER)
-    .map(({ name }) => name);
-  if (names.length > 0)
-    job.onNote(
-      `etcd cannot check kvd's keys, so these users will need a certificate: ${names.join(", ")}; ` +
-        "to let one log in with a password, run kvadm key update ID --password-file FILE, and save again",
-    );
-}
-
-/** The principal whose key and certificates this entry of the audit trail has ended. */
-function withdrawnIn({ id, body }: AuditRow): string | undefined {
+/** None for the row of the trail's setting, and for a removed row. */
+function entriesIn({ id, body }: AuditRow): readonly AuditEntry[] {
   const entry = id > 0 && body ? decodeShape(AUDIT_ENTRY, body) : "";
-  if (typeof entry === "string" || entry.what !== "key") return undefined;
-  return /^(?:rotated the key of|revoked) (.+)$/.exec(entry.detail)?.[1];
-}
-
-/** kvadm keeps no list of the certificates that it has issued, so it cannot write a revocation list. */
-function noteWithdrawn({ isEnabled, users }: AuthStore, withdrawn: ReadonlySet<string>, job: Job): void {
-  const names = [...withdrawn].filter(
-    (id) => id !== "" && !isBackupPrincipal(id) && (!isEnabled || users.some(({ name }) => name === id)),
-  );
-  const outcome = names.length === 0 ? "the audit trail shows none" : `${WOULD_ACCEPT} ${names.join(", ")}`;
-  job.onNote(
-    `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
-      "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new authority",
-  );
+  return typeof entry === "string" ? [] : [entry];
 }
 
 /** The writer reads this bucket after `key`. */

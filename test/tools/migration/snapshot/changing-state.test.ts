@@ -61,7 +61,7 @@ t.test(
     const manifest = await snapshot;
     const stream = present(await NodeSnapshot.open(path, manifest, crypto), "the node has its snapshot");
     const file = await ScratchFile.during(path, async (scratch) =>
-      snapshotOf(await etcdBuckets(stream, scratch, QUIET_JOB)),
+      snapshotOf((await etcdBuckets(stream, scratch, QUIET_JOB)).buckets),
     ).finally(() => stream.close());
     const { revision, compacted } = manifest.machine;
     const kept = [...states].filter(([at]) => at > compacted && at <= revision);

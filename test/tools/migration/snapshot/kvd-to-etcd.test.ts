@@ -63,7 +63,7 @@ function converted(
     return target;
   };
   return ScratchFile.during(tmpdir(), async (scratch) => {
-    const file = readerOf(await snapshotOf(await etcdBuckets({ manifest, read }, scratch, job)));
+    const file = readerOf(await snapshotOf((await etcdBuckets({ manifest, read }, scratch, job)).buckets));
     const rows = Array.from(file.bucket("key") ?? [], ({ key, value }) => ({
       ...readRevisionKey(key),
       value,

@@ -67,9 +67,11 @@ export async function withSource<Value>(run: Run, use: (source: Source) => Promi
 async function saveTo(run: Run, file: string, fetching: Fetching): Promise<Saved> {
   const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
   try {
-    if (run.args.optionalText("format") === "etcd")
-      return await saveForEtcd(sink, file === "-" ? tmpdir() : dirname(file), fetching);
-    return await saveWhole(sink, file === "-" ? undefined : file, fetching);
+    if (run.args.optionalText("format") !== "etcd")
+      return await saveWhole(sink, file === "-" ? undefined : file, fetching);
+    const saved = await saveForEtcd(sink, file === "-" ? tmpdir() : dirname(file), fetching);
+    for (const { text } of saved.access.findings) fetching.job.onNote(text);
+    return saved;
   } finally {
     await sink.abandon();
   }

@@ -110,6 +110,9 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   t.strictSame(await findings(), []);
   const [program = "", ...flags] = etcd.commands[1] ?? [];
   t.match(`${spawnSync(program, flags, { timeout: WAIT_MS }).stderr}`, /both member and proxy/i);
+  await asRoot(0, (client) => client.call("Auth.RoleAdd", { name: "kvd-backup-00000000" }));
+  t.match(await on(0, "abort"), { status: 8, stderr: /users or roles have changed/ }, "whatever its name");
+  await asRoot(0, (client) => client.call("Auth.RoleDelete", { role: "kvd-backup-00000000" }));
   t.match(await on(0, "abort"), { status: 0, stdout: /no write is lost/ });
   t.match(await on(1, "abort"), { status: 8, stderr: /no majority answers/ });
   t.match(await on(1, "abort", "--force"), { status: 0 });
@@ -146,4 +149,27 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   t.equal(await get(), "on kvd");
   const { users } = await asRoot(0, (client) => client.call("Auth.UserList", {}));
   t.notMatch(users.join(), "backup");
+});
+
+t.test("an abort notices a new user in a plain cluster", { skip, timeout: 900_000 }, async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
+  const etcd = await EtcdCluster.up({ dir, members: 1 });
+  const [flags, plan, home] = [join(dir, "flags"), join(dir, "plan"), join(dir, "kvd")];
+  t.teardown(async () => {
+    const services = directoryServices(home);
+    await services.stopBackup().then(services.stopNode);
+    await etcd.down();
+    rmSync(dir, { recursive: true });
+  });
+  const kvadm = (...words: string[]) => runProgram("kvadm", ["move", ...words], { timeoutMs: WAIT_MS });
+  writeFileSync(flags, etcd.commands[0]?.join(" ") ?? "");
+  t.match(await kvadm("plan", flags, `--port=${await freePorts(1)}`, `--out=${plan}`), { status: 0 });
+  await etcd.kill(0, "SIGTERM");
+  t.match(await kvadm("run", plan, `--dir=${home}`), { status: 0 });
+  const client = new GrpcClient(etcd.urls[0] ?? "");
+  t.teardown(() => client.close());
+  await client.call("Auth.UserAdd", { name: "app", password: "secret" });
+  t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 8, stderr: /users or roles have changed/ });
+  await client.call("Auth.UserDelete", { name: "app" });
+  t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 0, stdout: /no write is lost/ });
 });
