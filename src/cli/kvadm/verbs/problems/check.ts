@@ -15,7 +15,7 @@ import {
   isSharded,
   pollGroups,
 } from "../../../../tools/monitor/group-poll.ts";
-import { awaitMembers, type PolledMember } from "../../../../tools/monitor/poll.ts";
+import { awaitMembers, NODE_TIMEOUT_MS, type PolledMember } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -24,17 +24,18 @@ import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/s
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { checkHistoryCommand } from "./check-history.ts";
 
-/** The default time to wait for lagging members. */
+/** The default times to wait for a member that lags or restarts, and for one that verifies a group. */
 const TIMEOUT_MS = 30_000;
+const SCRUB_MS = 10 * 60_000;
 const POLL_MS = 50;
-/** The part of the time that may pass while the members verify their rows. The rest is for the comparison. */
+/** The part of `--timeout` that may pass while the members verify their rows. The rest is for the comparison. */
 const SCRUB_PART = 3 / 4;
 
 /** `kvadm check`: verifies that all members derived the same state from the log. */
 export const checkCommand: Command = {
   usage: "check",
   describe:
-    "have every member verify its rows and pages, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
+    "have the members verify their rows and pages in turn, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
   examples: [
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
@@ -55,15 +56,24 @@ interface Checked extends Comparison {
   readonly asked: readonly MemberHash[];
 }
 
+/** What the checks of all groups share. */
+interface Turns {
+  /** Undefined without `--timeout`. */
+  readonly endMs: number | undefined;
+  /** A member that still verifies or has not come back. No other one may risk its process meanwhile. */
+  heldBy?: string;
+}
+
 function check(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const members = await awaitMembers(client, timeoutOf(run));
-    const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
-    const home = await compare(run, { id: HOME_GROUP, operator: client.operator, members }, endMs);
+    const namedMs = namedTimeoutOf(run);
+    const turns: Turns = { endMs: namedMs === undefined ? undefined : performance.now() + namedMs };
+    const home = await compare(run, { id: HOME_GROUP, operator: client.operator, members }, turns);
     const poll = await pollGroups(client, members);
     const others: Checked[] = [];
     for (const group of poll === undefined ? [] : groupsInUse(poll))
-      others.push(await compare(run, await askGroup(client, group, members, timeoutOf(run)), endMs));
+      others.push(await compare(run, await askGroup(client, group, members, timeoutOf(run)), turns));
     if (poll !== undefined || !isSharded(members)) return resultOf(home, others);
     print(run, {
       note: "kvadm: only home was checked, because the other groups do not answer while it has no leader\n",
@@ -72,8 +82,9 @@ function check(run: Run): Promise<Result> {
   });
 }
 
-async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Checked> {
-  const members = await scrub(run, group, endMs);
+async function compare(run: Run, group: AskedGroup, turns: Turns): Promise<Checked> {
+  const members = await scrub(run, group, turns);
+  const endMs = turns.endMs ?? performance.now() + TIMEOUT_MS;
   const asked = await settle(run, { ...group, members }, endMs);
   const hashed = asked.map(({ member: { name }, answer }) => ({ name, hash: answer?.state?.hash }));
   const comparison = compareStates(hashed);
@@ -82,37 +93,68 @@ async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Chec
     print(run, {
       note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; its log says why. Remove the cause, and check again\n`,
     });
-  return { ...comparison, isComplete: comparison.isComplete && unverified.length === 0, id: group.id, asked };
+  const isComplete = comparison.isComplete && unverified.length === 0 && turns.heldBy === undefined;
+  return { ...comparison, isComplete, id: group.id, asked };
 }
 
-/** Has the members verify their rows, and waits for that. Returns them, without the status of those that fell silent. */
-async function scrub(
-  run: Run,
-  { id, operator, members }: AskedGroup,
-  endMs: number,
-): Promise<PolledMember[]> {
-  const untilMs = performance.now() + (endMs - performance.now()) * SCRUB_PART;
+/**
+ * Has the members verify their rows and pages. A member that finds damage exits, and all may have the same damage, so they take
+ * turns. Returns them, without the status of those that fell silent.
+ */
+async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Turns): Promise<PolledMember[]> {
+  const lastMs = turns.endMs && performance.now() + (turns.endMs - performance.now()) * SCRUB_PART;
   const limits = { timeoutMs: timeoutOf(run) };
-  const scrubOne = async (member: PolledMember): Promise<PolledMember> => {
-    if (member.status === undefined) return member;
-    let answer = await operator.scrub(member.address, limits).catch(noAnswer);
-    while (answer?.isScrubbing && performance.now() < untilMs) {
-      await pause(POLL_MS);
+  const rows = `its rows of ${groupName(id)}`;
+  const silent = new Set<string>();
+  for (const member of members) {
+    const { name, address, status } = member;
+    const note = (text: string): void => print(run, { note: `kvadm: ${name} ${text}\n` });
+    if (status === undefined) continue;
+    if (turns.heldBy !== undefined) {
+      note(`has not verified ${rows}, because members take turns; check again when ${turns.heldBy} is ready`);
+      continue;
+    }
+    const untilMs = lastMs ?? performance.now() + SCRUB_MS;
+    let answer = await operator.scrub(address, limits).catch(noAnswer);
+    for (let waitMs = 1; answer?.isScrubbing && performance.now() < untilMs; waitMs *= 2) {
+      await pause(Math.min(waitMs, POLL_MS));
       ({ answer } = await askOne(run, operator, { member, at: slot(0) }));
     }
-    const rows = `its rows of ${groupName(id)}`;
-    if (answer?.isScrubbing)
-      print(run, {
-        note: `kvadm: ${member.name} is still verifying ${rows}; a longer --timeout waits for that\n`,
-      });
+    if (answer?.isScrubbing) {
+      note(`is still verifying ${rows}; a longer --timeout waits for that`);
+      turns.heldBy = name;
+    }
     // A service manager may have started the node again so soon that every request got its answer.
-    const after = answer && (await operator.status(member.address, limits).catch(noAnswer));
-    if (after?.startCount === member.status.startCount) return member;
+    const after = answer && (await operator.status(address, limits).catch(noAnswer));
+    if (after?.startCount === status.startCount) continue;
     const why = "a node that finds damage exits, and repairs its files at the next start; see its log";
-    print(run, { note: `kvadm: ${member.name} stopped answering while it verified ${rows}: ${why}\n` });
-    return { ...member, status: undefined };
-  };
-  return Promise.all(members.map(scrubOne));
+    note(`stopped answering while it verified ${rows}: ${why}`);
+    silent.add(name);
+    const isLast = member === members.findLast((one) => one.status !== undefined);
+    if (isLast || !(await hasReturned(operator, member, lastMs ?? performance.now() + TIMEOUT_MS)))
+      turns.heldBy = name;
+  }
+  return members.map((member) => (silent.has(member.name) ? { ...member, status: undefined } : member));
+}
+
+/** Waits until a member has started again, knows a leader and has its state back. */
+async function hasReturned(
+  operator: Operator,
+  { address, status: before }: PolledMember,
+  untilMs: number,
+): Promise<boolean> {
+  while (before !== undefined && performance.now() < untilMs) {
+    const now = await operator.status(address, { timeoutMs: NODE_TIMEOUT_MS }).catch(noAnswer);
+    if (
+      now?.leader &&
+      now.name === before.name &&
+      now.startCount > before.startCount &&
+      now.applied >= before.applied
+    )
+      return true;
+    await pause(POLL_MS);
+  }
+  return false;
 }
 
 /**

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
+import { Operator } from "../../../../../src/client/operator.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { until } from "../../../../until.ts";
 import { runAt } from "../../../run-at.ts";
@@ -46,6 +47,41 @@ t.test("equal states are confirmed while the cluster takes writes", async (t) =>
     ).size,
     1,
   );
+});
+
+t.test("a member that has not verified everything leaves the question open", async (t) => {
+  const { scrub, stateHash } = Operator.prototype;
+  t.teardown(() => void Object.assign(Operator.prototype, { scrub, stateHash }));
+  for (const [flag, stderr] of [
+    ["isScrubbing", /n1 is still verifying.*\n.*n2 has not verified/],
+    ["isUnverified", /n1 could not verify/],
+  ] as const) {
+    Operator.prototype.scrub = async function (...given) {
+      return { ...(await scrub.apply(this, given)), [flag]: true };
+    };
+    Operator.prototype.stateHash = async function (...given) {
+      return { ...(await stateHash.apply(this, given)), [flag]: true };
+    };
+    t.match(await kvadm("check", "--timeout", "2s"), { status: 7, stderr });
+  }
+});
+
+t.test("members that end while they verify do so one after another", async (t) => {
+  const { scrub } = Operator.prototype;
+  t.teardown(() => void Object.assign(Operator.prototype, { scrub }));
+  const restarted: number[] = [];
+  Operator.prototype.scrub = async ({ port }) => {
+    const { id = "" } = cluster.list().find(({ endpoint }) => endpoint.endsWith(`:${port}`)) ?? {};
+    const statuses = await Promise.all(cluster.addresses().map((address) => client.status(address)));
+    restarted.push(statuses.filter(({ startCount }) => startCount > 1).length);
+    await cluster.kill(id);
+    cluster.start(id);
+    throw new Error("no answer");
+  };
+  t.match(await kvadm("check", "--timeout", "60s"), { status: 7 });
+  t.strictSame(restarted, [0, 1, 2]);
+  Operator.prototype.scrub = scrub;
+  await until("all are checked", async () => (await kvadm("check")).status === 0);
 });
 
 t.test("a member that does not answer leaves the question open", async (t) => {
