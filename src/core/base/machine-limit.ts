@@ -31,11 +31,16 @@ const CAUSES_MAX = 8;
  * the same work may succeed later.
  */
 export function machineLimitOf(error: unknown): string | undefined {
+  const told = signsOf(error);
+  return LIMITS.find(([signs]) => signs.test(told))?.[1];
+}
+
+/** The code and the words of an error's first cause. */
+export function signsOf(error: unknown): string {
   let root = error;
   for (let depth = 0; depth < CAUSES_MAX && root instanceof Error && root.cause instanceof Error; depth++)
     root = root.cause;
-  if (!(root instanceof Error)) return undefined;
-  // A message may quote a key or a path.
-  const told = `${"code" in root ? root.code : ""} ${root.message.replaceAll(/'[^']*'|"[^"]*"|\/\S*/g, "")}`;
-  return LIMITS.find(([signs]) => signs.test(told))?.[1];
+  if (!(root instanceof Error)) return "";
+  // A message may quote a key or a path. The slash of "input/output" begins none.
+  return `${"code" in root ? root.code : ""} ${root.message.replaceAll(/'[^']*'|"[^"]*"|(?<!\b(?:input|i))\/\S*/gi, "")}`;
 }

@@ -1,4 +1,5 @@
 import { toHex } from "../../core/base/bytes.ts";
+import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import type { Figures } from "../../core/base/figures.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
@@ -172,11 +173,13 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
 }
 
 function endOnBugs(records: NodeRecords, fatal: Fatal): void {
+  const end = (error: unknown) =>
+    fatal(diskFaultOf(error) ? "a file cannot be used" : "a broken invariant", error);
   process.once("uncaughtException", (error) => {
     records.flushTrace();
-    fatal("a broken invariant", error);
+    end(error);
   });
-  process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
+  process.once("unhandledRejection", end);
 }
 
 async function finish({ log, output, records }: LastWords): Promise<never> {
@@ -441,9 +444,10 @@ function quarantining(lastWords: LastWords, directory: string): NodeDeps["quaran
 
 function logFatal({ log, output }: LastWords, reason: string, cause: unknown): void {
   const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
-  const limit = machineLimitOf(cause);
+  const [limit, fault] = [machineLimitOf(cause), diskFaultOf(cause)];
+  const named = fault === undefined ? reason : `${reason}: ${fault.text}`;
   log("error", "fatal", {
-    reason: limit === undefined ? reason : `a limit of the machine: ${limit}`,
+    reason: limit === undefined ? named : `a limit of the machine: ${limit}`,
     detail: detail.replaceAll("\n", " | "),
   });
   output.handOver();

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import { hinted, localError } from "../../core/base/program-error.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
@@ -84,8 +85,9 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
   try {
     return await act();
   } catch (error) {
-    const reason = (error as NodeJS.ErrnoException).code ?? "unwritable";
-    const message = `cannot write '${path}': ${reason}; choose a writable location with enough space`;
+    const reason = (error as NodeJS.ErrnoException).code || "unwritable";
+    const advice = diskFaultOf(error)?.text ?? "choose a writable location with enough space";
+    const message = `cannot write '${path}': ${reason}; ${advice}`;
     throw localError("file", message, error);
   }
 }

@@ -408,7 +408,7 @@ t.test(
     const environment = { commit: () => Promise.reject(full) };
     t.equal(await codeOf(t, commitNew(environment, "/data", [])), "unreadable");
     await t.rejects(commitNew(environment, "/data", []), {
-      message: /^\/data cannot be written \(No space left on device\): make room/,
+      message: /^\/data cannot be written, because its disk is full: free some space/,
     });
     await t.rejects(commitNew({ commit: () => Promise.reject(new Error("broken")) }, "/data", []), {
       message: /cannot be written \(broken\)/,

@@ -1,3 +1,4 @@
+import { diskFaultOf } from "../../../core/base/disk-fault.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
@@ -63,8 +64,8 @@ function explainError(program: CommandTree, error: unknown, argv: readonly strin
   }
   if (error instanceof KvdError) return explainFailure(program, error, argv);
   const said = error instanceof Error ? error.message : String(error);
-  const limit = machineLimitOf(error);
-  const message = limit === undefined ? said : `${said}: ${limit}`;
+  const why = machineLimitOf(error) ?? diskFaultOf(error)?.text;
+  const message = why === undefined ? said : `${said}: ${why}`;
   return { exitCode: EXIT_CODES.local, message, json: { code: "local", message } };
 }
 

@@ -1,4 +1,5 @@
-import { machineLimitOf } from "../../../core/base/machine-limit.ts";
+import { diskFaultOf } from "../../../core/base/disk-fault.ts";
+import { machineLimitOf, signsOf } from "../../../core/base/machine-limit.ts";
 
 /**
  * Why a data directory cannot be used:
@@ -37,8 +38,8 @@ export class DataDirectoryError extends Error {
 /** A file needs a copy to repair it, and the machine has no room for one. */
 export class NoRoomToRepair extends DataDirectoryError {}
 
-/** LMDB gives the numbers. */
-const REFUSALS: ReadonlySet<unknown> = new Set(["EPERM", 1, "EACCES", 13, "EROFS", 30]);
+/** LMDB gives the numbers, and `rmSync` may give only the words. */
+const DENIED = /^(?:EPERM|1|EACCES|13) |Permission denied|Operation not permitted/;
 
 /** Advice for a node whose log is lost. */
 export const REPLACE_NODE_ADVICE =
@@ -59,14 +60,15 @@ export const RESTORE_ADVICE =
 export function fileSystemError(path: string, error: unknown): unknown {
   const limited = limitError(path, error);
   if (limited !== undefined) return limited;
+  const faulty = error instanceof DataDirectoryError ? undefined : faultError(path, error);
+  if (faulty !== undefined) return faulty;
   if (!(error instanceof Error && "syscall" in error && "code" in error)) return error;
-  const code = String(error.code);
+  const code = String(error.code) || error.message;
   if (code === "ENOENT") {
     return new DataDirectoryError("missing", `${path} does not exist: ${NOTHING_THERE_ADVICE}`, {
       cause: error,
     });
   }
-  if (isOutOfSpace(error)) return diskFull(path, error);
   if (code === "ENOTDIR") {
     return notADirectory(path, error);
   }
@@ -86,9 +88,17 @@ export function throwIfRefused(path: string, error: unknown): void {
   const limited = limitError(path, error);
   if (limited !== undefined) throw limited;
   const root = error instanceof DataDirectoryError ? error.cause : error;
-  if (!(root instanceof Error && "code" in root && REFUSALS.has(root.code))) return;
+  const { kind } = diskFaultOf(root) ?? {};
+  if (kind === "read-only" || kind === "gone" || kind === "too-large") throw faultError(path, root);
+  if (!(root instanceof Error && DENIED.test(signsOf(root)))) return;
   const message = `${path} cannot be opened (${root.message}): check its owner, its permissions and its mount`;
   throw new DataDirectoryError("unreadable", message, { cause: root });
+}
+
+function faultError(path: string, cause: unknown): DataDirectoryError | undefined {
+  const fault = diskFaultOf(cause);
+  if (fault?.kind === "full") return diskFull(path, cause);
+  return fault && new DataDirectoryError("unreadable", `${path} cannot be used: ${fault.text}`, { cause });
 }
 
 function limitError(path: string, cause: unknown): DataDirectoryError | undefined {
@@ -112,15 +122,16 @@ export function diskFull(path: string, cause: unknown): DataDirectoryError {
 }
 
 export function isOutOfSpace(error: unknown): boolean {
-  return hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT");
+  return diskFaultOf(error)?.kind === "full";
 }
 
 export function unwritable(path: string, cause: unknown): DataDirectoryError {
-  if (isOutOfSpace(cause)) return diskFull(path, cause);
+  const faulty = faultError(path, cause);
+  if (faulty !== undefined) return faulty;
   const reason = cause instanceof Error ? cause.message : String(cause);
   const advice =
     machineLimitOf(cause) ??
-    (hasCode(cause, "EACCES")
+    (DENIED.test(signsOf(cause))
       ? "check its owner and its permissions"
       : "make room on that disk, or use another one");
   const message = `${path} cannot be written (${reason}): ${advice}`;

@@ -69,7 +69,11 @@ export class DirectoryLock {
   }
 
   async release(): Promise<void> {
-    if (this.#file !== undefined) rmSync(this.#file, { force: true });
+    try {
+      if (this.#file !== undefined) rmSync(this.#file, { force: true });
+    } catch {
+      // The file means nothing once this process has ended, and this error would hide the disk's first one.
+    }
     await new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#lock.release();
   }

@@ -40,6 +40,12 @@ export async function commitNew(
   }
 }
 
+/** Throws a commit's error again, with LMDB's reason if that has come. It does not wait, because the process must end at once. */
+export async function throwWithReason(error: unknown): Promise<never> {
+  const reason = await Promise.race([commitErrorOf(error), undefined]).catch((cause: unknown) => cause);
+  throw reason ?? error;
+}
+
 function commitErrorOf(error: unknown): Promise<unknown> | undefined {
   const isOfCommit = error instanceof Error && "commitError" in error;
   return isOfCommit && error.commitError instanceof Promise ? error.commitError : undefined;

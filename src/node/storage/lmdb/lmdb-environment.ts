@@ -14,6 +14,7 @@ import {
 } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 import { ADDED_TABLES, FORMAT_VERSION_CUT_KEYS, GROUPS_DIRECTORY, TAILS_TABLE } from "../format/schema.ts";
+import { throwWithReason } from "./failed-commits.ts";
 import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 import { demandRoomToOpen } from "./room-to-open.ts";
@@ -232,7 +233,8 @@ export class LmdbEnvironment implements Environment {
     );
     // This empty batch starts the thread now. Only the outcome of the first one matters.
     this.#root.batch(ignore).catch(ignore);
-    return appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
+    const done = appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
+    return done.catch(throwWithReason);
   }
 
   commitNow(operations: Iterable<RowOperation>): void {

@@ -5,6 +5,8 @@ import type { Crypto } from "../../../core/base/seams.ts";
 import { decodeCount, encodeCount } from "../../../core/kv/row-bodies.ts";
 import {
   DataDirectoryError,
+  diskFull,
+  isOutOfSpace,
   REPLACE_NODE_ADVICE,
   throwIfRefused,
 } from "../directory/data-directory-error.ts";
@@ -88,7 +90,7 @@ export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedL
   try {
     environment = disk.openEnvironment({ path, tables: LOG_TABLES, mode });
   } catch (error) {
-    throw lost(path, "cannot be opened", error);
+    throw lost(path, `cannot be opened (${error instanceof Error ? error.message : error})`, error);
   }
   try {
     return { environment, pages, ...readLog(environment, options) };
@@ -275,6 +277,7 @@ export function countOperation(
 /** Throws another error if the log is not to blame. */
 export function lost(path: string, why: string, cause?: unknown): DataDirectoryError {
   throwIfRefused(path, cause);
+  if (isOutOfSpace(cause)) throw diskFull(path, cause);
   // The reason may already begin with the path.
   const what = why.startsWith(path) ? why : `${path} ${why}`;
   return new DataDirectoryError("amnesia", `${what}: ${REPLACE_NODE_ADVICE}`, { cause });

@@ -1,0 +1,46 @@
+import { signsOf } from "./machine-limit.ts";
+
+const CHECK = "see dmesg, and repair the file system or replace the disk";
+
+/**
+ * The errors of a disk, each with its signs. Node gives a name, but its `rmSync` may give only the C library's words. LMDB gives
+ * Linux's number and those words, and other threads pass on only a message.
+ */
+const FAULTS = [
+  {
+    kind: "read-only",
+    signs: /^30 |\bEROFS\b|Read-only file system/i,
+    text: "the file system is read-only; if dmesg shows errors of the disk, repair it; then mount it for writing, also in a container or unit (ReadWritePaths=)",
+  },
+  {
+    kind: "full",
+    signs: /^(?:28|122) |\b(?:ENOSPC|EDQUOT)\b|system error -122\b|No space left on device|Quota exceeded/i,
+    text: "the disk is full, or its owner's quota is used up; free some space on it, or enlarge it",
+  },
+  {
+    kind: "too-large",
+    signs: /^27 |\bEFBIG\b|File too large/i,
+    text: "a file has reached the largest size allowed; raise ulimit -f, or LimitFSIZE= in the unit",
+  },
+  {
+    kind: "failing",
+    signs: /^5 |\bEIO\b|(?:Input.output|I.O) error/i,
+    text: `the disk reports an input/output error; ${CHECK}`,
+  },
+  {
+    kind: "corrupt",
+    signs: /^(?:74|117) |\b(?:EBADMSG|EUCLEAN)\b|system error -(?:74|117)\b|Structure needs cleaning/i,
+    text: `the file system is damaged; ${CHECK}`,
+  },
+  {
+    kind: "gone",
+    signs: /^(?:6|19|116) |\b(?:ENXIO|ENODEV|ESTALE)\b|system error -116\b|No such device|Stale file handle/i,
+    text: "the disk or its mount is gone; attach it and mount it again",
+  },
+] as const;
+
+/** If a disk has caused this error: the kind of fault, and a text that names it and says what to do. */
+export function diskFaultOf(error: unknown): Pick<(typeof FAULTS)[number], "kind" | "text"> | undefined {
+  const told = signsOf(error);
+  return FAULTS.find(({ signs }) => signs.test(told));
+}
