@@ -9,8 +9,8 @@ import { completionCommand } from "../../src/cli/shared/words/completion-verb.ts
 import * as library from "../../src/client/open.ts";
 import { openApiDocument } from "../../src/front/gateway/openapi.ts";
 
-/** A line for each verb, option, route, parameter and name of the library that 0.6.0 had. Lines are never removed. */
-const RELEASED = readFileSync("test/compat/surface-0.6.0.txt", "utf8").trimEnd().split("\n");
+/** A line for each verb, option, route, parameter and name of the library that 0.7.0 had. Lines are never removed. */
+const RELEASED = readFileSync("test/compat/surface-0.7.0.txt", "utf8").trimEnd().split("\n");
 
 type Paths = Record<string, Record<string, { parameters?: { in: string; name: string }[] }>>;
 

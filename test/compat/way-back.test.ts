@@ -16,7 +16,7 @@ import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts"
 
 const storedBy = (release: string): StoredForms =>
   JSON.parse(gunzipSync(readFileSync(`test/compat/stored-${release}.json.gz`)).toString());
-const RELEASED = { "0.5.0": storedBy("0.5.0"), "0.6.0": storedBy("0.6.0") };
+const RELEASED = { "0.5.0": storedBy("0.5.0"), "0.6.0": storedBy("0.6.0"), "0.7.0": storedBy("0.7.0") };
 
 const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };
 /** Each name that 0.5.0 lacks, with an operation that stores it. */

@@ -10,6 +10,7 @@ import {
   releaseOf,
 } from "../../src/core/base/cluster-version.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { compareNames } from "../../src/tools/monitor/poll.ts";
 import { runProgram } from "../e2e/programs.ts";
 import { until } from "../until.ts";
 import { clusterOf } from "./copies.ts";
@@ -25,8 +26,9 @@ export class TwoReleases {
   readonly #dir: string;
 
   private constructor(old: string, dir: string) {
-    const release: unknown = JSON.parse(readFileSync(join(old, "package.json"), "utf8")).version;
-    this.oldVersion = CLUSTER_VERSIONS.find((version) => releaseOf(version) === release) ?? CLUSTER_0_2;
+    const release: string = JSON.parse(readFileSync(join(old, "package.json"), "utf8")).version;
+    this.oldVersion =
+      CLUSTER_VERSIONS.findLast((version) => compareNames(releaseOf(version), release) <= 0) ?? CLUSTER_0_2;
     this.#checkouts = { old, new: REPOSITORY };
     this.#dir = dir;
   }

@@ -1,3 +1,4 @@
+import * as versions from "../../src/core/base/cluster-version.ts";
 import * as outages from "../../src/core/calls/outages.ts";
 import { LocalNode } from "../../src/front/etcd/server/local-node.ts";
 import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
@@ -7,7 +8,7 @@ import { NodePort } from "../../src/front/port/node-port.ts";
 import { FrontCall } from "../../src/node/runtime/requests/front-port.ts";
 import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import * as retention from "../../src/node/runtime/requests/writes/retention.ts";
-import { type Mutant, testFile } from "./mutant.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 const STREAM = { invariants: [], detectors: [testFile("front/etcd/services/watch/stream")] };
@@ -16,6 +17,18 @@ const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/wri
 
 /** The promises of the etcd door to watches and leases. */
 export const DOOR_MUTANTS: readonly Mutant[] = [
+  {
+    name: "leases-share-revision",
+    breaks: "the leases that expire in one slot end in one revision",
+    invariants: [25],
+    detectors: [SWARM],
+    apply: () =>
+      override(
+        versions,
+        "hasRule",
+        (hasRule) => (version, rule) => rule !== "revision-per-lease" && hasRule(version, rule),
+      ),
+  },
   {
     name: "door-skips-past",
     breaks: "a watch that starts in the past gets only new changes",

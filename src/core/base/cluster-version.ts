@@ -11,13 +11,22 @@ export const CLUSTER_0_2 = 0;
 export const CLUSTER_0_3 = 1;
 export const CLUSTER_0_4 = 2;
 export const CLUSTER_0_5 = 3;
+/** Also covers 0.7.0. */
 export const CLUSTER_0_6 = 4;
-export const CLUSTER_LATEST = CLUSTER_0_6;
+export const CLUSTER_0_8 = 5;
+export const CLUSTER_LATEST = CLUSTER_0_8;
 /** The latest version that a cluster reaches without its operator. */
 export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
 
-export const CLUSTER_VERSIONS = [CLUSTER_0_2, CLUSTER_0_3, CLUSTER_0_4, CLUSTER_0_5, CLUSTER_0_6] as const;
-const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"] as const;
+export const CLUSTER_VERSIONS = [
+  CLUSTER_0_2,
+  CLUSTER_0_3,
+  CLUSTER_0_4,
+  CLUSTER_0_5,
+  CLUSTER_0_6,
+  CLUSTER_0_8,
+] as const;
+const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0"] as const;
 
 /**
  * Each rule that has changed, with the version from which it holds. The behaviour without the rule has to stay, because an old
@@ -60,6 +69,8 @@ const RULES = {
   "short-revisions": CLUSTER_0_6,
   /** Only the operation `finish-upgrade` raises the version to this one or a later one. */
   "finish-by-operator": CLUSTER_0_6,
+  /** Each lease that expires gets a revision of its own. */
+  "revision-per-lease": CLUSTER_0_8,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule holds under this version. A state or status that names no version has the oldest. */

@@ -31,8 +31,8 @@ t.test(
   },
 );
 
-t.test("a release without new rules leaves the way back open for good", async (t) => {
-  t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.7.0").wayBack, { kind: "lasting", release: "0.6.0" });
+t.test("the way back reaches to the oldest release that has the cluster's rules", async (t) => {
+  t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.8.0").wayBack, { kind: "open", release: "0.6.0" });
   t.strictSame(upgrade(CLUSTER_0_5, "0.7.0", "0.7.0").wayBack, { kind: "open", release: "0.5.0" });
 });
 

@@ -18,16 +18,21 @@ export function newAllowance(count: number): Allowance {
 }
 
 /**
- * Expires due keys and leases, earliest first, at most `limit` of them in one change. The next slot continues with the
- * rest: a lease that is partly deleted keeps its place in the queue.
+ * Expires due keys and leases, earliest first, at most `limit` of them. The next slot continues with the rest: a lease
+ * that is partly deleted keeps its place in the queue.
+ *
+ * Each lease gets a revision of its own, as in etcd. Its clients depend on that: `etcdctl make-mirror` copies a revision as
+ * one transaction, which may have only 128 operations. Keys whose TTLs end in a row share a revision.
  */
 export function* expireDue(draft: Draft, limit: number): Pausable<void> {
   const { expiries, timeMs } = draft;
   draft.begin();
   const allowance = newAllowance(limit);
+  const separatesLeases = hasRule(draft.clusterVersion, "revision-per-lease");
   while (leaves(allowance)) {
     const due = expiries.first;
     if (due === undefined || !isDue(due, timeMs)) return;
+    if (separatesLeases && (due.kind === "lease" || draft.author === LEASE)) draft.begin();
     draft.author = due.kind === "lease" ? LEASE : EXPIRY;
     if (due.kind === "lease") yield* endLease(draft, due.id, allowance);
     else if (draft.ownedShards.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);

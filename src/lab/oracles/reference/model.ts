@@ -24,7 +24,7 @@ import { getOrSet } from "../../maps.ts";
 import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
 import { afterStep, mustWait, withoutNamed } from "./reference-clearing.ts";
-import { withoutEnded } from "./reference-expiry.ts";
+import { expirySteps } from "./reference-expiry.ts";
 import { capacityOf, perform } from "./reference-operations.ts";
 import type { ReferenceOutcome } from "./reference-refusal.ts";
 import { ReferenceStore } from "./reference-store.ts";
@@ -270,9 +270,9 @@ export class Model {
     if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(Math.floor(batch.wallMs), isFirst);
     this.#store.clusterVersion = this.#clusterVersion;
     // Expiry comes first, so that no command of the slot sees an expired key.
-    const rest = withoutEnded(this.#store, capacityOf(batch));
     const { ends } = this.#store;
-    this.#end(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
+    for (const rest of expirySteps(this.#store, capacityOf(batch)))
+      this.#end(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
     const [oldest] = this.#store.clearings;
     if (oldest !== undefined && batch.commands.length === 0)
       this.#end(slot, afterStep(this.#store, oldest), () => authorNamed(oldest.author));

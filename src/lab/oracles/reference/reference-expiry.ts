@@ -1,4 +1,4 @@
-import { CLUSTER_0_5 } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_5, CLUSTER_0_8 } from "../../../core/base/cluster-version.ts";
 import { ReferenceStore } from "./reference-store.ts";
 
 type Due =
@@ -6,23 +6,27 @@ type Due =
   | { readonly kind: "key"; readonly atMs: number; readonly text: string };
 
 /**
- * The store without its expired keys and leases. The earliest expiry goes first; on a tie, leases go before keys, in
- * the order of their ids. At most `capacity` go, and the rest wait for the next slot.
+ * The store after each change that expires keys and leases. The earliest expiry goes first; on a tie, leases go before
+ * keys, in the order of their ids. At most `capacity` go, and the rest wait for the next slot. From cluster version 0.8.0
+ * on, a lease shares its change with nothing else.
  */
-export function withoutEnded(store: ReferenceStore, capacity: number): ReferenceStore {
-  const due = dueIn(store);
-  if (due.length === 0) return store;
-  const after = new ReferenceStore(store);
+export function expirySteps(store: ReferenceStore, capacity: number): readonly ReferenceStore[] {
+  const steps: ReferenceStore[] = [];
+  let shared: ReferenceStore | undefined;
   let left = capacity;
-  for (const one of due) {
+  for (const one of dueIn(store)) {
     if (left <= 0) break;
+    const isAlone = one.kind === "lease" && store.clusterVersion >= CLUSTER_0_8;
+    const after = (isAlone ? undefined : shared) ?? new ReferenceStore(steps.at(-1) ?? store);
+    if (after !== shared) steps.push(after);
+    shared = isAlone ? undefined : after;
     if (one.kind === "lease") left -= endLease(after, one.id, left);
     else {
       after.remove(one.text);
       left -= 1;
     }
   }
-  return after;
+  return steps;
 }
 
 /**

@@ -142,13 +142,14 @@ export class Status {
   #hasUnappliedFinish(): boolean {
     const { state, consensus } = this.#groups.home;
     if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
+    const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_AUTOMATIC_MAX);
     const { end } = consensus.view;
     const log = this.#context.storage.logReader(HOME_GROUP);
     for (let at = Math.max(state.applied, end - IN_FLIGHT_SLOTS_MAX); at < end; at++) {
       const entry = log.read(slot(at));
       const batch =
         typeof entry === "object" && entry.value.kind === "batch" && decodeBatch(entry.value.bytes);
-      if (typeof batch === "object" && (batch.clusterVersion ?? 0) > CLUSTER_AUTOMATIC_MAX) return true;
+      if (typeof batch === "object" && (batch.clusterVersion ?? 0) > unfinished) return true;
     }
     return false;
   }

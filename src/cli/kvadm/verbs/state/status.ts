@@ -105,12 +105,10 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   ];
   const { verdict, reason } = verdictOn(seen);
   const upgrade = upgradeOf(members);
-  const { kind } = upgrade.wayBack;
-  const isSettled = kind === "none" || (kind === "lasting" && upgrade.releases.size === 1);
   const lines = [
     ...(isBrief ? alarmLines(members) : []),
     ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
-    ...(isSettled || areAllEmpty(members)
+    ...(upgrade.wayBack.kind === "none" || areAllEmpty(members)
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
     `${verdict}: ${reason}\n`,

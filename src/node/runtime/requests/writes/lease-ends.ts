@@ -1,5 +1,5 @@
-// The state machine ends all leases that are due in one revision. etcd gives each lease a revision of its own, and its
-// clients depend on that: `etcdctl make-mirror` copies a revision as one transaction, which may have 128 operations.
+// This file serves only until `kvadm upgrade finish`. From then on the state machine gives each expired lease a revision of
+// its own, as etcd's clients expect (the rule `revision-per-lease`). Without that rule, it ends all due leases in one revision.
 //
 // So when several leases are due together, the leader of a cluster with doors revokes them first, with one command each.
 // That batch is stamped just before the first of them ends, because the machine would otherwise be faster.
@@ -8,6 +8,7 @@
 // come between the state that it sees and the revocations, whichever leader finally has the batch chosen. Counting only its
 // own batches would not do: a leader that prepares again may find renewals that another leader has proposed meanwhile.
 
+import { hasRule } from "../../../../core/base/cluster-version.ts";
 import { BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import { type DueLeases, isDue } from "../../../../core/kv/expiries.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -36,6 +37,7 @@ export class LeaseEnds {
   /** What has to happen before a batch may get this stamp. Undefined means that the caller proposes that batch now. */
   before(stampMs: number): Revocations | "wait" | undefined {
     const { proposals, state, consensus } = this.#context;
+    if (hasRule(state.machine.clusterVersion, "revision-per-lease")) return undefined;
     const { chosen, inFlight } = consensus.view;
     const isAllApplied = inFlight === 0 && state.applied === chosen;
     if (isAllApplied) this.#coveredMs = state.machine.timeMs;
@@ -54,7 +56,7 @@ export class LeaseEnds {
     this.#waitingSinceMs = undefined;
   }
 
-  /** A renewal that has come in time must not wait until its lease has ended. */
+  /** A renewal that has come in time must not wait until its lease or key has ended. */
   #canWritesWait(stampMs: number): boolean {
     const { proposals, state } = this.#context;
     const { expiries } = state.machine;
@@ -63,7 +65,10 @@ export class LeaseEnds {
       expiries.aliveLease(id, stampMs) !== undefined && expiries.aliveLease(id, untilMs) === undefined;
     return (
       stampMs < untilMs &&
-      !proposals.hasQueued((queued) => queued.kind === "lease-keep-alive" && endsMeanwhile(queued.leaseId))
+      !proposals.hasQueued(
+        (queued) =>
+          queued.kind === "touch" || (queued.kind === "lease-keep-alive" && endsMeanwhile(queued.leaseId)),
+      )
     );
   }
 

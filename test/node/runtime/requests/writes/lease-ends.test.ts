@@ -1,13 +1,14 @@
 import t from "tap";
 import { present } from "../../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
+import { CLUSTER_0_8 } from "../../../../../src/core/base/cluster-version.ts";
+import { HOME_GROUP, slot } from "../../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../../src/core/kv/command.ts";
 import { Machine } from "../../../../../src/core/kv/machine.ts";
 import type { GroupContext } from "../../../../../src/node/runtime/group-context.ts";
 import { LeaseEnds } from "../../../../../src/node/runtime/requests/writes/lease-ends.ts";
 import { type Admitted, Proposals } from "../../../../../src/node/runtime/requests/writes/proposals.ts";
 import { Bench } from "../../../../core/kv/test-bench.ts";
-import { command, put, TestState, testCrypto, text } from "../../../../core/kv/test-state.ts";
+import { batch, command, put, TestState, testCrypto, text } from "../../../../core/kv/test-state.ts";
 import { virtualCluster } from "../../virtual-cluster.ts";
 
 const renewal = (leaseId: number): Operation => ({ kind: "lease-keep-alive", leaseId });
@@ -57,12 +58,20 @@ t.test("writes wait for a second at most, and a renewal never until its lease en
     [renewal(1), "wait"],
     [renewal(3), undefined],
     [renewal(4), "wait"],
+    [{ kind: "touch", key: text("k"), ttlMs: 800 }, undefined],
   ] as const) {
     const { ends, view, enqueue } = leaderWith(3000, 3000, 3500, 9000);
     view.inFlight = 1;
     enqueue(operation);
     t.same([ends.before(3000), ends.before(4000)], [first, undefined]);
   }
+});
+
+t.test("no write waits once the upgrade is finished", async (t) => {
+  const { ends, bench, view } = leaderWith(3000, 3001, 3002);
+  bench.machine.apply(slot(bench.slot), { ...batch(1000), clusterVersion: CLUSTER_0_8 });
+  view.inFlight = 1;
+  t.equal(ends.before(3005), undefined);
 });
 
 t.test("the leases of a state from etcd are not due before its first batch", async (t) => {
