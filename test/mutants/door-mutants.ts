@@ -1,11 +1,14 @@
+import { EMPTY_BYTES } from "../../src/core/base/bytes.ts";
 import * as versions from "../../src/core/base/cluster-version.ts";
 import * as outages from "../../src/core/calls/outages.ts";
+import { RIGHTS_CHANGED } from "../../src/core/wire/port-codec.ts";
 import { LocalNode } from "../../src/front/etcd/server/local-node.ts";
 import { Feed } from "../../src/front/etcd/services/watch/feed.ts";
 import { Feeds } from "../../src/front/etcd/services/watch/feeds.ts";
 import { RecentChanges } from "../../src/front/etcd/services/watch/recent-changes.ts";
 import { NodePort } from "../../src/front/port/node-port.ts";
-import { FrontCall } from "../../src/node/runtime/requests/front-port.ts";
+import { FrontCall, FrontPort } from "../../src/node/runtime/requests/front-port.ts";
+import { Router } from "../../src/node/runtime/requests/router.ts";
 import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import * as retention from "../../src/node/runtime/requests/writes/retention.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
@@ -13,6 +16,7 @@ import { override, overrideGetter } from "./override.ts";
 
 const STREAM = { invariants: [], detectors: [testFile("front/etcd/services/watch/stream")] };
 const SERVER = { invariants: [], detectors: [testFile("front/etcd/server/listener")] };
+const RIGHTS = { invariants: [49], detectors: [testFile("lab/rights-trial")] };
 const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
 
 /** The promises of the etcd door to watches and leases. */
@@ -27,6 +31,28 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
         versions,
         "hasRule",
         (hasRule) => (version, rule) => rule !== "revision-per-lease" && hasRule(version, rule),
+      ),
+  },
+  {
+    name: "events-overtake-rights",
+    breaks: "the front gets events before it learns of an earlier change of rights",
+    ...RIGHTS,
+    apply: () =>
+      override(FrontPort.prototype, "send", (send, port) => (head, body) => {
+        port.context.frontStream?.send(head, body);
+        send(RIGHTS_CHANGED, EMPTY_BYTES);
+      }),
+  },
+  {
+    name: "shard-events-unconfirmed",
+    breaks: "the events of a shard go by the rights in a copy of home that is behind",
+    ...RIGHTS,
+    apply: () =>
+      override(
+        Router.prototype,
+        "ask",
+        (ask) => (request, onAnswer) =>
+          ask(request.kind === "floor" ? { ...request, consistency: { level: "stale" } } : request, onAnswer),
       ),
   },
   {

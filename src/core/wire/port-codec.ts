@@ -2,7 +2,8 @@
 // one release. So this format may change at any time, and a malformed message is a bug, which throws.
 //
 // The front sends a hello, and then calls. A call is a head and a request. The node sends a welcome, and then answers. An
-// answer is a reply, except that the door gets keys and changes in etcd's encoding.
+// answer is a reply, except that the door gets keys and changes in etcd's encoding. Between two answers, the node may
+// say that rights have changed.
 
 import protobuf from "protobufjs/minimal.js";
 import { assert } from "../base/assert.ts";
@@ -21,6 +22,8 @@ export const BEGUN = 0;
 export const HELLO = Uint8Array.of(0);
 
 const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
+/** The answers after this message may show what somebody has lost the right to see. */
+export const RIGHTS_CHANGED = Uint8Array.of(4);
 
 /** The first keys of an interval. With `counts`, a page that leaves keys out also counts them all. */
 export interface PageQuery extends KeyInterval {

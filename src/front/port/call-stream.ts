@@ -32,6 +32,7 @@ import {
   NO_PAGES,
   type Page,
   type PageQueries,
+  RIGHTS_CHANGED,
   UNSENT_BYTES_MAX,
 } from "../../core/wire/port-codec.ts";
 import { LongWrites } from "./long-writes.ts";
@@ -89,6 +90,9 @@ export class CallStream {
   readonly #open = new SerialMap<StreamCall>();
   readonly #numbers = new WeakMap<object, number>();
   readonly #longWrites: LongWrites<StreamCall>;
+  readonly #renewRights: (() => Promise<unknown>) | undefined;
+  /** The messages that have arrived while the front renews its callers' rights. */
+  #held: Uint8Array[] | undefined;
   #lastId = 0;
   #lastNumber = BEGUN;
   #sweeping: { readonly timer: Timer; readonly atMs: number } | undefined;
@@ -96,10 +100,13 @@ export class CallStream {
   #isFlushDue = false;
   #isClosed = false;
 
+  /** `renewRights` fetches the principals, and ends the calls of those who have lost a right. Later answers wait for it. */
   constructor(
     stream: MessageStream,
     { clock, timers, random }: { clock: Clock; timers: Timers; random: Random },
+    renewRights?: () => Promise<unknown>,
   ) {
+    this.#renewRights = renewRights;
     this.#stream = stream;
     this.clock = clock;
     this.#timers = timers;
@@ -201,6 +208,8 @@ export class CallStream {
   #onMessage(message: Uint8Array): void {
     // The node has ended, and this process is about to.
     if (message.length === 0) return this.close();
+    if (this.#held !== undefined) return void this.#held.push(message);
+    if (message[0] === RIGHTS_CHANGED[0]) return this.#holdForRights();
     const read = decodeNodeMessage(message);
     const [nowMs, body] = [this.clock.nowMs(), "answer" in read ? read.answer.body : undefined];
     // A message may have waited in the stream, so an earlier time seldom proves that the estimate is ahead.
@@ -210,6 +219,16 @@ export class CallStream {
     assert(this.clusterId.length === 0, "the node welcomes a front once");
     this.clusterId = read.clusterId;
     for (const call of this.#open.values()) if (call.id > 0 && !call.isSent) this.#send(call);
+  }
+
+  #holdForRights(): void {
+    if (this.#renewRights === undefined) return;
+    const held: Uint8Array[] = [];
+    this.#held = held;
+    void this.#renewRights().then(() => {
+      this.#held = undefined;
+      for (const message of held) this.#onMessage(message);
+    });
   }
 
   #onAnswer(answer: Answer): void {

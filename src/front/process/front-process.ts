@@ -77,7 +77,7 @@ async function open(setup: FrontSetup): Promise<void> {
   const { etcd, http, address } = setup;
   // Operators' scripts find the door by this title.
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
-  const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system);
+  const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system, () => node.lookAgain());
   const ways = { port: new NodePort(stream), client: libraryOn(stream, address, system) };
   // This read also starts Node's pool of threads. If that failed later, it would end the process while it serves.
   const shares = connectionShares(setup, (await kernelFigures("self")).filesMax);

@@ -113,13 +113,13 @@ export class SlowCluster {
   }
 
   /** A member's front. Unlike the clients, it needs time for its work. */
-  front({ host: memberHost, address }: Member): SlowFront {
+  front({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowFront {
     const host = clientHost("f", this.scheduler, this.random.fork());
     host.start(() => undefined);
     const stream = present(this.#fronts.get(memberHost), "the member has started");
     stream.timers = host;
     const seams = { clock: host, timers: host, random: this.random.fork() };
-    const client = libraryOn(new CallStream(stream, seams), address, seams);
+    const client = libraryOn(new CallStream(stream, seams, renewRights), address, seams);
     const intake = new Intake(host);
     const serve: SlowFront["serve"] = (route, call) =>
       new Promise((resolve) =>

@@ -22,6 +22,8 @@ export interface Origin {
   readonly meter?: Meter | undefined;
   /** Set if the front has asked. It takes the answer. */
   readonly call?: FrontCall | undefined;
+  /** If this is set, events leave only after it has reported that the asker still has the right to them. */
+  readonly confirmRights?: (report: (refusal: Failure | undefined) => void) => void;
   /** Set once a read has the state that it needs, and only waits for this node's time. */
   isAnswerable?: boolean;
   /** Admission control sets this while it holds the request. It gets the reply, and its encoded size. */
@@ -92,6 +94,16 @@ export class Replies {
 
   /** False when the link takes no answer at all. */
   #deliver(origin: Origin, reply: Reply): boolean {
+    const { body } = reply;
+    if (origin.confirmRights === undefined || body.kind !== "events" || body.events.length === 0)
+      return this.#deliverNow(origin, reply);
+    origin.confirmRights((refusal) =>
+      refusal ? this.refuse(origin, refusal) : this.#deliverNow(origin, reply),
+    );
+    return true;
+  }
+
+  #deliverNow(origin: Origin, reply: Reply): boolean {
     if (origin.link === OWN_LINK || this.#transmit(origin, reply)) return true;
     this.#context.counters.add("reply_undeliverable");
     // A link that cannot take a long answer may still take a short one.

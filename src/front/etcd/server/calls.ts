@@ -223,6 +223,7 @@ export class Calls {
     // Making the signal also ties the stream to its principal's rights.
     const { signal } = call;
     for await (const response of responses) {
+      if (this.#options.callers.isFromBeforeAuth(call.caller)) throw etcdError("timeout");
       await call.send(response);
       if (signal.aborted) return;
     }

@@ -132,6 +132,8 @@ export class Authenticator {
         this.#underWay.add(request);
         this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.sweep());
         until.addEventListener("abort", () => this.#underWay.delete(request), { once: true });
+        // The table may have changed since the request was authenticated.
+        this.#recheck(request, this.#source.table());
       },
     };
   }
@@ -176,14 +178,16 @@ export class Authenticator {
       return;
     }
     const table = this.#source.table();
-    for (const request of this.#underWay) {
-      const { rights, verifier, hasLapsed, end } = request;
-      const stored = table.get(rights.id);
-      const isValid = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
-      if (isValid && equalRights(rights, rightsOf(rights.id, stored))) continue;
-      this.#underWay.delete(request);
-      end(isValid ? "changed" : "revoked");
-    }
+    for (const request of this.#underWay) this.#recheck(request, table);
+  }
+
+  #recheck(request: UnderWay, table: PrincipalTable): void {
+    const { rights, verifier, hasLapsed, end } = request;
+    const stored = table.get(rights.id);
+    const isValid = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
+    if (isValid && equalRights(rights, rightsOf(rights.id, stored))) return;
+    this.#underWay.delete(request);
+    end(isValid ? "changed" : "revoked");
   }
 }
 

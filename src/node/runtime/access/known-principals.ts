@@ -35,6 +35,9 @@ export class KnownPrincipals {
   readonly #startEnd: Slot;
   /** Used while there is no state. */
   readonly #copy: Pick<PrincipalsCopy, "get">;
+  /** The rights of an epoch follow from this table, at any cluster time between two ends of a key's grace. */
+  #basis: { table: object; changes: number; fromMs: number; untilMs: number } | undefined;
+  #epoch = 0;
 
   constructor(founder: NodeKeys["founder"], home: Home, copy: Pick<PrincipalsCopy, "get">) {
     this.#founder = founder;
@@ -51,6 +54,23 @@ export class KnownPrincipals {
     const { leader, chosen } = this.#consensus.view;
     // The last slots of the log may never be chosen.
     return !isLost && applied < this.#startEnd && (leader === NOBODY || applied < chosen);
+  }
+
+  /** Rises whenever somebody may have lost a right: the table has changed, or the grace of a rotated key has ended. */
+  get epoch(): number {
+    const [table, basis, { timeMs }] = [this.#state.machine.principals, this.#basis, this.#time];
+    const { changes } = table;
+    if (
+      basis?.table === table &&
+      basis.changes === changes &&
+      basis.fromMs <= timeMs &&
+      timeMs < basis.untilMs
+    )
+      return this.#epoch;
+    const endsMs = table.entries().flatMap(([, { former }]) => former?.untilMs ?? []);
+    const fromMs = Math.max(...endsMs.filter((endMs) => endMs <= timeMs));
+    this.#basis = { table, changes, fromMs, untilMs: Math.min(...endsMs.filter((endMs) => endMs > timeMs)) };
+    return ++this.#epoch;
   }
 
   get(id: string): KnownPrincipal | undefined {

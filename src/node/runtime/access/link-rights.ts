@@ -30,20 +30,25 @@ interface Peers {
 export class LinkRights {
   readonly #transport: Pick<TransportService, "remoteOf">;
   readonly #peers: Peers;
-  readonly #principals: Pick<KnownPrincipals, "get" | "keysOf">;
+  readonly #principals: Pick<KnownPrincipals, "get" | "keysOf" | "epoch">;
   /** Undefined when links are plain: then everyone may do everything. */
   readonly #keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys"> | undefined;
 
   constructor(
     transport: Pick<TransportService, "remoteOf">,
     peers: Peers,
-    principals: Pick<KnownPrincipals, "get" | "keysOf">,
+    principals: Pick<KnownPrincipals, "get" | "keysOf" | "epoch">,
     keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys"> | undefined,
   ) {
     this.#transport = transport;
     this.#peers = peers;
     this.#principals = principals;
     this.#keyring = keyring;
+  }
+
+  /** See `KnownPrincipals.epoch`. */
+  get epoch(): number {
+    return this.#principals.epoch;
   }
 
   /** The rights of the principal or member at the other end. */

@@ -68,7 +68,6 @@ export class Groups {
   #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
   /** The cluster time at which this node first saw each lost group of the map as lost. */
   #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
-  #principalChanges = 0;
   #tickedMs = Number.NEGATIVE_INFINITY;
   #diskTickedMs = Number.NEGATIVE_INFINITY;
   /** No quiescent group needs anything before this cluster time. */
@@ -238,7 +237,7 @@ export class Groups {
     // After a start all groups apply their logs. A whole iteration for each would keep the node from answering.
     const { size } = this.#touched;
     for (const hosted of this.#touched) if (!hosted.group.endIteration(size)) this.#touched.delete(hosted);
-    return hasMore || this.#touched.size > 0;
+    return hasMore || this.#touched.size > 0 || this.home.queries.needsIndex;
   }
 
   /** At a group's leader, deletes the next page of the rows that a cancelled move has left there. */
@@ -281,12 +280,10 @@ export class Groups {
 
   /** Requests that wait at other groups depend on home's principals, too. */
   #followRights(): void {
-    const { changes } = this.home.state.machine.principals;
-    if (!this.isCurrent) for (const { group } of this.#hosted.values()) group.queries.refuseAll(HOME_IS_AWAY);
-    else if (changes !== this.#principalChanges) {
-      this.#principalChanges = changes;
-      for (const { group } of this.#hosted.values()) group.queries.refuseForbidden();
-    }
+    const { isCurrent } = this;
+    for (const { group } of this.#hosted.values())
+      if (isCurrent) group.queries.refuseForbidden();
+      else group.queries.refuseAll(HOME_IS_AWAY);
   }
 
   #noteLosses(): void {

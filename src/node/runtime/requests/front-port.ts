@@ -9,6 +9,7 @@
 
 import { assert } from "../../../core/base/assert.ts";
 import { BACK_OFF_MS_MAX, doubledPauseMs } from "../../../core/base/back-off.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { afterDoubt, type Failure, failure } from "../../../core/base/errors.ts";
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { revisionBefore } from "../../../core/kv/operations/txn/txn-steps.ts";
@@ -17,6 +18,7 @@ import {
   type CallHead,
   encodeAnswer,
   encodeWelcome,
+  RIGHTS_CHANGED,
   UNSENT_BYTES_MAX,
 } from "../../../core/wire/port-codec.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
@@ -49,6 +51,8 @@ export class FrontPort {
   dueMs = Number.POSITIVE_INFINITY;
   readonly #held = new Map<number, { readonly call: FrontCall; readonly untilMs: number }>();
   #leader: NodeId = NOBODY;
+  /** The epoch of the rights at the last answer to this front. */
+  #rightsEpoch: number | undefined;
 
   constructor(context: FrontPort["context"], home: Home) {
     this.context = context;
@@ -64,12 +68,22 @@ export class FrontPort {
     const { sources, frontStream, identity } = this.context;
     const former = this.link--;
     this.#held.clear();
+    this.#rightsEpoch = undefined;
     sources.onDown(former as LinkId);
     if (isHello) {
       sources.onUp(this.link, { host: "127.0.0.1", port: 0 });
       frontStream?.send(...encodeWelcome(identity.clusterId, this.home.time.offeredMs));
     }
     return former as LinkId;
+  }
+
+  /** Sends an answer. The front checks its callers itself, so it must first learn of any change of rights (I49). */
+  send(head: Uint8Array, body: Uint8Array): void {
+    const { frontStream, rights } = this.context;
+    const { epoch } = rights;
+    if (epoch !== this.#rightsEpoch) frontStream?.send(RIGHTS_CHANGED, EMPTY_BYTES);
+    this.#rightsEpoch = epoch;
+    frontStream?.send(head, body);
   }
 
   hold(call: FrontCall, untilMs: number): void {
@@ -204,10 +218,10 @@ export class FrontCall {
   }
 
   #send(reply: Reply, request: Request): void {
-    const { context, home, link } = this.#port;
+    const { home, link } = this.#port;
     if (this.link !== link) return;
     const [head, body] = encodeAnswer(reply, home.time.offeredMs, this.head.forEtcd ? request : undefined);
-    context.frontStream?.send(head, body);
+    this.#port.send(head, body);
     this.#sentBytes += body.length;
   }
 }

@@ -18,8 +18,8 @@ export class Queries {
   readonly #reads: Reads;
   readonly #pastReads: PastReads;
   readonly #watches: Watches;
-  /** The count of changes of the principals when rights were checked last. */
-  #principalChanges = 0;
+  /** The epoch of the rights against which the waiting requests were checked last. */
+  #rightsEpoch = 0;
   /** The shards of the group when the waiting requests were checked last. */
   #held: OwnedShards["held"] | undefined;
 
@@ -42,6 +42,11 @@ export class Queries {
   /** Whether a request waits that is no watch. */
   get isReading(): boolean {
     return this.#reads.isWaiting || this.#pastReads.count > 0;
+  }
+
+  /** Whether a read waits for the next call of `askFor`. */
+  get needsIndex(): boolean {
+    return this.#reads.needsIndex;
   }
 
   get watchCount(): number {
@@ -85,8 +90,8 @@ export class Queries {
 
   /** Call after each applied slot. Refuses the waiting requests that have lost their rights or their shard. */
   onApplied(): void {
-    const { principals, ownedShards } = this.#context.state.machine;
-    if (principals.changes !== this.#principalChanges) this.refuseForbidden();
+    const { ownedShards } = this.#context.state.machine;
+    this.refuseForbidden();
     if (ownedShards.held !== this.#held) this.#refuseMoved(ownedShards);
   }
 
@@ -101,6 +106,7 @@ export class Queries {
   /** At the end of an iteration: answers what can be answered; true when there is more to do. */
   run(): boolean {
     if (this.#context.state.isMidSlot) return false;
+    this.refuseForbidden();
     const isReading = this.#reads.answerReached();
     const isBehind = this.#watches.run(this.#context.clock.nowMs());
     const isSearching = this.#pastReads.run();
@@ -121,8 +127,10 @@ export class Queries {
 
   /** Refuses the waiting requests whose principal has lost the right to them. */
   refuseForbidden(): void {
-    const { state, rights } = this.#context;
-    this.#principalChanges = state.machine.principals.changes;
+    const { rights } = this.#context;
+    const epoch = this.isWaiting ? rights.epoch : this.#rightsEpoch;
+    if (epoch === this.#rightsEpoch) return;
+    this.#rightsEpoch = epoch;
     this.#refuseWhere(({ origin, request }) => rights.refusal(origin.link, request));
   }
 

@@ -1,6 +1,6 @@
 import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
-import { failure } from "../../../core/base/errors.ts";
+import { type Failure, failure } from "../../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { idOfSender, narrowed, type Rights } from "../../../core/kv/access/rights.ts";
@@ -14,7 +14,7 @@ import { LOAD_REPORT } from "../../../core/wire/clients/report-codec.ts";
 import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
-import type { Request } from "../../../core/wire/request-messages.ts";
+import { LINEARIZABLE, type Request, type WatchRequest } from "../../../core/wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../../core/wire/request-rights.ts";
 import { demotedBy, LastAdmin } from "../access/last-admin.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
@@ -445,17 +445,29 @@ export class Router {
     return meter;
   }
 
+  /**
+   * Rights change in home's log, where the events of another group have no place. A linearizable read of home shows every
+   * change that came before those events (I49).
+   */
+  #confirmRights(link: LinkId, request: WatchRequest, report: (refusal: Failure | undefined) => void): void {
+    this.ask({ kind: "floor", id: 0, timeoutMs: request.timeoutMs, consistency: LINEARIZABLE }, ({ kind }) =>
+      report(kind === "failure" ? HOME_IS_AWAY : this.#context.rights.refusal(link, request)),
+    );
+  }
+
   /** The latency of a forwarded request is measured at the node that the client asked. */
   #originOf(
-    { link, nowMs }: Arrival,
+    { link, nowMs, rights }: Arrival,
     request: Request,
     meter: Meter | undefined,
     call: FrontCall | undefined,
   ): Origin {
-    const { id, kind } = request;
+    const { id, kind, group = HOME_GROUP } = request;
+    if (kind === "watch" && group !== HOME_GROUP && (rights ?? this.#context.rights.ofCaller(link, request)))
+      return { link, id, meter, call, confirmRights: (report) => this.#confirmRights(link, request, report) };
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id, meter, call, onReplied: undefined };
-    const onAnswer = this.#context.recorder?.onRequest(request.group ?? HOME_GROUP, link, request);
+    const onAnswer = this.#context.recorder?.onRequest(group, link, request);
     return {
       link,
       id,

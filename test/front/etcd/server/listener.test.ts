@@ -11,6 +11,7 @@ import { Intake } from "../../../../src/core/admission/intake.ts";
 import { CAPACITY_BYTES } from "../../../../src/core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import type { Timers } from "../../../../src/core/base/seams.ts";
+import { Principals } from "../../../../src/core/kv/access/principals.ts";
 import { Callers } from "../../../../src/front/etcd/server/callers.ts";
 import { Calls } from "../../../../src/front/etcd/server/calls.ts";
 import type { HttpExchange } from "../../../../src/front/etcd/server/exchange.ts";
@@ -61,6 +62,7 @@ async function openDoor(
     ageMs: Number.NEGATIVE_INFINITY as number | undefined,
     sent: 0,
     isLeftBehind: false,
+    principals: undefined as NodeView["principals"],
     calls: [] as DoorCall[],
     faults: [] as unknown[],
   };
@@ -109,6 +111,7 @@ async function openDoor(
         status: { ...status, serving: world.hasLeader },
         principalsAgeMs: world.ageMs,
         isLeftBehind: world.isLeftBehind,
+        principals: world.principals,
       }) as NodeView,
     clock,
   );
@@ -689,6 +692,18 @@ t.test(
     t.match(error, { message: /REFUSED_STREAM/ });
   },
 );
+
+t.test("a stream without a login gets no response once authentication is on", async (t) => {
+  const { etcd, world, node } = await openDoor(t);
+  const stream = etcd.stream("Watch.Watch");
+  await until("the call", async () => world.calls.length === 1);
+  const table = new Principals([]);
+  table.setAuth(true);
+  world.principals = table.rows();
+  await node.look();
+  stream.send({ createRequest: { key: Buffer.from("a") } });
+  await t.rejects(stream[Symbol.asyncIterator]().next(), { code: "Unavailable" });
+});
 
 t.test("a plain door serves nothing by a table that no leader has confirmed since the start", async (t) => {
   const { etcd, node, world, pending } = await openDoor(t, { hasLeader: false });

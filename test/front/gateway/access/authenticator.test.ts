@@ -246,3 +246,14 @@ t.test("a node that is behind gives that reason, and does not blame the leader",
     message: /the disk is full/,
   });
 });
+
+t.test("a request ends at once if its principal was revoked before it began to listen", async (t) => {
+  const { enter, ask, stored, authenticator } = bench();
+  const verdict = await ask(`Bearer ${enter("ada")}`);
+  stored.delete("ada");
+  authenticator.sweep();
+  const ends: string[] = [];
+  if (verdict.kind === "accepted")
+    verdict.principal.whenRevoked((why) => ends.push(why), new AbortController().signal);
+  t.same(ends, ["revoked"]);
+});

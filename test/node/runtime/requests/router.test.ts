@@ -124,6 +124,7 @@ class Bench {
       transport,
       peers,
       {
+        epoch: 0,
         get: (id) => this.principals.get(id),
         keysOf: (id) => (this.principals.has(id) ? [VERIFIER] : []),
       },

@@ -84,6 +84,10 @@ export class Reads {
     return this.#waiting.count > 0;
   }
 
+  get needsIndex(): boolean {
+    return this.#waiting.hasArrivals;
+  }
+
   /** The id under which to ask for an index now; undefined when no read needs one. */
   askFor(): number | undefined {
     return this.#waiting.askFor(this.#ageClock.nowMs());

@@ -95,6 +95,10 @@ export class WaitingReads {
     return this.#count >= WAITING_READS_MAX;
   }
 
+  get hasArrivals(): boolean {
+    return this.#arrived.length > 0;
+  }
+
   arrive(read: WaitingRead): void {
     this.#arrived.push(read);
     this.#count++;
