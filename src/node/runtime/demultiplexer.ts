@@ -1,6 +1,6 @@
 import { HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
-import type { AcceptMessage, Message } from "../../core/paxos/messages.ts";
+import type { AcceptMessage, ChosenMessage, Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
@@ -112,10 +112,8 @@ export class Demultiplexer {
       if (!this.#hasSpaceFor(group, message)) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }
-    if (message.kind === "chosen") {
-      const bytes = message.values.reduce((sum, value) => sum + value.bytes.length, 0);
-      if (!this.#context.space.admitEntries(bytes)) return this.#drop("page_without_space");
-    }
+    if (message.kind === "chosen" && !this.#hasSpaceForPage(group, message))
+      return this.#drop("page_without_space");
     disks.witness(from, decoded);
     if (isHome) this.#context.quiescence.onReceived(from, decoded);
     group.receive(from, decoded);
@@ -123,11 +121,27 @@ export class Demultiplexer {
   }
 
   /** A member that votes far above a gap must keep memory, and enough of its disk for the snapshot that closes the gap. */
-  #hasSpaceFor({ id, consensus, disk }: Group, { slot, value }: AcceptMessage): boolean {
+  #hasSpaceFor({ id, consensus, disk, electionEntries }: Group, accept: AcceptMessage): boolean {
     const { space, storage } = this.#context;
+    const { slot, value } = accept;
+    if (disk.fitness === "exhausted")
+      return (
+        electionEntries.includes(accept) &&
+        storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX &&
+        space.admitForElection(value.bytes.length)
+      );
     if (!disk.storesEntries || !space.admitEntries(value.bytes.length)) return false;
     if (slot < consensus.view.chosen + WINDOW_SLOTS) return true;
     return !space.callsFor("limit-votes", id) && storage.unlearnedEntries(id) < UNLEARNED_ENTRIES_MAX;
+  }
+
+  #hasSpaceForPage({ fetchesElection, electionEntries }: Group, { values }: ChosenMessage): boolean {
+    const { space } = this.#context;
+    const bytes = values.reduce((sum, value) => sum + value.bytes.length, 0);
+    if (!fetchesElection) return space.admitEntries(bytes);
+    const fits = space.admitForElection(bytes);
+    if (!fits) electionEntries.onLackOfSpace();
+    return fits;
   }
 
   #drop(counter: string): undefined {

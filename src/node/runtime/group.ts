@@ -19,6 +19,7 @@ import type { Replies } from "./replies.ts";
 import { Queries } from "./requests/queries.ts";
 import { Writes } from "./requests/writes/writes.ts";
 import { type DiskCondition, SOUND_DISK } from "./space/disk-condition.ts";
+import { ElectionEntries } from "./space/election-entries.ts";
 import { flushRank } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
@@ -45,6 +46,7 @@ export class Group {
   readonly snapshots: Snapshots;
   readonly reclaimer: Reclaimer;
   readonly peerSender: PeerSender;
+  readonly electionEntries = new ElectionEntries();
   /** The reads and writes that this node has taken for the group. */
   requests = 0;
   readonly #agreement: Agreement;
@@ -59,6 +61,7 @@ export class Group {
   #logKeptFrom: Slot | undefined;
   #isLogCheap = false;
   #disk = SOUND_DISK;
+  #fetchesElection = false;
   /** The watermark of the last heartbeat. */
   #chosenAtLeader = 0;
 
@@ -98,6 +101,11 @@ export class Group {
 
   get disk(): DiskCondition {
     return this.#disk;
+  }
+
+  /** Whether this node fetches the entries of an election, although its disk is exhausted. */
+  get fetchesElection(): boolean {
+    return this.#fetchesElection;
   }
 
   /** Whether work may begin that creates, opens or scans files. On a stalled disk, such a call would block the whole node. */
@@ -145,7 +153,10 @@ export class Group {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
       this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
     }
-    if (message.kind === "heartbeat") this.#chosenAtLeader = message.chosen;
+    if (message.kind === "heartbeat") {
+      this.#chosenAtLeader = message.chosen;
+      this.electionEntries.onHeartbeat(message);
+    }
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -169,7 +180,12 @@ export class Group {
 
   onDisk(disk: DiskCondition): void {
     this.#disk = disk;
-    this.step({ kind: "fitness", ...disk });
+    this.#fetchesElection = this.#lacksElection();
+    this.step({
+      kind: "fitness",
+      fitness: disk.fitness,
+      storesEntries: disk.storesEntries || this.#fetchesElection,
+    });
   }
 
   /** Truncates the log by one step, without waiting for a tick. False if it is as short as it can be for now. */
@@ -212,6 +228,7 @@ export class Group {
 
   /** Checks all time-outs. */
   tick(): void {
+    if (this.#lacksElection() !== this.#fetchesElection) this.onDisk(this.#disk);
     this.peerSender.withdraw(this.consensus.view);
     const effects = this.#take({ kind: "tick" });
     this.#applier.isPaused = false;
@@ -247,6 +264,10 @@ export class Group {
     if (queries.isReading || context.commits.isGathering) return 0;
     if (state.isFlushing || snapshots.isWriting || reclaimer.isTrimming) return 0;
     return this.isLeading ? state.machine.dueMs - time.timeMs : Number.POSITIVE_INFINITY;
+  }
+
+  #lacksElection(): boolean {
+    return this.#disk.fitness === "exhausted" && this.electionEntries.areMissing(this.consensus.view);
   }
 
   #take(input: Input): Effects {

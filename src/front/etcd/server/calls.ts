@@ -25,6 +25,7 @@ import {
   STRANGER_CALLS_MAX,
 } from "./limits.ts";
 import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
+import { SentAway } from "./sent-away.ts";
 import { unimplemented } from "./unimplemented.ts";
 
 /** These need no principal. */
@@ -51,6 +52,7 @@ export interface CallsOptions extends Omit<CallContext, "counts" | "heldBytes"> 
 /** Takes the calls of both transports, runs their methods, and ends those that have waited too long. */
 export class Calls {
   readonly counts = new CallCounts();
+  readonly sentAway: SentAway;
   readonly #options: CallsOptions;
   readonly #context: CallContext;
   readonly #open = new Set<OpenCall>();
@@ -60,6 +62,7 @@ export class Calls {
   #isStopping = false;
 
   constructor(options: CallsOptions) {
+    this.sentAway = new SentAway(options.clock);
     this.#options = options;
     this.#context = { ...options, counts: this.counts, heldBytes: 0 };
   }
@@ -95,6 +98,7 @@ export class Calls {
     const isNearlyFull =
       Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > NEARLY_FULL_SHARE;
     if (node.isSilent) this.#endStreams();
+    if (!node.isLeftBehind) this.sentAway.clear();
     for (const call of this.#open) {
       // A unary call may have made its change, and "no leader" would deny that.
       const { needsLeader, method } = call.exchange;
@@ -119,6 +123,7 @@ export class Calls {
   /** Throws if the call belongs elsewhere. Call only before its handler has begun. */
   #sendAwayIfDue(exchange: HttpExchange): void {
     if (!this.#belongsElsewhere(exchange)) return;
+    if (!exchange.isJson) this.sentAway.add(exchange.peer);
     exchange.sendElsewhere?.();
     throw new EtcdError("Unavailable", "kvd: this member's disk is full or stalled; use another endpoint");
   }

@@ -65,7 +65,7 @@ export class Listener {
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
   readonly #sockets = new Set<Socket>();
-  readonly #sessions = new Set<ServerHttp2Session>();
+  readonly #sessions = new Map<ServerHttp2Session, Peer>();
   readonly #identities: TlsIdentities | undefined;
   #dropped = 0;
   #isAccepting = true;
@@ -108,9 +108,10 @@ export class Listener {
     this.#identities?.renew(pair);
   }
 
-  /** Closes the connections whose certificates have lapsed, so that their clients come back with new ones. */
+  /** Closes the connections whose certificates have lapsed, so that their clients come back with new ones, and those of clients that were sent away. */
   sweep(): void {
     for (const socket of this.#identities?.lapsed ?? []) socket.destroy();
+    for (const [session, peer] of this.#sessions) if (this.#options.calls.sentAway.has(peer)) session.close();
   }
 
   /** Takes no more connections, and tells the callers to go elsewhere. Calls that are under way go on. */
@@ -124,7 +125,7 @@ export class Listener {
     this.#isAccepting = isAccepting;
     if (isAccepting) return;
     this.#http.closeIdleConnections();
-    for (const session of this.#sessions) session.close();
+    for (const session of this.#sessions.keys()) session.close();
   }
 
   #accept(socket: Socket): void {
@@ -179,6 +180,7 @@ export class Listener {
   /** Each connection gets a server of its own, because a session does not tell which socket it has. */
   #serveHttp2(socket: Socket): void {
     const peer = this.#peerOf(socket);
+    if (this.#options.calls.sentAway.has(peer)) return void socket.destroy();
     const server = createHttp2Server(HTTP2_OPTIONS);
     server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
       // A reset by the caller also closes the stream, and that ends the call.
@@ -187,7 +189,7 @@ export class Listener {
       else this.#intake.add("call", peer, () => this.#serveStream(stream, headers, peer));
     });
     server.once("session", (session) => {
-      this.#sessions.add(session);
+      this.#sessions.set(session, peer);
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
       session.once("close", () => {
         this.#sessions.delete(session);

@@ -33,6 +33,9 @@ const ALARM_LINGER_MS = 3_000;
 /** A snapshot, the copy of a file and a start each need a few inodes. */
 const INODES_MIN = 100;
 
+/** The pages that even an empty entry may take, in the log and in the state. */
+const COMMIT_BYTES = 64 * 1024;
+
 const DISK_FULL = failure(
   "no_space",
   "not_applied",
@@ -159,6 +162,15 @@ export class Space {
     const fits = seen.freeBytes - this.#promisedBytes - neededBytes >= EXHAUSTED_PART * seen.reserveBytes;
     if (fits) this.#promisedBytes += neededBytes;
     else this.#lackedBytes = neededBytes;
+    return fits;
+  }
+
+  /** Admits the entries of an election although the node is exhausted, if they leave it most of what it has. */
+  admitForElection(bytes: number): boolean {
+    const neededBytes = storedBytesOf(bytes);
+    const leftBytes = (this.seen?.freeBytes ?? 0) - this.#promisedBytes;
+    const fits = neededBytes + COMMIT_BYTES <= EXHAUSTED_PART * leftBytes;
+    if (fits) this.#promisedBytes += neededBytes;
     return fits;
   }
 

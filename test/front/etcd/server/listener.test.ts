@@ -676,7 +676,7 @@ t.test("the streams of a silent node end with an error after which clients resum
 t.test(
   "a node that its disk has left behind ends its watches, and has gRPC repeat calls elsewhere",
   async (t) => {
-    const { etcd, session, world, node, calls } = await openDoor(t);
+    const { etcd, session, world, node, calls, url } = await openDoor(t);
     const stream = etcd.stream("Watch.Watch");
     await until("the call", async () => world.calls.length === 1);
     world.isLeftBehind = true;
@@ -690,6 +690,19 @@ t.test(
     });
     const [[error]] = await Promise.all([once(put, "error"), once(session, "goaway")]);
     t.match(error, { message: /REFUSED_STREAM/ });
+    const connects = () =>
+      new Promise((resolve) => {
+        const next = connect(url)
+          .on("error", () => {})
+          .on("close", () => resolve(false));
+        next.on("remoteSettings", () => {
+          resolve(true);
+          next.destroy();
+        });
+      });
+    t.notOk(await connects(), "the repeat cannot come back");
+    world.nowMs += 1000;
+    t.ok(await connects(), "an operator at the same address gets in soon");
   },
 );
 

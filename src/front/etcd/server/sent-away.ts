@@ -1,0 +1,43 @@
+// gRPC repeats a refused call only once, on any connection that is ready. So a door that has sent a call elsewhere must not
+// take that client's next connection, or the repeat could come back and fail. It cannot refuse all connections either,
+// because operators ask it for its status. It therefore refuses only that client, for a pause that doubles each time.
+
+import type { Clock } from "../../../core/base/seams.ts";
+import type { Peer } from "./callers.ts";
+
+/** Short enough for `etcdctl`, which a person may run with the same address, to connect within its time-out. */
+const PAUSE_MS_MIN = 500;
+/** With more clients than this, the door refuses all. */
+const CLIENTS_MAX = 4096;
+
+/** The clients that a door has sent to other members while its node is left behind. */
+export class SentAway {
+  readonly #clock: Pick<Clock, "nowMs">;
+  readonly #pauses = new Map<string, { readonly lengthMs: number; readonly untilMs: number }>();
+
+  constructor(clock: Pick<Clock, "nowMs">) {
+    this.#clock = clock;
+  }
+
+  add(peer: Peer): void {
+    if (this.#pauses.size >= CLIENTS_MAX) return;
+    const last = this.#pauses.get(nameOf(peer));
+    const lengthMs = last === undefined ? PAUSE_MS_MIN : last.lengthMs * (this.has(peer) ? 1 : 2);
+    this.#pauses.set(nameOf(peer), { lengthMs, untilMs: this.#clock.nowMs() + lengthMs });
+  }
+
+  has(peer: Peer): boolean {
+    if (this.#pauses.size === 0) return false;
+    return (
+      this.#pauses.size >= CLIENTS_MAX || this.#clock.nowMs() < (this.#pauses.get(nameOf(peer))?.untilMs ?? 0)
+    );
+  }
+
+  clear(): void {
+    this.#pauses.clear();
+  }
+}
+
+function nameOf({ remoteAddress, subject }: Peer): string {
+  return `${remoteAddress} ${typeof subject === "object" ? subject.CN : ""}`;
+}

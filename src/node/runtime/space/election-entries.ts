@@ -1,0 +1,45 @@
+// A member whose disk is exhausted stores no entries. But a new leader serves nothing, not even a read, until a quorum has
+// stored what it has recovered and its own first entry. So such a member takes the entries of an election from the last
+// part of its reserve. They are few, because a leader proposes nothing else until it serves.
+
+import { BALLOT_ZERO, type Ballot, NOBODY } from "../../../core/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
+import type { ReplicaView } from "../../../core/paxos/effects.ts";
+import type { AcceptMessage, HeartbeatMessage } from "../../../core/paxos/messages.ts";
+
+/** A member that lacks more slots has missed more than an election. */
+const LAG_SLOTS_MAX = 2 * IN_FLIGHT_SLOTS_MAX;
+
+/** Tells from a group's heartbeats which entries belong to an election. */
+export class ElectionEntries {
+  #ballot: Ballot = BALLOT_ZERO;
+  #chosen = 0;
+  /** The leader's watermark when it was first heard to serve. */
+  #end: number | undefined;
+  #hasLackedSpace = false;
+
+  onHeartbeat({ ballot, serving, chosen }: Pick<HeartbeatMessage, "ballot" | "serving" | "chosen">): void {
+    if (ballot < this.#ballot) return;
+    if (ballot > this.#ballot) this.#hasLackedSpace = false;
+    if (ballot > this.#ballot || !serving) this.#end = undefined;
+    if (serving) this.#end ??= chosen;
+    this.#ballot = ballot;
+    this.#chosen = chosen;
+  }
+
+  /** Call when fetched entries have not fitted. The member then fetches no more until the next election. */
+  onLackOfSpace(): void {
+    this.#hasLackedSpace = true;
+  }
+
+  /** A leader sends a heartbeat before its first Accept, and repeats both. */
+  includes({ ballot, slot }: Pick<AcceptMessage, "ballot" | "slot">): boolean {
+    return ballot === this.#ballot && (this.#end === undefined || slot < this.#end);
+  }
+
+  /** Whether this member has to fetch a few entries, to serve reads under the new leader or to stand itself. */
+  areMissing({ leader, chosen }: Pick<ReplicaView, "leader" | "chosen">): boolean {
+    const end = leader === NOBODY ? this.#chosen : (this.#end ?? 0);
+    return !this.#hasLackedSpace && chosen < end && this.#chosen - chosen <= LAG_SLOTS_MAX;
+  }
+}
