@@ -127,7 +127,8 @@ async function month(cluster: DevCluster, client: Client, days: number): Promise
 }
 
 function copiesOf({ path }: Backup): number {
-  return Math.max(0, ...(existsSync(path) ? readdirSync(path) : []).map((name) => Number.parseInt(name, 10)));
+  const folders = existsSync(path) ? readdirSync(path).filter((name) => !name.endsWith(".part")) : [];
+  return Math.max(0, ...folders.map((name) => Number.parseInt(name, 10)));
 }
 
 async function faultsOf(
