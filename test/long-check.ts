@@ -127,12 +127,14 @@ export function onScratchCluster(
 ): Promise<Faults> {
   return inScratchDirectory({ name, keep }, async (directory) => {
     const cluster = await DevCluster.up({ ...options, dir: join(directory, "nodes") });
+    // The check may have started nodes through another object, so this reads their processes from the file.
+    const down = (): Promise<void> => DevCluster.open({ dir: cluster.dir }).down();
     for (const signal of ["SIGINT", "SIGTERM"])
-      process.on(signal, () => cluster.down().then(() => process.exit(EXIT.failed)));
+      process.on(signal, () => down().then(() => process.exit(EXIT.failed)));
     try {
       return await check(cluster, directory);
     } finally {
-      await cluster.down();
+      await down();
     }
   });
 }

@@ -23,6 +23,7 @@ jobs:
           - npm run check -- failover
           - npm run check -- hardship catch-up
           - npm run check -- hardship datagrams --seed "$DAY"
+          - npm run check -- hardship datagrams --plain --seed "$DAY"
           - npm run check -- hardship connections
           - npm run check -- hardship crowd
           - npm run check -- hardship links

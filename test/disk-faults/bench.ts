@@ -1,5 +1,5 @@
 import { cpSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { slot } from "../../src/core/base/ids.ts";
@@ -8,6 +8,9 @@ import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import type { Faults } from "../long-check.ts";
+import { Backups } from "../packaged-cluster.ts";
+import { SteadyCalls } from "../steady-calls.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { Daemon, type DaemonOptions, type Ending } from "./daemon.ts";
 import { Deviation } from "./fault.ts";
@@ -30,6 +33,8 @@ interface Member {
   readonly dir: string;
   readonly endpoint: string;
   readonly address: Address;
+  /** The flags that open its door, if it has one. */
+  readonly door: readonly string[];
   daemon: Daemon | undefined;
 }
 
@@ -46,10 +51,17 @@ export class Bench {
   readonly random: SeededRandom;
   readonly client: Client;
   readonly load: Load;
+  readonly calls: SteadyCalls;
+  /** It has made the nodes, but does not run them. */
+  readonly cluster: DevCluster;
+  readonly #backups: Backups;
   readonly #members: readonly Member[];
 
-  private constructor(directory: string, random: SeededRandom, members: readonly Member[], client: Client) {
-    this.directory = directory;
+  private constructor(cluster: DevCluster, random: SeededRandom, members: readonly Member[], client: Client) {
+    this.directory = dirname(cluster.dir);
+    this.cluster = cluster;
+    this.calls = new SteadyCalls(cluster);
+    this.#backups = new Backups(cluster);
     this.random = random;
     this.client = client;
     this.#members = members;
@@ -57,15 +69,22 @@ export class Bench {
   }
 
   /** Resolves when all nodes have the keys in their states, and only a tail in their logs. */
-  static async open(directory: string, random: SeededRandom): Promise<Bench> {
-    const cluster = await DevCluster.create({ dir: join(directory, "nodes"), names: ["n1", "n2", "n3"] });
-    const members = cluster.list().map(({ id: name, dir, endpoint }): Member => {
+  static async open(directory: string, random: SeededRandom, isPlain: boolean): Promise<Bench> {
+    const cluster = await DevCluster.create({
+      dir: join(directory, "nodes"),
+      names: ["n1", "n2", "n3"],
+      isEncrypted: !isPlain,
+    });
+    if (!isPlain) await cluster.openDoors();
+    const members = cluster.list().map(({ id: name, dir, endpoint }, index): Member => {
       const address = parseEndpoint(endpoint);
       if (address === undefined) throw new Error(`'${endpoint}' is no endpoint`);
-      return { name, dir, endpoint, address, daemon: undefined };
+      const url = cluster.doorUrls()[index];
+      const door = url === undefined ? [] : ["--etcd-listen", new URL(url).host];
+      return { name, dir, endpoint, address, door, daemon: undefined };
     });
-    const client = await openClient({ endpoints: cluster.addresses() });
-    const bench = new Bench(directory, random, members, client);
+    const client = await openClient(cluster.access);
+    const bench = new Bench(cluster, random, members, client);
     try {
       await bench.#begin();
     } catch (error) {
@@ -75,8 +94,15 @@ export class Bench {
     return bench;
   }
 
+  /** Ends the writes, and checks the backups. */
+  async finish(): Promise<Faults> {
+    await this.#hold();
+    return this.#backups.finish();
+  }
+
   async close(): Promise<void> {
-    await this.load.hold().catch(() => undefined);
+    await this.#backups.kill();
+    await this.#hold().catch(() => undefined);
     this.client.close();
     for (const { daemon } of this.#members) await daemon?.kill();
   }
@@ -84,7 +110,7 @@ export class Bench {
   start(name: string, options: Partial<DaemonOptions> = {}): Daemon {
     const member = this.member(name);
     const { dir, endpoint } = member;
-    const extra = [...SETTINGS, ...(options.extra ?? [])];
+    const extra = [...SETTINGS, ...member.door, ...(options.extra ?? [])];
     member.daemon = new Daemon({ dir, endpoint, ...options, extra });
     return member.daemon;
   }
@@ -166,15 +192,10 @@ export class Bench {
     return this.random.pick(this.#members.filter((one) => one.name !== name)).name;
   }
 
-  /** The members as `kvadm cluster new` takes them. */
-  memberArguments(): readonly string[] {
-    return this.#members.map(({ name, endpoint }) => `${name}=${endpoint}`);
-  }
-
   /** The status of a node that belongs to another cluster by now, and does not answer clients of this one. */
-  async foreignStatus(name: string): Promise<NodeStatus | undefined> {
+  async foreignStatus(name: string, foreign: DevCluster): Promise<NodeStatus | undefined> {
     const { address } = this.member(name);
-    const client = await openClient({ endpoints: [address] });
+    const client = await openClient({ ...foreign.access, endpoints: [address] });
     try {
       return await client.status(address, { timeoutMs: 2000 }).catch(() => undefined);
     } finally {
@@ -184,7 +205,7 @@ export class Bench {
 
   /** Whether this node itself answers a linearizable read. */
   async answersReads(name: string): Promise<boolean> {
-    const caller = await NodeCaller.open(this.member(name).address);
+    const caller = await this.#caller(name);
     try {
       await caller.get("base/0000", 2000);
       return true;
@@ -216,7 +237,7 @@ export class Bench {
    * Waits until a started node serves the same data as the others, or exits. A wrong answer meanwhile is a deviation.
    */
   async outcome(name: string): Promise<Ending | "equal"> {
-    const witness = await Witness.open(this.member(name).address, this.load, this.random);
+    const witness = Witness.start(await this.#caller(name), this.load, this.random);
     try {
       for (let restarts = 0; ; restarts++) {
         const ending = await this.#untilEqual(name);
@@ -276,9 +297,10 @@ export class Bench {
       throw error instanceof Deviation ? new Deviation(`${error.message}: ${standing(last)}`) : error;
     }
     if (!daemon.isRunning) return daemon.endingWithin(TIMEOUT_MS);
-    await this.load.hold();
+    await this.#hold();
     const difference = await this.#difference();
     this.load.begin();
+    this.calls.begin();
     if (!daemon.isRunning) return daemon.endingWithin(TIMEOUT_MS);
     if (difference !== undefined) throw new Deviation(difference);
     return undefined;
@@ -288,16 +310,26 @@ export class Bench {
     for (const { name } of this.#members) this.start(name);
     await this.leader();
     await this.load.writeBase();
+    await this.#backups.start();
     const { applied } = await this.client.status(this.member(await this.leader()).address, {
       timeoutMs: TIMEOUT_MS,
     });
     this.load.begin();
+    this.calls.begin();
     await this.until("the keys are flushed, and the logs are cut", async () => {
       const all = await this.#statuses();
       return all.every(
         (status) => status !== undefined && status.firstKept > 1 && status.stateDurable >= applied,
       );
     });
+  }
+
+  async #hold(): Promise<void> {
+    await Promise.all([this.load.hold(), this.calls.hold()]);
+  }
+
+  #caller(name: string): Promise<NodeCaller> {
+    return NodeCaller.open(this.member(name).address, this.cluster.keyFile);
   }
 
   #statuses(): Promise<readonly (NodeStatus | undefined)[]> {
@@ -318,8 +350,8 @@ export class Bench {
     );
     if (new Set(essences).size > 1) return `they differ: ${essences.join("; ")}`;
     const contents = new Set<string>();
-    for (const { address, name, daemon } of running) {
-      const caller = await NodeCaller.open(address);
+    for (const { name, daemon } of running) {
+      const caller = await this.#caller(name);
       try {
         // A node that exits on reading damaged data never answers.
         const ending = daemon?.endingWithin(TIMEOUT_MS).then(() => undefined);

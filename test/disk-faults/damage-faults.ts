@@ -145,7 +145,9 @@ async function victimWithSnapshot(bench: Bench): ReturnType<Bench["victim"]> {
 async function makeSnapshot(bench: Bench, name: string): Promise<void> {
   const { endpoint } = bench.member(name);
   const file = join(bench.directory, "saved.snap");
-  await runToEnd("kvadm", ["snapshot", "save", "--endpoints", endpoint, "--force", file]);
+  const { keyFile } = bench.cluster;
+  const key = keyFile === undefined ? [] : ["--key-file", keyFile];
+  await runToEnd("kvadm", ["snapshot", "save", ...key, "--endpoints", endpoint, "--force", file]);
 }
 
 function relativeFile(dir: string, kind: FileKind): string {

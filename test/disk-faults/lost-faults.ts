@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";
 import type { Bench } from "./bench.ts";
@@ -27,8 +28,12 @@ export const LOST_FAULTS: readonly Fault[] = [
     run: async (bench) => {
       const { name, dir, saved } = await bench.victim();
       rmSync(dir, { recursive: true });
-      const cluster = join(bench.directory, "nodes", "cluster.yaml");
-      await runToEnd("kvd", ["init", "--cluster", cluster, "--node", name, "--data-dir", dir]);
+      const { cluster } = bench;
+      const source =
+        cluster.keyFile === undefined
+          ? ["--cluster", join(cluster.dir, "cluster.yaml"), "--node", name]
+          : [join(cluster.dir, "secrets", `${name}.node`)];
+      await runToEnd("kvd", ["init", ...source, "--data-dir", dir]);
       const seen = await bench.ends(
         bench.start(name),
         7,
@@ -127,16 +132,19 @@ export const LOST_FAULTS: readonly Fault[] = [
     promised: "taken in by nobody, answers no reads",
     run: async (bench) => {
       const { name, dir, saved } = await bench.victim();
-      const foreign = join(bench.directory, "foreign");
-      mkdirSync(foreign, { recursive: true });
-      const file = join(foreign, `cluster-${bench.random.below(1_000_000)}.yaml`);
-      await runToEnd("kvadm", ["cluster", "new", ...bench.memberArguments(), "--file", file]);
-      rmSync(dir, { recursive: true });
-      await runToEnd("kvd", ["init", "--cluster", file, "--node", name, "--data-dir", dir]);
+      const { cluster } = bench;
+      const foreign = await DevCluster.create({
+        dir: join(bench.directory, "foreign"),
+        names: cluster.list().map(({ id }) => id),
+        advertised: cluster.endpoints(),
+        isEncrypted: cluster.keyFile !== undefined,
+      });
+      bench.copy(join(foreign.dir, name), dir);
       bench.start(name);
+      const says = cluster.keyFile === undefined ? /is a member of cluster/ : /has another cluster key/;
       let alarm: string | undefined;
       await bench.until("it says who refuses it", async () => {
-        alarm = (await bench.foreignStatus(name))?.alarms.find((text) => /is a member of cluster/.test(text));
+        alarm = (await bench.foreignStatus(name, foreign))?.alarms.find((text) => says.test(text));
         return alarm !== undefined;
       });
       if (await bench.answersReads(name)) throw new Deviation("it answers reads");

@@ -16,7 +16,8 @@ import { type Client, openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { CannotRunError, type Faults, inScratchDirectory, runCheck, whole } from "../long-check.ts";
+import { CannotRunError, type Faults, FLAG, inScratchDirectory, runCheck, whole } from "../long-check.ts";
+import { Backups, doorsOf, PLAIN_USAGE } from "../packaged-cluster.ts";
 import { until } from "../until.ts";
 
 const USAGE = `npm run check -- power-cut [--cuts 20] [--seed S]
@@ -25,7 +26,9 @@ A cluster of one node runs on ext4 on a loop device. Under writes, the file syst
 writing anything more. It is mounted again, the node starts, and every key must hold what was
 acknowledged last, or what was tried after that. Every other cut comes while the node shrinks its
 files, and every fourth while it starts. After each cut, every page of the files must be in use or
-free. The check needs root.`;
+free. The backup lies on the same disk. No write may fail before a cut. The check needs root.
+
+${PLAIN_USAGE}`;
 
 /** ioctl_xfs_goingdown(2), which ext4 has too. This mode drops all data and metadata that were not synced. */
 const FS_IOC_SHUTDOWN = 0x8004587d;
@@ -90,22 +93,55 @@ class Disk {
   }
 }
 
-/** Changes its own keys one after the other, until a request fails. Returns how many changes were acknowledged. */
+/** Puts the value, or deletes the key if there is none. */
+type Change = (key: string, value: string | undefined) => Promise<unknown>;
+
+/** Writers through the library and the door, until the cut. */
+async function startWriters(cluster: DevCluster, random: SeededRandom, allowed: Allowed) {
+  const [client, doors] = [await openClient(cluster.access), doorsOf(cluster)];
+  const ways: readonly Change[] = [
+    (key, value) => (value === undefined ? client.delete(key) : client.put(key, value)),
+    ...doors.map(
+      (door): Change =>
+        (key, value) =>
+          value === undefined
+            ? door.call("KV.DeleteRange", { key: Buffer.from(key) })
+            : door.call("KV.Put", { key: Buffer.from(key), value: Buffer.from(value) }),
+    ),
+  ];
+  const tally: Tally = { acknowledged: 0, failures: [] };
+  const writers = Array.from({ length: WRITERS }, (_, writer) =>
+    write(random.pick(ways), writer, random.fork(), { allowed, tally }),
+  );
+  const close = async (): Promise<void> => {
+    for (const one of [client, ...doors]) one.close();
+    await Promise.all(writers);
+  };
+  return { client, tally, close };
+}
+
+interface Tally {
+  acknowledged: number;
+  readonly failures: string[];
+}
+
+/** Changes its own keys one after the other, until a request fails. */
 async function write(
-  client: Client,
+  change: Change,
   writer: number,
   random: SeededRandom,
-  allowed: Allowed,
-): Promise<number> {
-  for (let count = 0; ; count++) {
+  { allowed, tally }: { readonly allowed: Allowed; readonly tally: Tally },
+): Promise<void> {
+  for (; ; tally.acknowledged++) {
     const key = `${random.below(KEYS_EACH)}/${writer}`;
     const word = `${random.below(2 ** 30)} `;
     const value = random.isLucky(0.1) ? undefined : word.padEnd(random.pick(VALUE_BYTES), word);
     allowed.set(key, [...(allowed.get(key) ?? [undefined]), value]);
     try {
-      await (value === undefined ? client.delete(key) : client.put(key, value));
-    } catch {
-      return count;
+      await change(key, value);
+    } catch (error) {
+      tally.failures.push(`a write of ${key} failed: ${error}`);
+      return;
     }
     allowed.set(key, [value]);
   }
@@ -138,12 +174,15 @@ async function compare(client: Client, allowed: Allowed): Promise<Faults> {
   return faults;
 }
 
-async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise<Faults> {
+async function cutPower(disk: Disk, cuts: number, random: SeededRandom, isPlain: boolean): Promise<Faults> {
   const cluster = await DevCluster.up({
     dir: join(disk.path, "nodes"),
     nodes: 1,
+    isEncrypted: !isPlain,
+    hasDoors: !isPlain,
     startArguments: START_ARGUMENTS,
   });
+  const backups = new Backups(cluster);
   const allowed: Allowed = new Map();
   const wrongPages: string[] = [];
   let lostUnsynced = 0;
@@ -153,6 +192,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise
   };
   const cut = async (): Promise<void> => {
     disk.cut();
+    await backups.kill();
     // The node may end by itself at any moment now.
     await cluster.kill("n1").catch(() => undefined);
     await disk.unmount();
@@ -162,37 +202,43 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom): Promise
     start();
   };
   try {
+    await backups.start();
     run("sync", "-f", disk.path);
     for (let round = 1; round <= cuts; round++) {
-      const client = await openClient(cluster.access);
-      const writers = Array.from({ length: WRITERS }, (_, writer) =>
-        write(client, writer, random.fork(), allowed),
-      );
+      const { client, tally, close } = await startWriters(cluster, random, allowed);
       await sleep(random.below(LOAD_MS_MAX));
       if (round % 2 === 1) await beginShrink(client, cluster).then(() => sleep(random.below(COPY_MS_MAX)));
-      // The client stays open until the node is gone, so that it hears every acknowledgement.
-      await cut().finally(() => client.close());
-      const changes = (await Promise.all(writers)).reduce((sum, count) => sum + count);
+      const failed = [...tally.failures];
+      // The clients stay open until the node is gone, so that they hear every acknowledgement.
+      await cut().finally(close);
       if (round % 4 === 0) await sleep(random.below(START_MS_MAX)).then(cut);
       await cluster.waitForLeader();
       const reader = await openClient(cluster.access);
       const faults = await compare(reader, allowed).finally(() => reader.close());
-      console.log(`cut ${round}: ${changes} changes were acknowledged, ${allowed.size} keys compared`);
-      if (faults.length + wrongPages.length > 0) return [...faults, ...wrongPages];
+      console.log(
+        `cut ${round}: ${tally.acknowledged} changes were acknowledged, ${failed.length} failed before the cut, ${allowed.size} keys compared`,
+      );
+      if (failed.length + faults.length + wrongPages.length > 0) return [...failed, ...faults, ...wrongPages];
+      await backups.start();
     }
-    return lostUnsynced > 0 ? [] : ["no cut has lost an unsynced file, so the cuts prove nothing"];
+    return lostUnsynced > 0
+      ? await backups.finish()
+      : ["no cut has lost an unsynced file, so the cuts prove nothing"];
   } finally {
+    await backups.kill();
     await cluster.down();
   }
 }
 
-await runCheck({ usage: USAGE, options: { cuts: whole(20), seed: whole(1, 0) } }, ({ cuts, seed }) =>
-  inScratchDirectory({ name: "power-cut" }, async (directory) => {
-    const disk = new Disk(directory);
-    try {
-      return await cutPower(disk, cuts, new SeededRandom(seed));
-    } finally {
-      await disk.unmount();
-    }
-  }),
+await runCheck(
+  { usage: USAGE, options: { plain: FLAG, cuts: whole(20), seed: whole(1, 0) } },
+  ({ cuts, seed, plain }) =>
+    inScratchDirectory({ name: "power-cut" }, async (directory) => {
+      const disk = new Disk(directory);
+      try {
+        return await cutPower(disk, cuts, new SeededRandom(seed), plain);
+      } finally {
+        await disk.unmount();
+      }
+    }),
 );

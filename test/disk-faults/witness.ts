@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { KvdError } from "../../src/core/base/errors.ts";
-import type { Address } from "../../src/core/base/seams.ts";
 import type { Consistency, Request } from "../../src/core/wire/request-messages.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { NodeCaller } from "../torture/node-caller.ts";
+import type { NodeCaller } from "../torture/node-caller.ts";
 import type { Load } from "./load.ts";
 
 const PAUSE_MS = 30;
@@ -32,8 +31,9 @@ export class Witness {
     this.#random = random;
   }
 
-  static async open(address: Address, load: Load, random: SeededRandom): Promise<Witness> {
-    const witness = new Witness(await NodeCaller.open(address), load, random.fork());
+  /** Takes ownership of the caller. */
+  static start(caller: NodeCaller, load: Load, random: SeededRandom): Witness {
+    const witness = new Witness(caller, load, random.fork());
     witness.#running = witness.#watch();
     return witness;
   }

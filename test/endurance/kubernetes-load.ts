@@ -1,14 +1,15 @@
 // What an API server asks of its store: guarded updates of objects, events whose leases expire, and a watch at each door.
 // Each object has one writer, which repeats an update at the next door until it knows the outcome. So the guard of every
 // update checks that the previous one was kept, and outages only delay the load.
+
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { present } from "../../src/core/base/assert.ts";
 import { EtcdError } from "../../src/system/etcd-protocol/errors.ts";
-import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
+import type { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { doorsOf } from "../packaged-cluster.ts";
 
 const WRITERS = 20;
 const OBJECTS_PER_WRITER = 25;
@@ -48,12 +49,8 @@ export class KubernetesLoad {
 
   /** Starts `rate` updates a second. */
   constructor(cluster: DevCluster, rate: number, onFault: (fault: string) => void) {
-    const { authority, admin } = present(cluster.certificateFiles, "the nodes are encrypted");
-    const tls = { ca: readFileSync(authority), cert: readFileSync(admin), key: readFileSync(admin) };
     this.#onFault = onFault;
-    this.#watchers = cluster
-      .doorUrls()
-      .map((url) => ({ door: new GrpcClient(url, tls), seen: new Map(), revision: 1 }));
+    this.#watchers = doorsOf(cluster).map((door) => ({ door, seen: new Map(), revision: 1 }));
     for (const watcher of this.#watchers)
       this.#watch(watcher).catch((error) => {
         onFault(`a watch ended: ${error}`);

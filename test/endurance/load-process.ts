@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { Address } from "../../src/core/base/seams.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { Ledger } from "./ledger.ts";
 import type { LoadCommand, LoadEnd, LoadMessage } from "./load-report.ts";
 import { Recorder } from "./recorder.ts";
@@ -13,7 +13,7 @@ export interface LoadSetup {
   /** The prefix of all its keys. No other process has the same. */
   readonly name: string;
   readonly seed: number;
-  readonly endpoints: readonly Address[];
+  readonly access: DevCluster["access"];
   readonly urls: readonly string[];
   readonly workers: number;
   readonly actionsPerSecond: number;
@@ -49,8 +49,8 @@ class Watcher {
 }
 
 async function runLoad(setup: LoadSetup): Promise<void> {
-  const { name, endpoints, urls, workers: count } = setup;
-  const client = await openClient({ endpoints, timeoutMs: TIMEOUT_MS });
+  const { name, access, urls, workers: count } = setup;
+  const client = await openClient({ ...access, timeoutMs: TIMEOUT_MS });
   const [ledger, recorder, random] = [new Ledger(), new Recorder(), new SeededRandom(setup.seed)];
   const prefix = `${name}/checked/`;
   const watcher = new Watcher();
@@ -64,7 +64,7 @@ async function runLoad(setup: LoadSetup): Promise<void> {
   const workers = Array.from({ length: count }, (_, index) => {
     const own = { prefix: `${prefix}${index}/`, otherPrefix: `${name}/other/${index}/` };
     return new Worker(
-      { ...own, endpoints, urls, actionMs },
+      { ...own, access, urls, actionMs },
       { client, ledger, recorder, random: random.fork() },
     );
   });

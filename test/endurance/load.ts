@@ -39,7 +39,7 @@ export class Load {
       const setup: LoadSetup = {
         name: `load/${index}`,
         seed: seed * processes + index,
-        endpoints: cluster.addresses(),
+        access: cluster.access,
         urls: cluster.urls(),
         workers,
         actionsPerSecond: options.actionsPerSecond / processes,

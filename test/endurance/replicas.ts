@@ -30,7 +30,7 @@ export async function statusOf(
  * each node's own replica. It retries, because keys may expire meanwhile. Returns a difference that persists, if any.
  */
 export async function differenceOfReplicas(cluster: DevCluster): Promise<string | undefined> {
-  const client = await openClient({ endpoints: cluster.addresses() });
+  const client = await openClient(cluster.access);
   const untilMs = performance.now() + CONVERGE_MS_MAX;
   try {
     for (;;) {
@@ -59,13 +59,16 @@ async function differenceNow(client: Client, cluster: DevCluster): Promise<strin
     return `applied ${status.applied}, digest ${status.digest}, revision ${status.revision}, ${status.keys} keys`;
   });
   if (new Set(states).size > 1) return `the nodes differ: ${states.join("; ")}`;
-  const hashes = await Promise.all(cluster.addresses().map((address) => hashOf(address)));
+  const hashes = await Promise.all(cluster.addresses().map((address) => hashOf(address, cluster)));
   return new Set(hashes).size === 1 ? undefined : `the records differ: ${hashes.join(", ")}`;
 }
 
 /** A hash of every key, value, version and revision of one node's own replica. */
-async function hashOf(address: { readonly host: string; readonly port: number }): Promise<string> {
-  const caller = await NodeCaller.open(address);
+async function hashOf(
+  address: { readonly host: string; readonly port: number },
+  { keyFile }: DevCluster,
+): Promise<string> {
+  const caller = await NodeCaller.open(address, keyFile);
   const hash = createHash("sha256");
   try {
     for await (const items of caller.pages(slot(0), PAGE_MS)) for (const item of items) hashItem(hash, item);

@@ -5,7 +5,9 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { onScratchCluster, runCheck, whole } from "../long-check.ts";
+import { FLAG, runCheck, whole } from "../long-check.ts";
+import { onPackagedCluster, PLAIN_USAGE } from "../packaged-cluster.ts";
+import { SteadyCalls } from "../steady-calls.ts";
 import { quantile } from "./load-report.ts";
 import { faultOfCheck } from "./replicas.ts";
 import { ReshardLoad, WRITERS } from "./reshard-load.ts";
@@ -18,7 +20,9 @@ under one prefix. Under a load of RATE requests a second, it spreads the prefix 
 then over six, and merges it back into home.
 kvadm check runs after each step. At the end every key is compared with what its writer was told.
 No request may fail or wait a second. With fewer cores than nodes, set NODE_OPTIONS=--v8-pool-size=1,
-or the helper threads of V8 delay the nodes enough to cause elections.`;
+or the helper threads of V8 delay the nodes enough to cause elections.
+
+${PLAIN_USAGE}`;
 
 const WAIT_MS_MAX = 1_000;
 const BEFORE_MS = 5_000;
@@ -34,7 +38,7 @@ async function measure(
 ): Promise<readonly string[]> {
   const pids = cluster.pids();
   const [startMs, { cpuUs }] = [performance.now(), usageOf(pids)];
-  const ended = step().then(() => true);
+  const ended = SteadyCalls.during(cluster, step).then(() => true);
   let peakMiB = 0;
   do peakMiB = Math.max(peakMiB, ...pids.map((pid) => memoryOf(pid).anonymousMiB));
   while (!(await Promise.race([ended, sleep(SAMPLE_MS, false)])));
@@ -92,6 +96,7 @@ function secondsSince(startMs: number): string {
 }
 
 const options = {
+  plain: FLAG,
   keys: whole(1_000_000, WRITERS),
   bytes: whole(256, NAME_BYTES),
   rate: whole(1_000),
@@ -99,13 +104,16 @@ const options = {
   seed: whole(1, 0),
 };
 await runCheck({ usage: USAGE, options }, (settings) =>
-  onScratchCluster({ name: "reshard", nodes: settings.nodes }, async (cluster, directory) => {
-    console.log(
-      `${cpus().length} cores, load ${loadavg()[0]}, Node ${process.version}; ${settings.nodes} nodes in ${directory}`,
-    );
-    const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });
-    const faults = await reshard(cluster, client, settings).catch((error: unknown) => [String(error)]);
-    client.close();
-    return faults;
-  }),
+  onPackagedCluster(
+    { name: "reshard", nodes: settings.nodes, plain: settings.plain },
+    async (cluster, directory) => {
+      console.log(
+        `${cpus().length} cores, load ${loadavg()[0]}, Node ${process.version}; ${settings.nodes} nodes in ${directory}`,
+      );
+      const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });
+      const faults = await reshard(cluster, client, settings).catch((error: unknown) => [String(error)]);
+      client.close();
+      return faults;
+    },
+  ),
 );

@@ -3,7 +3,9 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { builtCheckout } from "../../bench/systems/checkout.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { type Faults, inScratchDirectory, runCheck, TEXT, whole } from "../long-check.ts";
+import { type Faults, FLAG, inScratchDirectory, runCheck, TEXT, whole } from "../long-check.ts";
+import { onPackagedCluster, PLAIN_USAGE } from "../packaged-cluster.ts";
+import { SteadyCalls } from "../steady-calls.ts";
 import { clusterOf, copyBuild } from "./copies.ts";
 import { Load } from "./load.ts";
 import { differenceOfReplicas } from "./replicas.ts";
@@ -20,6 +22,8 @@ starts from another copy of this build that reports a different version.
 
 No request may fail or take longer than two seconds, and no write may be lost. A lock needs several requests,
 so its time is shown apart and has no limit.
+
+${PLAIN_USAGE}
 
 With --from, RELEASE is the commit of an earlier release, or a built checkout of one. An encrypted, sharded
 cluster of that release is upgraded to this build, one node after the other, while shards move. From 0.5.0
@@ -63,13 +67,20 @@ function line(index: number, { handsOver }: RoundPlan, round: Round): string {
   return `| ${[index, kind, nodes.join(" "), ...figures].join(" | ")} |`;
 }
 
-async function restartAndUpgrade(directory: string, { rounds, rate, seed }: Settings): Promise<Faults> {
-  const nodes = join(directory, "nodes");
+async function restartAndUpgrade(
+  cluster: DevCluster,
+  directory: string,
+  { rounds, rate, seed }: Settings,
+): Promise<Faults> {
+  const nodes = cluster.dir;
   for (const version of VERSIONS) copyBuild(join(directory, version), version);
-  const cluster = await DevCluster.up({ dir: nodes, nodes: 3 });
-  let load: Load | undefined;
+  const load = await Load.start(cluster, {
+    seed,
+    processes: 2,
+    workersPerProcess: 8,
+    actionsPerSecond: rate,
+  });
   try {
-    load = await Load.start(cluster, { seed, processes: 2, workersPerProcess: 8, actionsPerSecond: rate });
     console.log(
       `${cpus().length} cores of ${cpus()[0]?.model ?? "unknown"}, Node ${process.version}; seed ${seed}\n`,
     );
@@ -79,14 +90,16 @@ async function restartAndUpgrade(directory: string, { rounds, rate, seed }: Sett
     console.log("|---:|---|---|---:|---:|---:|---|---:|---:|---:|");
     const faults: string[] = [];
     let slowestMs = 0;
-    for (const [index, plan] of plansOf(directory, nodes, rounds).entries()) {
-      const round = await restartAll(plan, load);
-      console.log(line(index + 1, plan, round));
-      slowestMs = Math.max(slowestMs, round.slowest.ms);
-      faults.push(...round.failures);
-      if (round.slowest.ms > SLOWEST_MS_MAX)
-        faults.push(`round ${index + 1}: a ${round.slowest.kind} took ${round.slowest.ms} ms`);
-    }
+    await SteadyCalls.during(cluster, async () => {
+      for (const [index, plan] of plansOf(directory, nodes, rounds).entries()) {
+        const round = await restartAll(plan, load);
+        console.log(line(index + 1, plan, round));
+        slowestMs = Math.max(slowestMs, round.slowest.ms);
+        faults.push(...round.failures);
+        if (round.slowest.ms > SLOWEST_MS_MAX)
+          faults.push(`round ${index + 1}: a ${round.slowest.kind} took ${round.slowest.ms} ms`);
+      }
+    });
     const end = await load.finish();
     const difference = await differenceOfReplicas(DevCluster.open({ dir: nodes }));
     faults.push(...end.failures, ...end.violations, ...(difference === undefined ? [] : [difference]));
@@ -96,8 +109,7 @@ async function restartAndUpgrade(directory: string, { rounds, rate, seed }: Sett
     );
     return faults;
   } finally {
-    load?.kill();
-    await DevCluster.open({ dir: nodes }).down();
+    load.kill();
   }
 }
 
@@ -110,11 +122,11 @@ async function upgradeRelease(directory: string, from: string, rate: number): Pr
   return faults;
 }
 
-const options = { rounds: whole(10), rate: whole(200), seed: whole(1, 0), from: TEXT };
-await runCheck({ usage: USAGE, options }, ({ from, ...settings }) =>
-  inScratchDirectory({ name: "rolling" }, (directory) =>
-    from === undefined
-      ? restartAndUpgrade(directory, settings)
-      : upgradeRelease(directory, from, settings.rate),
-  ),
+const options = { plain: FLAG, rounds: whole(10), rate: whole(200), seed: whole(1, 0), from: TEXT };
+await runCheck({ usage: USAGE, options }, ({ from, plain, ...settings }) =>
+  from === undefined
+    ? onPackagedCluster({ name: "rolling", plain }, (cluster, directory) =>
+        restartAndUpgrade(cluster, directory, settings),
+      )
+    : inScratchDirectory({ name: "rolling" }, (directory) => upgradeRelease(directory, from, settings.rate)),
 );

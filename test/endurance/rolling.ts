@@ -72,7 +72,7 @@ export async function restartAll(plan: RoundPlan, load: Load): Promise<Round> {
 }
 
 async function handOver(cluster: DevCluster): Promise<void> {
-  const client = await openClient({ endpoints: cluster.addresses() });
+  const client = await openClient(cluster.access);
   try {
     await client.operator.handOver("");
   } finally {
@@ -86,8 +86,8 @@ async function untilReady(cluster: DevCluster, name: string): Promise<void> {
   const address = cluster.addresses()[index];
   if (address === undefined) throw new Error(`there is no node ${name}`);
   const untilMs = performance.now() + READY_MS_MAX;
-  const client = await openClient({ endpoints: cluster.addresses() });
-  const caller = await NodeCaller.open(address);
+  const client = await openClient(cluster.access);
+  const caller = await NodeCaller.open(address, cluster.keyFile);
   try {
     for (;;) {
       const isServing = await caller.get("ready", 2_000).then(
@@ -107,7 +107,7 @@ async function untilReady(cluster: DevCluster, name: string): Promise<void> {
 }
 
 async function versionsOf(cluster: DevCluster): Promise<readonly string[]> {
-  const client = await openClient({ endpoints: cluster.addresses() });
+  const client = await openClient(cluster.access);
   try {
     const all = await Promise.all(cluster.list().map(({ id }) => statusOf(client, cluster, id)));
     return [...new Set(all.map((status) => status?.version ?? "?"))];

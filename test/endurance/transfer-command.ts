@@ -2,7 +2,9 @@ import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { type Faults, onScratchCluster, runCheck, whole } from "../long-check.ts";
+import { type Faults, FLAG, runCheck, whole } from "../long-check.ts";
+import { onPackagedCluster, PLAIN_USAGE } from "../packaged-cluster.ts";
+import { SteadyCalls } from "../steady-calls.ts";
 import { Load } from "./load.ts";
 import { differenceOfReplicas, statusOf } from "./replicas.ts";
 import {
@@ -21,7 +23,9 @@ const USAGE = `npm run check -- transfer [--keys 1000000] [--bytes 256] [--kills
 
 One of three real nodes is killed. The others store KEYS keys and trim their logs. Then, under a mixed load of
 RATE actions a second, the node starts and receives a snapshot: once undisturbed, for the figures, and once
-while it and the senders are killed KILLS times. At the end all replicas must hold the same records.`;
+while it and the senders are killed KILLS times. At the end all replicas must hold the same records.
+
+${PLAIN_USAGE}`;
 
 const START_ARGUMENTS = [
   ["--history-age", "60s"],
@@ -76,7 +80,7 @@ async function run(cluster: DevCluster, settings: Settings): Promise<Faults> {
     sayWrites("before", before);
     const clean = await during(load, () => {
       cluster.start(receiver);
-      return caughtUp(transfer);
+      return SteadyCalls.during(cluster, () => caughtUp(transfer));
     });
     sayWrites("snapshot sent, undisturbed", clean);
     const { stateBytes = 0 } = (await statusOf(client, cluster, receiver)) ?? {};
@@ -90,7 +94,9 @@ async function run(cluster: DevCluster, settings: Settings): Promise<Faults> {
     const gapMsMax = Math.min(GAP_MS_MAX, Math.max(1_000, Math.round(clean.seconds * 400)));
     const disturbed = await during(load, async () => {
       cluster.start(receiver);
-      await killAround(transfer, settings.kills, { random, gapMsMax, report: (line) => console.log(line) });
+      await SteadyCalls.during(cluster, () =>
+        killAround(transfer, settings.kills, { random, gapMsMax, report: (line) => console.log(line) }),
+      );
       const startMs = performance.now();
       await caughtUp(transfer);
       console.log(`caught up ${((performance.now() - startMs) / 1000).toFixed(1)} s after the last kill`);
@@ -118,6 +124,7 @@ async function run(cluster: DevCluster, settings: Settings): Promise<Faults> {
 }
 
 const options = {
+  plain: FLAG,
   keys: whole(1_000_000),
   bytes: whole(256),
   kills: whole(20),
@@ -125,7 +132,8 @@ const options = {
   seed: whole(1, 0),
 };
 await runCheck({ usage: USAGE, options }, (settings) =>
-  onScratchCluster({ name: "transfer", nodes: 3, startArguments: START_ARGUMENTS }, (cluster) =>
-    run(cluster, settings),
+  onPackagedCluster(
+    { name: "transfer", nodes: 3, plain: settings.plain, startArguments: START_ARGUMENTS },
+    (cluster) => run(cluster, settings),
   ),
 );

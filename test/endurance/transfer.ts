@@ -193,6 +193,6 @@ export async function chooseReceiver(cluster: DevCluster): Promise<Transfer> {
   return {
     receiver,
     cluster,
-    client: await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 }),
+    client: await openClient({ ...cluster.access, timeoutMs: 60_000 }),
   };
 }

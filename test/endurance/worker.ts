@@ -1,9 +1,10 @@
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
-import type { Address } from "../../src/core/base/seams.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import type { Found, Ledger } from "./ledger.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -21,7 +22,7 @@ export interface WorkerSetup {
   readonly prefix: string;
   /** The prefix of keys that have a time to live or a lease, and of locks. */
   readonly otherPrefix: string;
-  readonly endpoints: readonly Address[];
+  readonly access: DevCluster["access"];
   /** The nodes' HTTP interfaces. */
   readonly urls: readonly string[];
   /** The time from the beginning of one action to that of the next. */
@@ -240,8 +241,11 @@ export class Worker {
     const key = this.#anyKey();
     const known = this.#ledger.of(key);
     const url = `${this.#random.pick(this.#setup.urls)}/kv/get?key=${encodeURIComponent(key)}`;
+    const { keyFile } = this.#setup.access;
+    const headers =
+      keyFile === undefined ? {} : { Authorization: `Bearer ${readFileSync(keyFile, "utf8").trim()}` };
     // A node may be down. Then only its own HTTP interface fails, which is no failure of the cluster.
-    const status = await fetch(url, { signal: AbortSignal.timeout(5_000) })
+    const status = await fetch(url, { headers, signal: AbortSignal.timeout(5_000) })
       .then(async (response) => {
         await response.arrayBuffer();
         return response.status;
@@ -254,7 +258,7 @@ export class Worker {
 
   /** Uses a new client for one read, since clients come and go. */
   async #otherClient(): Promise<void> {
-    const client = await openClient({ endpoints: this.#setup.endpoints, timeoutMs: 30_000 });
+    const client = await openClient({ ...this.#setup.access, timeoutMs: 30_000 });
     try {
       const key = this.#anyKey();
       const { record } = await this.#recorder.timed("first get", () => client.get(key));

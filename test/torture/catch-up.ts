@@ -60,7 +60,7 @@ class Load {
 
 /** Kills a follower, writes `writes` times, starts it again, and watches both it and the load. */
 export async function measureCatchUp(cluster: DevCluster, writes: number): Promise<CatchUpResult> {
-  const client = await openClient({ endpoints: cluster.addresses() });
+  const client = await openClient(cluster.access);
   try {
     const leader = await servingLeader(cluster);
     const absent = cluster.list().findIndex(({ id }) => id !== leader);

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { FLAG, numeric, onScratchCluster, runCheck, TEXT, whole } from "../long-check.ts";
+import { FLAG, numeric, runCheck, TEXT, whole } from "../long-check.ts";
+import { onPackagedCluster, PLAIN_USAGE } from "../packaged-cluster.ts";
 import type { TortureSummary } from "./torture.ts";
 import { Torture } from "./torture.ts";
 
@@ -13,8 +14,10 @@ service back each time a majority is up. C clients have keys of their own; S ask
 is, on keys that they share; D use the etcd doors. The seed decides keys, requests and kills; timing is real.
 
 --shards moves the keys between groups every four seconds, and aims at the leaders of those groups, too.
-It runs without the doors, which refuse sharded keys.
---history writes the requests of the C and D clients as lines of JSON, for another checker.`;
+It has no clients of the doors, which refuse sharded keys.
+--history writes the requests of the C and D clients as lines of JSON, for another checker.
+
+${PLAIN_USAGE}`;
 
 function printSummary(summary: TortureSummary, seed: number): void {
   const { rounds, acknowledgedWrites, unknownWrites, reads, keys, store, groups, serviceBackMs } = summary;
@@ -23,7 +26,7 @@ function printSummary(summary: TortureSummary, seed: number): void {
   const worst = Math.round(sorted.at(-1) ?? 0);
   console.log(
     `seed ${seed}: ${rounds} rounds, ${keys} keys, ${acknowledgedWrites} writes acknowledged, ${unknownWrites} unknown, ` +
-      `${reads} reads; service back after ${median} ms (median), ${worst} ms (worst)`,
+      `${reads} reads, ${summary.failedCalls} other calls failed; service back after ${median} ms (median), ${worst} ms (worst)`,
   );
   console.log(
     `${groups} groups of shared keys: ${store.changes} changes, ${store.refusals} refused by their conditions, ` +
@@ -38,6 +41,7 @@ function printSummary(summary: TortureSummary, seed: number): void {
 }
 
 const options = {
+  plain: FLAG,
   rounds: whole(10),
   seed: whole(process.pid, 0),
   nodes: { ...numeric(3, "3 or 5", (nodes) => nodes === 3 || nodes === 5), short: "n" },
@@ -56,25 +60,23 @@ await runCheck({ usage: USAGE, options }, (settings) => {
     clients,
     "store-clients": storeClients,
     keep,
+    plain,
     shards: isSharded,
     history,
   } = settings;
-  const doorClients = isSharded ? 0 : settings["door-clients"];
-  return onScratchCluster(
-    { name: "torture", nodes, keep, hasDoors: doorClients > 0 },
-    async (cluster, directory) => {
-      console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
-      const random = new SeededRandom(seed);
-      const plan = { rounds, clients, storeClients, doorClients, thinkMsMax: 40, isSharded };
-      const run = new Torture(cluster, plan, { random, report: (line) => console.log(line) });
-      const summary = await run.run();
-      printSummary(summary, seed);
-      if (isSharded) console.log(`${summary.moves} moves of shards`);
-      if (history !== undefined) writeFileSync(history, `${run.lines.join("\n")}\n`);
-      const { violation } = summary;
-      if (violation === undefined) return [];
-      for (const line of run.linesOf(violation)) console.log(line);
-      return [`${violation.key}: ${violation.message} (seed ${seed})`];
-    },
-  );
+  const doorClients = isSharded || plain ? 0 : settings["door-clients"];
+  return onPackagedCluster({ name: "torture", nodes, keep, plain }, async (cluster, directory) => {
+    console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
+    const random = new SeededRandom(seed);
+    const plan = { rounds, clients, storeClients, doorClients, thinkMsMax: 40, isSharded };
+    const run = new Torture(cluster, plan, { random, report: (line) => console.log(line) });
+    const summary = await run.run();
+    printSummary(summary, seed);
+    if (isSharded) console.log(`${summary.moves} moves of shards`);
+    if (history !== undefined) writeFileSync(history, `${run.lines.join("\n")}\n`);
+    const { violation } = summary;
+    if (violation === undefined) return [];
+    for (const line of run.linesOf(violation)) console.log(line);
+    return [`${violation.key}: ${violation.message} (seed ${seed})`];
+  });
 });

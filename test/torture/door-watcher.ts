@@ -3,7 +3,7 @@ import { keyText } from "../../src/core/kv/key-text.ts";
 import type { History, Operation, Violation } from "../../src/lab/oracles/history/history.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import { EtcdError } from "../../src/system/etcd-protocol/errors.ts";
-import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
+import type { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import type { Event, WatchResponse } from "../../src/system/etcd-protocol/messages.generated.ts";
 
 const EVERY_KEY = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -26,10 +26,10 @@ export class DoorWatcher {
   #revision = 0;
   #fault: string | undefined;
 
-  /** Starts at the door `urls[first]`. */
-  constructor(urls: readonly string[], first: number, history: History) {
+  /** Starts at `doors[first]`, and takes ownership of all of them. */
+  constructor(doors: readonly GrpcClient[], first: number, history: History) {
     this.#history = history;
-    this.#running = this.#run(urls, first);
+    this.#running = this.#run(doors, first);
   }
 
   async stop(): Promise<void> {
@@ -59,9 +59,9 @@ export class DoorWatcher {
     );
   }
 
-  async #run(urls: readonly string[], first: number): Promise<void> {
+  async #run(doors: readonly GrpcClient[], first: number): Promise<void> {
     for (let attempt = first; !this.#stop.signal.aborted; attempt++) {
-      const door = new GrpcClient(urls[attempt % urls.length] as string);
+      const door = doors[attempt % doors.length] as GrpcClient;
       await this.#watch(door).catch((error) => {
         if (!(error instanceof EtcdError && ["Unavailable", "Canceled"].includes(error.code)))
           this.#fault ??= `${error}`;
@@ -137,6 +137,6 @@ export function doorCounts(history: History, watchers: readonly DoorWatcher[]): 
   };
 }
 
-function operationsOf(history: History): readonly Operation[] {
+export function operationsOf(history: History): readonly Operation[] {
   return [...history.keys()].flatMap((key) => history.of(key));
 }

@@ -1,23 +1,29 @@
-import { onScratchCluster, runCheck, whole } from "../long-check.ts";
+import { FLAG, runCheck, whole } from "../long-check.ts";
+import { onPackagedCluster, PLAIN_USAGE } from "../packaged-cluster.ts";
+import { SteadyCalls } from "../steady-calls.ts";
 import { measureFailover } from "./failover.ts";
 
 const USAGE = `npm run check -- failover [--trials 20]
 
 Kills the leader of three real nodes under load, again and again, and prints how long it took until a
-write that was sent after the kill was acknowledged.`;
+write that was sent after the kill was acknowledged.
 
-await runCheck({ usage: USAGE, options: { trials: whole(20) } }, ({ trials }) =>
-  onScratchCluster({ name: "failover", nodes: 3 }, async (cluster) => {
-    const results = await measureFailover(cluster, trials, ({ leader, gapMs, failedWrites }, index) => {
-      console.log(
-        `trial ${index}: ${leader} killed, writes went on after ${Math.round(gapMs)} ms, ${failedWrites} failed`,
-      );
-    });
+${PLAIN_USAGE}`;
+
+await runCheck({ usage: USAGE, options: { plain: FLAG, trials: whole(20) } }, ({ trials, plain }) =>
+  onPackagedCluster({ name: "failover", nodes: 3, plain }, async (cluster) => {
+    const results = await SteadyCalls.during(cluster, () =>
+      measureFailover(cluster, trials, ({ leader, gapMs, failedWrites }, index) => {
+        console.log(
+          `trial ${index}: ${leader} killed, writes went on after ${Math.round(gapMs)} ms, ${failedWrites} failed`,
+        );
+      }),
+    );
     const gaps = results.map(({ gapMs }) => gapMs).sort((left, right) => left - right);
     const failed = results.reduce((sum, { failedWrites }) => sum + failedWrites, 0);
     const median = Math.round(gaps[Math.floor(gaps.length / 2)] ?? 0);
     const worst = Math.round(gaps.at(-1) ?? 0);
     console.log(`${trials} leaders killed: median ${median} ms, worst ${worst} ms; ${failed} writes failed`);
-    return [];
+    return failed === 0 ? [] : [`${failed} writes failed`];
   }),
 );

@@ -28,9 +28,7 @@ export async function measureFailover(
   trials: number,
   report: (trial: FailoverTrial, index: number) => void,
 ): Promise<readonly FailoverTrial[]> {
-  const clients = await Promise.all(
-    Array.from({ length: WRITERS }, () => openClient({ endpoints: cluster.addresses() })),
-  );
+  const clients = await Promise.all(Array.from({ length: WRITERS }, () => openClient(cluster.access)));
   const load: Load = { lastInvokedMs: 0, failed: 0, isStopping: false };
   const write = async (index: number): Promise<void> => {
     const client = clients[index] as (typeof clients)[number];

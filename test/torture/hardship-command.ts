@@ -1,15 +1,9 @@
 import { openClient } from "../../src/client/open.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import {
-  type Faults,
-  FLAG,
-  OPTIONAL_WHOLE,
-  onScratchCluster,
-  runCheck,
-  UsageError,
-  whole,
-} from "../long-check.ts";
+import { type Faults, FLAG, OPTIONAL_WHOLE, runCheck, UsageError, whole } from "../long-check.ts";
+import { onPackagedCluster, PLAIN_USAGE } from "../packaged-cluster.ts";
+import { SteadyCalls } from "../steady-calls.ts";
 import { measureCatchUp } from "./catch-up.ts";
 import { sendCrowd } from "./crowd.ts";
 import { holdIdleConnections } from "./idle-connections.ts";
@@ -17,22 +11,25 @@ import { holdIdleLinks } from "./idle-links.ts";
 import { fireAtLeader } from "./under-fire.ts";
 
 const USAGE = `npm run check -- hardship catch-up [--writes 100000]
-npm run check -- hardship datagrams [--count 100000] [--burst 200] [--seed S] [--encrypted]
+npm run check -- hardship datagrams [--count 100000] [--burst 200] [--seed S]
 npm run check -- hardship connections [--count 10000]
-npm run check -- hardship crowd [--count 1000] [--encrypted]
-npm run check -- hardship links [--count 10000] [--encrypted]
+npm run check -- hardship crowd [--count 1000]
+npm run check -- hardship links [--count 10000]
 
 catch-up: kills a follower, makes that many writes, and starts it again; prints how long it took to
           catch up and what the others did meanwhile.
 datagrams: fires random, truncated, replayed, mutated and forged datagrams at the leader's port under load, and
           as many at a socket that drops them; prints what was answered, and what service and memory did.
           It pauses for 2 ms after each burst. 1,000,000 take three minutes, and longer in smaller bursts.
+          With --plain, a connected client also sends garbled messages.
 connections: holds idle HTTP connections to a node, as many as the descriptors allow; prints how many it
           reached and what they cost.
 crowd:    lets that many clients connect at the same moment and put without a pause; prints when all had
           been served, and whether there was an election.
 links:    holds that many idle links at one node, and restarts another; prints what the links cost, and
-          whether all of them stayed.`;
+          whether all of them stayed.
+
+${PLAIN_USAGE}`;
 
 async function catchUp(cluster: DevCluster, writes: number): Promise<Faults> {
   const result = await measureCatchUp(cluster, writes);
@@ -70,7 +67,7 @@ async function datagrams(cluster: DevCluster, count: number, seed: number, burst
 }
 
 async function connections(cluster: DevCluster, count: number): Promise<Faults> {
-  const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 30_000 });
+  const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });
   const result = await holdIdleConnections(cluster, count, () => client.put("idle", "1"));
   client.close();
   const { reached, stoppedBy, beforeKib, withKib, serves } = result;
@@ -102,23 +99,24 @@ async function links(cluster: DevCluster, count: number): Promise<Faults> {
 
 const COUNTS: Readonly<Record<string, number>> = { connections: 10_000, crowd: 1_000, links: 10_000 };
 const options = {
+  plain: FLAG,
   writes: whole(100_000),
   count: OPTIONAL_WHOLE,
   seed: whole(1, 0),
   burst: whole(200),
+  // This is the default. The flag stays because a released manual names it.
   encrypted: FLAG,
 };
 await runCheck({ usage: USAGE, options, positionalsMax: 1 }, (settings, [kind = ""]) => {
-  const { writes, count = COUNTS[kind] ?? 100_000, seed, burst, encrypted } = settings;
+  const { writes, count = COUNTS[kind] ?? 100_000, seed, burst, plain } = settings;
   const checks = new Map<string, (cluster: DevCluster) => Promise<Faults>>([
-    ["catch-up", (cluster) => catchUp(cluster, writes)],
+    ["catch-up", (cluster) => SteadyCalls.during(cluster, () => catchUp(cluster, writes))],
     ["datagrams", (cluster) => datagrams(cluster, count, seed, burst)],
     ["connections", (cluster) => connections(cluster, count)],
-    ["crowd", (cluster) => crowd(cluster, count)],
+    ["crowd", (cluster) => SteadyCalls.during(cluster, () => crowd(cluster, count))],
     ["links", (cluster) => links(cluster, count)],
   ]);
   const check = checks.get(kind);
   if (check === undefined) throw new UsageError(`name one of ${[...checks.keys()].join(", ")}`);
-  const isEncrypted = encrypted && ["datagrams", "crowd", "links"].includes(kind);
-  return onScratchCluster({ name: "hardship", nodes: 3, isEncrypted }, check);
+  return onPackagedCluster({ name: "hardship", nodes: 3, plain }, check);
 });

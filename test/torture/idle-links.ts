@@ -10,11 +10,10 @@ import { Endpoint } from "../../src/core/transport/endpoint.ts";
 import type { Credentials } from "../../src/core/transport/handshake/keyring.ts";
 import { encodeRequest } from "../../src/core/wire/client-codec.ts";
 import { encodeHello } from "../../src/core/wire/members/hello-codec.ts";
-import { readKeyFile } from "../../src/system/io/key-file.ts";
 import { openSystem } from "../../src/system/io/open-system.ts";
-import { keysOf } from "../../src/system/io/principal-token.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { until } from "../until.ts";
+import { credentialsOf } from "./node-caller.ts";
 
 /** The links of one socket. They are opened at the same time. */
 const SOCKET_LINKS = 100;
@@ -54,7 +53,7 @@ export async function holdIdleLinks(cluster: DevCluster, count: number): Promise
   try {
     for (let opened = 0; opened < count; opened += SOCKET_LINKS) {
       const links = Math.min(SOCKET_LINKS, count - opened);
-      closers.push(await openLinks(address, links, credentialsOf(cluster), tally));
+      closers.push(await openLinks(address, links, credentialsOf(cluster.keyFile), tally));
       await until("the links are open", async () => tally.answered + tally.lost >= opened + links);
     }
     const full = await look();
@@ -117,11 +116,4 @@ async function openLinks(
     ticks.cancel();
     network.close();
   };
-}
-
-function credentialsOf({ keyFile }: DevCluster): Credentials | undefined {
-  if (keyFile === undefined) return undefined;
-  const token = readKeyFile(keyFile);
-  const { verifier, pair } = keysOf(token);
-  return { kind: "principal", id: token.id, secret: verifier, pair };
 }

@@ -5,10 +5,13 @@ import type { RequestId } from "../../src/core/calls/request-id.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
 import { ownerOf } from "../../src/core/kv/shards/map.ts";
 import { Endpoint } from "../../src/core/transport/endpoint.ts";
+import type { Credentials } from "../../src/core/transport/handshake/keyring.ts";
 import { encodeCommand } from "../../src/core/wire/commands/command-codec.ts";
 import type { RangeItem, Reply } from "../../src/core/wire/reply-messages.ts";
 import type { Consistency, Request } from "../../src/core/wire/request-messages.ts";
 import { linearizableGet, NodeClient, type NodeRead } from "../../src/lab/node-client.ts";
+import { readKeyFile } from "../../src/system/io/key-file.ts";
+import { keysOf } from "../../src/system/io/principal-token.ts";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../src/system/io/system-random.ts";
@@ -27,12 +30,13 @@ export class NodeCaller {
     this.#clock = clock;
   }
 
-  static async open(address: Address): Promise<NodeCaller> {
+  static async open(address: Address, keyFile?: string): Promise<NodeCaller> {
     const network = await openUdpNetwork({ host: "127.0.0.1", port: 0 });
     const clock = new SystemClock();
     const client = new NodeClient(address, {
       network,
       openTransport: (options, deps) => new Endpoint(options, deps),
+      credentials: credentialsOf(keyFile),
       clock,
       timers: new SystemTimers(),
       random: new SystemRandom(),
@@ -109,4 +113,11 @@ export class NodeCaller {
   close(): void {
     this.#client.close();
   }
+}
+
+export function credentialsOf(keyFile: string | undefined): Credentials | undefined {
+  if (keyFile === undefined) return undefined;
+  const token = readKeyFile(keyFile);
+  const { verifier, pair } = keysOf(token);
+  return { kind: "principal", id: token.id, secret: verifier, pair };
 }

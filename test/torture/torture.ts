@@ -16,7 +16,8 @@ import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { faultOfCheck } from "../endurance/replicas.ts";
-import { type DoorCounts, DoorWatcher, doorCounts } from "./door-watcher.ts";
+import { doorsOf } from "../packaged-cluster.ts";
+import { type DoorCounts, DoorWatcher, doorCounts, operationsOf } from "./door-watcher.ts";
 import { unexplainedKeys } from "./exported-history.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
@@ -54,6 +55,8 @@ export interface TortureSummary {
   readonly acknowledgedWrites: number;
   readonly unknownWrites: number;
   readonly reads: number;
+  /** The calls that have failed and changed nothing: reads, and refused writes. */
+  readonly failedCalls: number;
   readonly keys: number;
   readonly store: StoreCounts;
   /** Groups of shared keys whose every answer was explained. */
@@ -99,22 +102,22 @@ export class Torture {
   }
 
   async run(): Promise<TortureSummary> {
-    const endpoints = this.#cluster.addresses();
+    const cluster = this.#cluster;
     const { clients, storeClients, thinkMsMax, doorClients = 0, isSharded = false } = this.#options;
-    const urls = doorClients > 0 ? this.#cluster.doorUrls() : [];
+    const urls = doorClients > 0 ? cluster.doorUrls() : [];
     const workload = await Workload.open(
-      { endpoints, clients, doors: { urls, clients: doorClients }, thinkMsMax },
+      { cluster, clients, doorClients, thinkMsMax },
       this.history,
       this.#random.fork(),
     );
     const store = await StoreWorkload.open(
-      { endpoints, clients: storeClients, thinkMsMax, isSharded },
+      { cluster, clients: storeClients, thinkMsMax, isSharded },
       this.#random.fork(),
     );
     this.#store = store;
-    const observer = await openClient({ endpoints });
+    const observer = await openClient(cluster.access);
     if (isSharded) this.#moves = new ShardMoves(observer, this.#random.fork());
-    this.#doorWatchers = urls.map((_, first) => new DoorWatcher(urls, first, this.history));
+    this.#doorWatchers = urls.map((_, first) => new DoorWatcher(doorsOf(cluster), first, this.history));
     this.#isWatching = true;
     const watching = this.#watchReplicas(observer);
     const stop = async (): Promise<void> =>
@@ -336,7 +339,7 @@ export class Torture {
   /** Compares what each replica holds with what the last read of each key saw. */
   async #replicaFault(): Promise<Violation | undefined> {
     for (const [index, endpoint] of this.#cluster.addresses().entries()) {
-      const caller = await NodeCaller.open(endpoint);
+      const caller = await NodeCaller.open(endpoint, this.#cluster.keyFile);
       try {
         const records = await caller.allRecords(0 as Slot, SERVICE_BACK_MS_MAX);
         for (const key of this.history.keys()) {
@@ -367,6 +370,7 @@ export class Torture {
     return {
       ...this.history.counts,
       rounds,
+      failedCalls: operationsOf(this.history).filter(({ outcome }) => outcome.kind === "not-applied").length,
       keys,
       store,
       groups,

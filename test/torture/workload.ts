@@ -1,19 +1,19 @@
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import type { Address } from "../../src/core/base/seams.ts";
 import type { History } from "../../src/lab/oracles/history/history.ts";
 import { KeyRing } from "../../src/lab/workload/key-ring.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
+import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { doorsOf } from "../packaged-cluster.ts";
 import { DoorWorker } from "./door-worker.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { Worker } from "./worker.ts";
 
 export interface WorkloadOptions {
-  readonly endpoints: readonly Address[];
+  readonly cluster: DevCluster;
   readonly clients: number;
-  /** The URLs of the etcd doors, and the number of further clients that use them. */
-  readonly doors?: { readonly urls: readonly string[]; readonly clients: number };
+  /** Further clients, which use the etcd doors. */
+  readonly doorClients?: number;
   /** Each client waits up to this long between two requests. */
   readonly thinkMsMax: number;
 }
@@ -39,17 +39,19 @@ export class Workload {
   }
 
   static async open(options: WorkloadOptions, history: History, random: SeededRandom): Promise<Workload> {
-    const { endpoints, thinkMsMax } = options;
+    const { cluster, thinkMsMax } = options;
     const names = Array.from({ length: options.clients }, (_, index) => `c${index + 1}`);
-    const doorNames = Array.from({ length: options.doors?.clients ?? 0 }, (_, index) => `d${index + 1}`);
+    const doorNames = Array.from({ length: options.doorClients ?? 0 }, (_, index) => `d${index + 1}`);
     const keys = new KeyRing([...names, ...doorNames]);
-    const clients = await Promise.all(names.map(() => openClient({ endpoints })));
-    const callers = await Promise.all(endpoints.map((endpoint) => NodeCaller.open(endpoint)));
+    const clients = await Promise.all(names.map(() => openClient(cluster.access)));
+    const callers = await Promise.all(
+      cluster.addresses().map((endpoint) => NodeCaller.open(endpoint, cluster.keyFile)),
+    );
     const workers = names.map((name, index) => {
       const client = clients[index] as Client;
       return new Worker({ name, client, callers, history, keys, random: random.fork(), thinkMsMax });
     });
-    const doors = (options.doors?.urls ?? []).map((url) => new GrpcClient(url));
+    const doors = doorsOf(cluster);
     const doorWorkers = doorNames.map(
       (name) => new DoorWorker({ name, doors, history, keys, random: random.fork(), thinkMsMax }),
     );
