@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { toHex } from "../../../core/base/bytes.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
@@ -136,7 +137,7 @@ export class Rounds {
   constructor(context: BackupContext) {
     const { writer, settings } = context;
     this.#context = context;
-    this.#holds = new HistoryHolds(context);
+    this.#holds = holdsOf(context);
     this.#found = writer.read().newestRecord(() => undefined);
     this.#clusterId = this.#found?.cluster_id;
     this.#keep = keepRuleOf(this.#found?.keep, settings.keep);
@@ -200,7 +201,7 @@ export class Rounds {
    */
   async finish(job: Job): Promise<Round | undefined> {
     this.#context = { ...this.#context, job };
-    this.#holds = new HistoryHolds(this.#context);
+    this.#holds = holdsOf(this.#context);
     await this.#context.writer.removeUnfinished();
     const changes = await this.#catchUp(true);
     if ("cause" in this.#chain) return undefined;
@@ -459,6 +460,12 @@ export class Rounds {
     };
     return { facts, leader };
   }
+}
+
+function holdsOf(context: BackupContext): HistoryHolds {
+  // They ask all groups at once. Each request listens to the signal, and Node would print a warning at the eleventh.
+  setMaxListeners(0, context.job.signal);
+  return new HistoryHolds(context);
 }
 
 /** The newest folder's records, or the reason why it cannot be continued. */

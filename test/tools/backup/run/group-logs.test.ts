@@ -86,3 +86,16 @@ t.test(
     await backUp(5);
   },
 );
+
+t.test("a round that asks many groups prints no warning of Node", async (t) => {
+  const warnings = t.capture(process, "emitWarning");
+  const { client, ended, node } = virtualCluster(3);
+  const writer = await BackupWriter.open("/backup", new TrialDisk(new Volume()));
+  const settings = { recipients: [], fullEveryMs: HOUR_MS, keep: {} };
+  const clock = node(1).host;
+  const rounds = new Rounds({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings });
+  await ended(rounds.next());
+  await ended(client.shards.spread("s/", 11));
+  t.ok(await ended(rounds.finish({ ...job, signal: new AbortController().signal })));
+  t.same(warnings.args(), []);
+});
