@@ -1,4 +1,3 @@
-import type { Clock } from "../../../core/base/seams.ts";
 import { decodeShape } from "../../../core/base/shape.ts";
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
@@ -21,8 +20,7 @@ type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 export class RoundTimes {
   readonly #last: Clocks & Pick<BackupRecord, "side" | "index">;
   readonly #round: Clocks;
-  readonly #clock: Clock;
-  readonly #startMs: number;
+  readonly #elapsedMs: () => number;
   /** How far beyond the round a time may be right. */
   readonly #marginMs: number;
   /** What the leaders have noted of their clocks. */
@@ -36,17 +34,16 @@ export class RoundTimes {
   /** The latest time before the gap that a leap of the clock has left. */
   #beforeLeapMs: number;
 
-  /** `changesMs` is the cluster's time of changes when the round began. */
+  /** `changesMs` is the cluster's time of changes when the round read the clocks, and `elapsedMs` counts from then. */
   constructor(
     last: Clocks & Pick<BackupRecord, "side" | "index">,
     round: Clocks,
     changesMs: number,
-    clock: Clock,
+    elapsedMs: () => number,
   ) {
     this.#last = last;
     this.#round = round;
-    this.#clock = clock;
-    this.#startMs = clock.nowMs();
+    this.#elapsedMs = elapsedMs;
     this.#marginMs = changesMs > round.until_ms + CLOCK_ERROR_MS ? 0 : CLOCK_ERROR_MS;
     this.#latestMs = [last.until_ms, last.until_ms];
     this.#beforeLeapMs = last.until_ms;
@@ -57,7 +54,7 @@ export class RoundTimes {
     const { until_ms: untilMs } = this.#round;
     const limitMs = untilMs + this.#marginMs;
     this.#count++;
-    if (timeMs > limitMs && timeMs > limitMs + this.#clock.nowMs() - this.#startMs) {
+    if (timeMs > limitMs && timeMs > limitMs + this.#elapsedMs()) {
       this.#hasFuture = true;
       return untilMs;
     }

@@ -122,6 +122,8 @@ export class Rounds {
   #answering: readonly PolledMember[] = [];
   /** The cluster's wall clock at the last poll. */
   #clockMs = 0;
+  /** When the last poll began, by the monotonic clock. */
+  #polledMs = 0;
   /** The latest time that a change had got by the last poll. */
   #changesMs = 0;
   /** Whether all members ran 0.4.0 or later at the last poll. */
@@ -378,7 +380,7 @@ export class Rounds {
 
   async #addChanges(last: BackupRecord, facts: Facts, leader: PolledMember): Promise<BackupRecord> {
     const { client, clock, job, writer, backupId } = this.#context;
-    const times = new RoundTimes(last, facts, this.#changesMs, clock);
+    const times = new RoundTimes(last, facts, this.#changesMs, () => clock.nowMs() - this.#polledMs);
     await passTime(client, facts.until_ms, job.signal);
     const { target, keys } = await this.#target(leader);
     const { folder, recipients } = last;
@@ -423,6 +425,7 @@ export class Rounds {
     const { client, timeoutMs, job, writer, room } = this.#context;
     // This request waits for an election to end.
     await client.operator.watermark({ signal: job.signal });
+    this.#polledMs = this.#context.clock.nowMs();
     const members = await awaitMembers(client, timeoutMs, hasLeader);
     this.#answering = members.filter((member) => member.status !== undefined);
     const leader = leaderOf(members);

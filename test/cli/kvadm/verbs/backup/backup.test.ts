@@ -17,7 +17,6 @@ import { inLineage } from "../../../../../src/core/base/lineage.ts";
 import { decodeStoredRow } from "../../../../../src/node/storage/format/stored-row.ts";
 import { openSnapshotSource } from "../../../../../src/node/storage/snapshots/snapshot-source.ts";
 import { newToken, verifierOf } from "../../../../../src/system/io/principal-token.ts";
-import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SYSTEM_BACKUP_DISK } from "../../../../../src/tools/backup/disk.ts";
 import { BackupDirectory, recordName } from "../../../../../src/tools/backup/format/backup-directory.ts";
@@ -602,7 +601,7 @@ t.test("a change whose time lies in the future gets that of its round", async (t
     client,
     job,
     write,
-    corrected: new RoundTimes({ ...round, index: 1 }, round, 0, new SystemClock()).corrected,
+    corrected: new RoundTimes({ ...round, index: 1 }, round, 0, () => 0).corrected,
   });
   t.match((await blocksIn(Readable.from(blocks)).next()).value, { changes: [{ revision, timeMs: begunMs }] });
 });
