@@ -11,7 +11,7 @@ import { FrontCall, FrontPort } from "../../src/node/runtime/requests/front-port
 import { Router } from "../../src/node/runtime/requests/router.ts";
 import { EtcdUpkeep } from "../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import * as retention from "../../src/node/runtime/requests/writes/retention.ts";
-import { type Mutant, SWARM, testFile } from "./mutant.ts";
+import { type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 const STREAM = { invariants: [], detectors: [testFile("front/etcd/services/watch/stream")] };
@@ -25,7 +25,7 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
     name: "leases-share-revision",
     breaks: "the leases that expire in one slot end in one revision",
     invariants: [25],
-    detectors: [SWARM],
+    detectors: [testFile("lab/expiry-trial")],
     apply: () =>
       override(
         versions,

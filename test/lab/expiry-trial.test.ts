@@ -1,0 +1,21 @@
+import t from "tap";
+import { ExpiryTrial } from "../../src/lab/expiry-trial.ts";
+import { settledPromises } from "../../src/system/io/settled-promises.ts";
+import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
+
+/** `SEEDS=from..to`, both included. */
+const { SEEDS = "1..1" } = process.env;
+const [FROM, TO = FROM] = SEEDS.split("..").map(Number) as [number, number?];
+
+t.setTimeout(300_000 * (TO - FROM + 1));
+
+for (let seed = FROM; seed <= TO; seed++)
+  t.test(
+    `each lease ends in its own revision, and no write waits for that (seed ${seed})`,
+    { timeout: 300_000 },
+    async (t) => {
+      const trial = new ExpiryTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises });
+      const failure = await trial.run().catch((error: Error) => error.message);
+      t.equal(failure, undefined, failure?.split("\n")[0] ?? "no rule is broken");
+    },
+  );
