@@ -28,7 +28,7 @@ const SLOW = new RegExp(
     "bench/(?:micro|open-loop)",
     "client/calls/quorum-reads",
     "front/port/call-stream",
-    "^lab/(?:overload|simulation|blame|capture/replay|chi/|view/recording|(?:fitness|founding|storage)-trial)",
+    "^lab/(?:overload|simulation|blame|capture/replay|chi/|view/recording|(?:fitness|founding|leading|storage)-trial)",
     "node/runtime/(?:access/(?:link-lifetimes|key-formats|refused-clients)|clearing|groups/(?:home-quiescence|lost-groups))",
   ].join("|"),
 );

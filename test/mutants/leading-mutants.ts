@@ -7,8 +7,8 @@ import { Heartbeats } from "../../src/core/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../src/core/paxos/leader/leadership.ts";
 import * as lease from "../../src/core/paxos/leader/lease.ts";
 import { PhaseTwo } from "../../src/core/paxos/leader/phase-two.ts";
-import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
 import { Replica } from "../../src/core/paxos/replica.ts";
+import { Patience } from "../../src/node/runtime/leading/patience.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -173,25 +173,24 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "leadership-goes-round",
-    breaks: "a leader hands over for its slow disk right after it took over",
-    invariants: [],
-    detectors: [SWARM, testFile("core/paxos/leader/slow-disk")],
-    apply() {
-      override(SlowDisk.prototype, "onHandOver", () => () => {});
-    },
+    breaks: "a move that has not helped does not delay the next one",
+    invariants: [50],
+    detectors: [testFile("lab/leading-trial")],
+    apply: () => override(Patience.prototype, "isOnTrial", () => () => false),
   },
   {
-    name: "leadership-to-any-disk",
-    breaks: "a leader with a slow disk hands over to a node whose disk is no faster",
-    invariants: [],
-    detectors: [testFile("core/paxos/leader/slow-disk")],
-    apply() {
-      override(
-        SlowDisk.prototype,
-        "isWorse",
-        (isWorse) => (ownMs, _theirsMs, nowMs) => isWorse(ownMs, 0, nowMs),
-      );
-    },
+    name: "one-slow-write-moves-the-leader",
+    breaks: "a leader hands over at the first advice",
+    invariants: [50],
+    detectors: [testFile("lab/leading-trial")],
+    apply: () => override(Patience.prototype, "weigh", () => () => "move"),
+  },
+  {
+    name: "slow-leader-stays",
+    breaks: "a leader stays, however slow it is",
+    invariants: [50],
+    detectors: [testFile("lab/leading-trial")],
+    apply: () => override(Patience.prototype, "weigh", () => () => "watch"),
   },
   {
     name: "overtaken-leader-stays",

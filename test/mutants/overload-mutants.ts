@@ -3,7 +3,6 @@ import { FairQueue } from "../../src/core/admission/fair-queue.ts";
 import { Intake } from "../../src/core/admission/intake.ts";
 import { Share } from "../../src/core/admission/share.ts";
 import { Window } from "../../src/core/admission/window.ts";
-import { SlowDisk } from "../../src/core/paxos/leader/slow-disk.ts";
 import { LateAccepts } from "../../src/node/runtime/members/late-accepts.ts";
 import { AdmissionControl } from "../../src/node/runtime/requests/admission-control.ts";
 import { FrontCall } from "../../src/node/runtime/requests/front-port.ts";
@@ -98,12 +97,6 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     breaks: "a node does not tell its clients that their requests have to wait",
     detectors: [testFile("lab/overload/crowd")],
     apply: () => override(WaitNotices.prototype, "onWait", () => () => {}),
-  },
-  {
-    name: "one-slow-write-moves-the-leader",
-    breaks: "a leader hands over at its first slow write",
-    detectors: [testFile("core/paxos/leader/slow-disk")],
-    apply: () => overrideGetter(SlowDisk.prototype, "hasLasted", () => true),
   },
 ];
 

@@ -19,8 +19,8 @@ import * as walk from "../../src/core/kv/shards/walk.ts";
 import * as refusals from "../../src/core/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../src/node/runtime/cluster-clock.ts";
 import { CommitQueue } from "../../src/node/runtime/commit-queue.ts";
-import { Group } from "../../src/node/runtime/group.ts";
 import { Groups } from "../../src/node/runtime/groups/groups.ts";
+import { Steering } from "../../src/node/runtime/leading/steering.ts";
 import * as shardReads from "../../src/node/runtime/requests/reads/shard-reads.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -259,7 +259,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
     name: "leaders-not-spread",
     breaks: "a leader never hands a group over for balance",
     detectors: [testFile("node/runtime/groups/groups")],
-    apply: () => override(Group.prototype, "handOver", () => () => undefined),
+    apply: () => override(Steering.prototype, "handOver", () => () => 0),
   },
   {
     name: "epoch-skipped",

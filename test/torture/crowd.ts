@@ -26,9 +26,11 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
       (sum, { counters }) => sum + (counters.get(counter) ?? 0),
       0,
     );
+  // Every member counts each move.
+  const moves = async () => Math.ceil((await sumOf("lead_moved")) / cluster.addresses().length);
   try {
     await observer.put("crowd", "");
-    const before = { candidates: await sumOf("became_candidate"), handOvers: await sumOf("slow_disk") };
+    const before = { candidates: await sumOf("became_candidate"), handOvers: await moves() };
     const startMs = performance.now();
     let connectedMs = 0;
     const isServed = async (client: Client, index: number): Promise<boolean> => {
@@ -41,7 +43,7 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
     };
     const unserved = (await Promise.all(clients.map(isServed))).filter((served) => !served).length;
     const doneMs = performance.now() - startMs;
-    const handOvers = (await sumOf("slow_disk")) - before.handOvers;
+    const handOvers = (await moves()) - before.handOvers;
     const elections = Math.max(0, (await sumOf("became_candidate")) - before.candidates - handOvers);
     return { connectedMs, doneMs, unserved, elections, handOvers };
   } finally {

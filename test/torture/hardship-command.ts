@@ -84,7 +84,7 @@ async function crowd(cluster: DevCluster, count: number): Promise<Faults> {
   console.log(
     `${count} clients had an answer after ${Math.round(connectedMs)} ms, and were done after ${Math.round(doneMs)} ms`,
   );
-  console.log(`${elections} elections, ${handOvers} hand-overs because of a slow disk`);
+  console.log(`${elections} elections, ${handOvers} hand-overs for speed`);
   const faults = elections === 0 ? [] : ["there was an election"];
   return unserved === 0 ? faults : [...faults, `${unserved} clients were not served`];
 }

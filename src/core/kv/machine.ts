@@ -9,6 +9,7 @@ import {
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { BALLOT_ZERO, type Ballot, HOME_GROUP, type Slot } from "../base/ids.ts";
+import { DEFAULT_LEADER_POLICY } from "../base/leader-policy.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
@@ -80,6 +81,7 @@ const UNBOUND: CommandOutcome = {
 export class Machine {
   /** The shards after the last applied slot. */
   readonly ownedShards: OwnedShards;
+  readonly leaderPolicy = DEFAULT_LEADER_POLICY;
   readonly #reader: MachineReader;
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #executed: ExactlyOnce;

@@ -47,8 +47,8 @@ export type Input =
   | { readonly kind: "keep-log"; readonly from: Slot | undefined; readonly isCheap: boolean }
   /** An operator wants at most this many learned slots of the log to be kept for other members. */
   | { readonly kind: "shorten-log"; readonly keep: number }
-  /** An operator, or this node because it stops, wants `to` to lead. NOBODY means the best follower. */
-  | { readonly kind: "hand-over"; readonly to: NodeId }
+  /** `to` is to lead; NOBODY means the best follower. The time-outs allow for writes that take `costMs`. */
+  | { readonly kind: "hand-over"; readonly to: NodeId; readonly costMs?: number }
   /**
    * The log has set the length of the leader's lease; 0 turns leases off. These inputs come in the order of
    * slots.
@@ -125,21 +125,6 @@ export type Notice =
   /** The first entry of this leader's ballot is chosen, so reads and writes are served. */
   | { readonly kind: "serving"; readonly ballot: Ballot }
   | { readonly kind: "stepped-down"; readonly ballot: Ballot; readonly reason: string }
-  /** This leader's log writes are slow, so it hands over to `target`, whose disk keeps up. */
-  | {
-      readonly kind: "slow-disk";
-      readonly ballot: Ballot;
-      readonly target: NodeId;
-      /** Age of this node's outstanding write. */
-      readonly writeAgeMs: number;
-    }
-  /** This leader is unfit, so it hands over to `target`. */
-  | {
-      readonly kind: "steps-aside";
-      readonly ballot: Ballot;
-      readonly target: NodeId;
-      readonly fitness: Fitness;
-    }
   | { readonly kind: "following"; readonly leader: NodeId; readonly ballot: Ballot }
   /** The caller should send the leader a packet, to find out whether its port refuses. Not for the log. */
   | { readonly kind: "probe"; readonly leader: NodeId }

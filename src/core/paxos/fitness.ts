@@ -2,7 +2,7 @@
  * Fitness says how well a member's disk can take writes. Each node measures its own, and reports it to the leader with
  * every acknowledgement. There is one rule: a member does not lead while a clearly fitter voter could.
  *
- * The leader enforces it by a hand-over (`leader/stepping-aside.ts`), so it holds however a member has come to lead.
+ * The leader enforces it by a hand-over (`leader/best-leader.ts`), so it holds however a member has come to lead.
  * Elections and other hand-overs also avoid an unfit member, which saves that detour. Fitness affects only liveness.
  *
  * A leader that stays full goes beyond the rule: it also hands over to a tight voter, because that one can take writes.

@@ -16,14 +16,13 @@ import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
 import type { Effects, Input, ReplicaView } from "./effects.ts";
 import { type Fitness, isUnfit, type QuorumSpace } from "./fitness.ts";
+import type { Successor } from "./leader/best-leader.ts";
 import { Election } from "./leader/election.ts";
 import { TakeOver } from "./leader/hand-over.ts";
 import { periodMsMaxOf } from "./leader/heartbeat-pace.ts";
 import { LeaseGrants } from "./leader/lease.ts";
 import { Proposer } from "./leader/proposer.ts";
 import { RemoteRead } from "./leader/remote-read.ts";
-import { SlowDisk } from "./leader/slow-disk.ts";
-import { SteppingAside } from "./leader/stepping-aside.ts";
 import { WriteAge } from "./leader/write-age.ts";
 import { CatchUp } from "./log/catch-up.ts";
 import { Learner } from "./log/learner.ts";
@@ -83,8 +82,6 @@ export class Replica {
   private readonly _self: NodeId;
   private readonly _outbox = new Outbox();
   private readonly _writeAge = new WriteAge();
-  private readonly _slowDisk = new SlowDisk();
-  private readonly _steppingAside = new SteppingAside();
   private readonly _grants: LeaseGrants;
   private readonly _configuration: Configuration;
   private readonly _log: Log;
@@ -141,8 +138,6 @@ export class Replica {
       learner: this._learner,
       acceptor: this._acceptor,
       truncation: this._truncation,
-      writeAge: this._writeAge,
-      slowDisk: this._slowDisk,
       grants: this._grants,
       election: this._election,
       ceiling: this._ceiling,
@@ -165,6 +160,9 @@ export class Replica {
     const gapMsMax = (this._proposer.leadership?.periodMs ?? this._periodMs) + HEARTBEAT_MS;
     const pauseMs = pauseMsOf(sinceMs - gapMsMax);
     if (pauseMs > 0) this._onPause(pauseMs);
+    const isElecting =
+      this._acceptor.promised > this._election.leaderBallot && this._proposer.kind !== "leading";
+    this._election.commitMs = isElecting ? this._writeAge.longestMs : 0;
     this._route(input);
     this._settle();
     const effects = this._outbox.take();
@@ -192,6 +190,11 @@ export class Replica {
   /** Whether this node leads, and knows that `voter` would have to give up the lead to a fitter one. */
   mustStepAside(voter = this._self): boolean {
     return this._proposer.leadership?.mustStepAside(voter, this._fitness) ?? false;
+  }
+
+  /** The voters to which this node could hand over now. There are none unless it leads. */
+  get successors(): readonly Successor[] {
+    return this._proposer.leadership?.successors(this._fitness) ?? [];
   }
 
   /** What the followers have space for. It is `enough` unless this node leads. */
@@ -286,7 +289,10 @@ export class Replica {
       case "shorten-log":
         return this._truncation.stopKeepingBelow(this._log.learned - input.keep);
       case "hand-over":
-        return this._proposer.leadership?.beginHandOver(input.to === NOBODY ? undefined : input.to);
+        return this._proposer.leadership?.beginHandOver(
+          input.to === NOBODY ? undefined : input.to,
+          input.costMs,
+        );
       case "lease":
         this._grants.settingMs = input.leaseMs;
         return;
@@ -342,7 +348,6 @@ export class Replica {
   private _onTick(): void {
     const leader = this._election.leader(this._nowMs);
     this._proposer.onTick(this._nowMs);
-    this._steppingAside.onTick(this._proposer.leadership, this._fitness, this._outbox, this._nowMs);
     this._learner.onTick();
     this._catchUp.onTick(leader, this._nowMs);
     this._dropUnrepairable();
@@ -449,7 +454,6 @@ export class Replica {
   private _onPrepare(from: NodeId, message: PrepareMessage): void {
     if (nodeOf(message.ballot) !== from || !this._mayAnswer(from, message)) return;
     if (this._acceptor.onPrepare(from, message) === "rejected") return;
-    if (message.handOver !== BALLOT_ZERO) this._slowDisk.onHandOver(this._nowMs);
     this._proposer.yieldTo(message.ballot, this._nowMs);
     // Ignore a late copy of the Prepare that elected the current leader.
     if (message.ballot > this._election.leaderBallot) this._election.onPromised(this._nowMs);
@@ -611,10 +615,8 @@ export class Replica {
     const mayStand = (handedOver: Ballot): boolean => this._mayPromise(this._self, handedOver);
     const marks = { learned: this._log.learned, promised: this._acceptor.promised };
     const handOver = this._takeOver.take(marks, this._nowMs, mayStand);
-    if (handOver !== undefined) {
-      this._slowDisk.onHandOver(this._nowMs);
-      this._proposer.prepare(handOver, this._nowMs);
-    } else if (this._election.granted !== undefined && mayStand(BALLOT_ZERO))
+    if (handOver !== undefined) this._proposer.prepare(handOver, this._nowMs);
+    else if (this._election.granted !== undefined && mayStand(BALLOT_ZERO))
       this._proposer.prepare(BALLOT_ZERO, this._nowMs);
   }
 

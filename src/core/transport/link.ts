@@ -169,6 +169,7 @@ export class Link {
     const { keysAgeMs } = this.peer.protection;
     return {
       rttMs: this.#rtt.measuredMs,
+      smallestRttMs: this.#rtt.smallestMs,
       queuedBytes: this.#outbox.heldBytes,
       inFlightBytes: this.#sent.bytes,
       windowBytes: this.#windows.congestionBytes,

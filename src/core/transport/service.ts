@@ -132,6 +132,8 @@ export type TransportFactory = (options: EndpointOptions, services: EndpointServ
 export interface LinkStats {
   /** The smoothed round trip; 0 until one was measured. */
   readonly rttMs: number;
+  /** The shortest round trip of the last seconds; 0 until one was measured. */
+  readonly smallestRttMs: number;
   /** Share of packets lost lately, 0..1. */
   readonly loss: number;
   readonly queuedBytes: number;

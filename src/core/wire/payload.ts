@@ -26,6 +26,8 @@ export const MESSAGE_TYPE = {
   rest: 24,
   shrinking: 25,
   alarms: 26,
+  survey: 27,
+  "lead-moved": 28,
   sideLogRequest: 31,
   mutateRequest: 32,
   getRequest: 33,
@@ -87,7 +89,16 @@ export const MESSAGE_TYPE = {
   refused: 99,
 } as const;
 
-export type PayloadKind = "peer" | "snapshot" | "rest" | "shrinking" | "alarms" | "request" | "reply";
+export type PayloadKind =
+  | "peer"
+  | "snapshot"
+  | "rest"
+  | "shrinking"
+  | "alarms"
+  | "survey"
+  | "lead-moved"
+  | "request"
+  | "reply";
 
 /** Tells by the first byte which codec reads a payload; undefined for an unknown type. */
 export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
@@ -97,6 +108,8 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type === MESSAGE_TYPE.rest) return "rest";
   if (type === MESSAGE_TYPE.shrinking) return "shrinking";
   if (type === MESSAGE_TYPE.alarms) return "alarms";
+  if (type === MESSAGE_TYPE.survey) return "survey";
+  if (type === MESSAGE_TYPE["lead-moved"]) return "lead-moved";
   if (type >= MESSAGE_TYPE.sideLogRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
   return undefined;

@@ -30,12 +30,12 @@ const STREAM_SHARE = 0.25;
 /** What the front spends on beginning a request. A burst that began in one pass would stall it for most of a second. */
 const FRONT_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
-const MEMBERS = 3;
 const CLIENT_PORT_FIRST = 20_000;
 
 export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
 
-type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> & Pick<TransportWatcher, "isSwallowed">;
+type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
+  Pick<TransportWatcher, "isSwallowed"> & { readonly size?: number };
 
 export interface SlowFront {
   readonly client: Client;
@@ -57,15 +57,15 @@ export class SlowCluster {
   readonly #fronts = new Map<Host, MemoryStream>();
   #clients = 0;
 
-  constructor(run: SeededRun, { isSwallowed = () => false, ...options }: SlowClusterOptions) {
+  constructor(run: SeededRun, { isSwallowed = () => false, size = 3, ...options }: SlowClusterOptions) {
     const { scheduler } = this;
     const { crypto } = run;
     const random = new SeededRandom(run.seed);
     const trace = new Trace(crypto, () => scheduler.nowMs);
     const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
-    const [genesis, clusterId] = [genesisOf(MEMBERS, true), random.bytes(32)];
+    const [genesis, clusterId] = [genesisOf(size, true), random.bytes(32)];
     const shared = { scheduler, network, trace, crypto, ...options, onDown: () => undefined };
-    this.members = keysOfNodes(MEMBERS, crypto).map((keys, index) => {
+    this.members = keysOfNodes(size, crypto).map((keys, index) => {
       const charge = (payload: Uint8Array): void => member.host.processor.charge(costMsOf(payload));
       const openSlowEndpoint: TransportFactory = (options, { handler, ...services }) => {
         const judge: typeof handler.judge = (...hello) => {

@@ -2,16 +2,10 @@ import type { EventLine, JsonObject } from "../../node/recorder/trace-line.ts";
 
 /** Events that a node logs although its steps show the same. */
 export const TOLD_BY_STEPS: ReadonlySet<string> = new Set(
-  [
-    "became_candidate",
-    "became_leader",
-    "serving",
-    "stepped_down",
-    "following",
-    "slow_disk",
-    "steps_aside",
-    "alarm",
-  ].flatMap((kind) => [kind, `group_${kind}`]),
+  ["became_candidate", "became_leader", "serving", "stepped_down", "following", "alarm"].flatMap((kind) => [
+    kind,
+    `group_${kind}`,
+  ]),
 );
 
 /** Events after which a node is another process, or none. */

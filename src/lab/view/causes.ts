@@ -265,6 +265,7 @@ function votesIn(message: JsonObject): readonly string[] {
   return kind === "promise" || (kind === "pre-vote-reply" && message["granted"] === true) ? [subject] : [];
 }
 
+/** Only recordings from before 0.8.0 have these notices. */
 function yieldsForDisk(step: StepLine): boolean {
   return hasNotice(step, "slow-disk") || hasNotice(step, "steps-aside");
 }

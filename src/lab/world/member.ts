@@ -297,6 +297,7 @@ export class Member {
         frontStream: this.#options.openFront?.(host),
         isSameHost: isLoopback,
         disk: () => this.storage.space(),
+        processorMs: () => host.processor.usedMs,
         onStep: (step) => this.#onStep(step),
         recorder: this.#options.openRecorder?.(storage.identity),
         retire: (_why, reason) => this.#retire(reason),

@@ -7,6 +7,8 @@ const PREFIX = {
   rest: "message:",
   shrinking: "message:",
   alarms: "message:",
+  survey: "message:",
+  "lead-moved": "message:",
   request: "request:",
   reply: "reply:",
 } as const;

@@ -9,6 +9,8 @@ type Action = () => void;
  * then the timers and callbacks that are due. A processor that is never charged runs every event at once.
  */
 export class Processor {
+  /** All that was charged so far. */
+  usedMs = 0;
   readonly #scheduler: Scheduler;
   readonly #waiting = { input: new Fifo<Action>(), callback: new Fifo<Action>() };
   #busyUntilMs = 0;
@@ -30,6 +32,7 @@ export class Processor {
 
   charge(ms: number): void {
     this.#busyUntilMs = this.nowMs + ms;
+    this.usedMs += ms;
   }
 
   /** Keeps an event that has come while the processor is busy. */

@@ -82,6 +82,9 @@ export class SimulatedNetwork {
   readonly #clogged = new Map<string, (() => void)[]>();
   /** Additional delay in ms, by directed pair. */
   readonly #slow = new Map<string, number>();
+  /** The hosts whose own link is bad. A thin one has sent all that waits at `idleMs`. */
+  readonly #lossy = new Map<Host, number>();
+  readonly #thin = new Map<Host, { readonly bytesPerMs: number; idleMs: number }>();
   #natPorts = 0;
   weather: NetworkConditions;
   /** Whether packets that leave together may arrive as one datagram. The transport takes those apart. */
@@ -119,6 +122,16 @@ export class SimulatedNetwork {
     this.#slow.set(`${from}>${to}`, byMs);
   }
 
+  /** The host's link loses this share of the datagrams, in each direction. */
+  makeLossy(host: Host, chance: number): void {
+    this.#lossy.set(host, chance);
+  }
+
+  /** The host can send only at this rate. */
+  makeThin(host: Host, bytesPerMs: number): void {
+    this.#thin.set(host, { bytesPerMs, idleMs: 0 });
+  }
+
   /** Gives each socket of the host another port, as a NAT does that has forgotten it. The process is not told. */
   changePorts(host: Host): void {
     for (const socket of [...this.#sockets.values()]) {
@@ -135,6 +148,8 @@ export class SimulatedNetwork {
     this.#cut.clear();
     this.#rejected.clear();
     this.#slow.clear();
+    this.#lossy.clear();
+    this.#thin.clear();
     const clogged = [...this.#clogged.values()];
     this.#clogged.clear();
     for (const waiting of clogged) for (const arrive of waiting) this.#scheduler.after(0, arrive);
@@ -204,7 +219,9 @@ export class SimulatedNetwork {
   }
 
   #send(route: Route, datagram: Uint8Array): void {
-    const { lossChance, duplicateChance } = this.weather;
+    const { duplicateChance } = this.weather;
+    const lossChance =
+      this.#lossy.get(route.sender.host) ?? this.#lossy.get(route.receiver) ?? this.weather.lossChance;
     if (this.#cut.has(route.path) || this.#strikes("loss", lossChance)) return;
     const copies = this.#strikes("duplicate", duplicateChance) ? 2 : 1;
     for (let copy = 0; copy < copies; copy++) this.#carry(route, this.#onTheWay(datagram));
@@ -231,10 +248,17 @@ export class SimulatedNetwork {
     const packets = [packet];
     const latest = { sentMs: this.#scheduler.nowMs, packets };
     route.latest = latest;
-    this.#scheduler.after(this.#drawDelayMs(route.path), () => {
+    this.#scheduler.after(this.#drawDelayMs(route.path) + this.#queueMs(route, packet), () => {
       if (route.latest === latest) route.latest = undefined;
       this.#arrive(route, packets.length === 1 ? packet : concatBytes(packets));
     });
+  }
+
+  #queueMs({ sender }: Route, packet: Uint8Array): number {
+    const [link, { nowMs }] = [this.#thin.get(sender.host), this.#scheduler];
+    if (link === undefined) return 0;
+    link.idleMs = Math.max(link.idleMs, nowMs) + packet.length / link.bytesPerMs;
+    return link.idleMs - nowMs;
   }
 
   #drawDelayMs(path: string): number {

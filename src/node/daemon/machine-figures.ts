@@ -49,3 +49,9 @@ export function dropsAt(table: string, port: number): number {
   const own = columns.filter(([, address]) => address?.endsWith(local) === true);
   return own.reduce((sum, row) => sum + Number(row.at(-1)), 0);
 }
+
+/** The processor time that this process has used so far. */
+export function processorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}

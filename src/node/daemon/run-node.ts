@@ -61,7 +61,7 @@ import { isJournalStream } from "./journal.ts";
 import { keyLogger } from "./key-log.ts";
 import { openLog } from "./log-lines.ts";
 import { LogOutput } from "./log-output.ts";
-import { machineFigures } from "./machine-figures.ts";
+import { machineFigures, processorMs } from "./machine-figures.ts";
 import { holdYoungGeneration, paceCollections, warnOfMemoryLimit } from "./memory.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import { NodeRecords } from "./node-records.ts";
@@ -195,7 +195,7 @@ function gauges(
   directory: string,
   machine: () => Figures,
   log: Log,
-): Pick<NodeDeps, "disk" | "machine" | "directorySize"> {
+): Pick<NodeDeps, "disk" | "machine" | "directorySize" | "processorMs"> {
   const disk = diskGauge(directory);
   const ids = diskIdFigures(directory);
   const directorySize = new DirectorySize(
@@ -208,6 +208,7 @@ function gauges(
   return {
     disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
     directorySize,
+    processorMs,
     machine: survivable(() => new Map([...machine(), ...ids]), new Map(ids), {
       log,
       event: "machine_not_measured",

@@ -16,8 +16,6 @@ import { Proposer } from "../../core/paxos/leader/proposer.ts";
 import { ReadIndex } from "../../core/paxos/leader/read-index.ts";
 import { RemoteRead } from "../../core/paxos/leader/remote-read.ts";
 import { Repair } from "../../core/paxos/leader/repair.ts";
-import { SlowDisk } from "../../core/paxos/leader/slow-disk.ts";
-import { SteppingAside } from "../../core/paxos/leader/stepping-aside.ts";
 import { WriteAge } from "../../core/paxos/leader/write-age.ts";
 import { CatchUp } from "../../core/paxos/log/catch-up.ts";
 import { ChainDigest, DigestRing } from "../../core/paxos/log/digest.ts";
@@ -72,8 +70,6 @@ const CLASSES = new Map<string, { readonly prototype: object }>(
     RemoteRead,
     Repair,
     SlotSet,
-    SlowDisk,
-    SteppingAside,
     Truncation,
     WriteAge,
   }),

@@ -4,6 +4,7 @@ import { LEASE_MS_MAX } from "../../core/base/limits.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
 import type { QuorumSpace } from "../../core/paxos/fitness.ts";
+import type { Successor } from "../../core/paxos/leader/best-leader.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
 import type { LogEntry, LogReader } from "../../core/paxos/log/log-reader.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
@@ -78,6 +79,11 @@ export class Consensus implements LogReader {
   /** See `Replica.mustStepAside`. */
   mustStepAside(voter?: NodeId): boolean {
     return this.#replica.mustStepAside(voter);
+  }
+
+  /** See `Replica.successors`. */
+  get successors(): readonly Successor[] {
+    return this.#replica.successors;
   }
 
   /** What the followers have space for. It is `enough` unless this node leads. */

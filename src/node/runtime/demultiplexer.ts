@@ -3,6 +3,7 @@ import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { AcceptMessage, ChosenMessage, Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
+import { decodeLeadMove, decodeSurvey } from "../../core/wire/members/leading-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
 import { decodeShrink } from "../../core/wire/members/shrink-codec.ts";
@@ -64,6 +65,8 @@ export class Demultiplexer {
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
     if (kind === "peer") return this.#onPeerMessage(from, payload);
     if (kind === "alarms") return this.#onAlarms(from, link, payload);
+    if (kind === "survey") return this.#onSurvey(from, link, payload);
+    if (kind === "lead-moved") return this.#onLeadMoved(payload);
     if (kind === "shrinking") return this.#onShrinking(from, payload);
     const decoded = kind === "rest" ? decodeQuiescence(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
@@ -86,6 +89,19 @@ export class Demultiplexer {
     const decoded = decodeAlarms(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     this.#members.alarms.onHeard(from, link, decoded);
+  }
+
+  #onSurvey(from: NodeId, link: LinkId, payload: Uint8Array): Haste {
+    const decoded = decodeSurvey(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    this.#context.survey.onMessage(from, link, decoded);
+    return decoded.isHurried ? "quick" : "heartbeat";
+  }
+
+  #onLeadMoved(payload: Uint8Array): undefined {
+    const decoded = decodeLeadMove(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    this.#groups.get(decoded.group)?.steering.onMoved(decoded);
   }
 
   #onShrinking(from: NodeId, payload: Uint8Array): undefined {

@@ -12,6 +12,7 @@ import { type GroupContext, type GroupCore, groupContext } from "./group-context
 import { LagAlarm } from "./health/lag-alarm.ts";
 import { Notices } from "./health/notices.ts";
 import { Reclaimer } from "./health/reclaimer.ts";
+import { Steering } from "./leading/steering.ts";
 import { Agreement } from "./members/agreement.ts";
 import { PeerSender } from "./members/peer-sender.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -45,6 +46,7 @@ export class Group {
   readonly queries: Queries;
   readonly snapshots: Snapshots;
   readonly reclaimer: Reclaimer;
+  readonly steering: Steering;
   readonly peerSender: PeerSender;
   readonly electionEntries = new ElectionEntries();
   /** The reads and writes that this node has taken for the group. */
@@ -76,6 +78,7 @@ export class Group {
     this.replies = context.replies;
     this.#agreement = new Agreement(context);
     this.#notices = new Notices(context);
+    this.steering = new Steering(context, this.#notices, (input) => this.step(input));
     this.#lag = this.id === HOME_GROUP ? new LagAlarm(context.alarms) : undefined;
     this.peerSender = new PeerSender(context, this.#agreement);
     this.writes = new Writes(context);
@@ -157,6 +160,8 @@ export class Group {
       this.#chosenAtLeader = message.chosen;
       this.electionEntries.onHeartbeat(message);
     }
+    // If the operator has named this node, its present cost becomes the measure for later.
+    if (message.kind === "hand-over" && this.id === HOME_GROUP) this.context.survey.beginRound();
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -170,7 +175,8 @@ export class Group {
     // with an old ballot, or at a watermark whose digest this node lacks.
     const { chosen, digest } = this.consensus.view;
     if (message.kind === "heartbeat" && (message.chosen !== chosen || message.digest !== digest)) return;
-    if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs())) this.handOver();
+    if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs()))
+      this.steering.handOver();
   }
 
   /** Passes one input to the protocol, and performs its effects. */
@@ -222,6 +228,7 @@ export class Group {
     if (readId !== undefined) this.step({ kind: "read", id: readId });
     const isBehind = this.#applier.run(groups);
     this.#followLease();
+    this.steering.run(this.#disk.fitness);
     this.#propose();
     return this.queries.run() || isBehind;
   }
@@ -251,11 +258,6 @@ export class Group {
     if (this.context.storage.raiseFormat(this.state.machine))
       this.state.flush(nowMs, this.#onFlushed, rank, this.context.measures.stateCommits);
     this.state.trim();
-  }
-
-  /** Gives leadership up, to `to` or to the best follower. */
-  handOver(to: NodeId = NOBODY): void {
-    this.step({ kind: "hand-over", to });
   }
 
   /** The time until there is work that advances with each tick, and so should not wait for a slow heartbeat. */

@@ -1,9 +1,11 @@
-import { SLOW_WRITE_MS } from "../../core/paxos/leader/slow-disk.ts";
 import type { Commit } from "./commit-queue.ts";
 import { logWrites } from "./commit-queue.ts";
 import type { Groups } from "./groups/groups.ts";
 import type { PeerDisks } from "./members/peer-disks.ts";
 import type { NodeContext } from "./node-context.ts";
+
+/** Only a counter depends on this. */
+const SLOW_WRITE_MS = 75;
 
 /** Writes the commits of the log, one at a time for all groups, and tells each group when its writes are on disk. */
 export class LogWriter {
@@ -32,8 +34,9 @@ export class LogWriter {
 
   /** Reports a durable commit to each group that wrote to it, and sends the messages that waited for it. */
   #onCommitted(commit: Commit, elapsedMs: number): void {
-    const { measures, counters, commits } = this.#context;
+    const { measures, counters, commits, survey } = this.#context;
     measures.committed(elapsedMs);
+    survey.onCommit(elapsedMs);
     counters.add("log_commits");
     counters.add("log_commit_ms", elapsedMs);
     if (elapsedMs > SLOW_WRITE_MS) counters.add("log_commits_slow");

@@ -76,6 +76,7 @@ export class Loop {
   /** Whether the datagram that is being received has held only quick payloads; undefined before its first payload. */
   #isQuick: boolean | undefined;
   #isStopped = false;
+  #tickDueMs = Number.POSITIVE_INFINITY;
 
   constructor(context: NodeContext, parts: LoopParts) {
     const { groups, router, members } = parts;
@@ -210,6 +211,7 @@ export class Loop {
     members.peers.tick(nowMs);
     members.vouching.tick(nowMs);
     members.alarms.tick(nowMs);
+    this.#context.survey.tick(nowMs, nowMs - this.#tickDueMs);
     members.disks.save(nowMs);
     group.tick();
     this.change(members.founding.tick());
@@ -240,7 +242,8 @@ export class Loop {
       );
       this.#timer.tickBy(dueMs, nowMs);
     }
-    transport.expectTick(this.#timer.dueMs);
+    this.#tickDueMs = this.#timer.dueMs;
+    transport.expectTick(this.#tickDueMs);
   }
 
   /** Has the leader propose this membership, if there is one. */

@@ -14,6 +14,7 @@ import type { Alarms } from "./health/alarms.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Load } from "./health/load.ts";
 import type { Measures } from "./health/measures.ts";
+import type { Survey } from "./leading/survey.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import type { AuditNotes } from "./requests/audit-notes.ts";
@@ -36,6 +37,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly quiescence: HomeQuiescence;
   /** Undefined when links are plain. */
   readonly keyring: NodeKeyring | undefined;
+  readonly survey: Survey;
   readonly rights: LinkRights;
   readonly refusals: Refusals;
   readonly counters: Counters;
@@ -45,7 +47,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly load: Load;
   readonly sources: LinkSources;
   readonly auditNotes: AuditNotes;
-  readonly homeState: { readonly machine: Pick<Machine, "sideLog" | "compacted"> };
+  readonly homeState: { readonly machine: Pick<Machine, "sideLog" | "compacted" | "leaderPolicy"> };
 }
 
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */

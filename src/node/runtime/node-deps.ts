@@ -61,6 +61,8 @@ export interface NodeDeps {
   readonly unfragmentedBytes?: (to: Address) => number;
   /** The free space on the disk that `storage` is on. */
   readonly disk: () => DiskSpace;
+  /** The processor time that this process has used so far. */
+  readonly processorMs?: () => number;
   /** Figures of the machine and the process, for status: name and value. */
   readonly machine?: (() => Figures) | undefined;
   /** For the status. It answers soon also if the disk stalls. Absent where the storage has no directory. */

@@ -3,7 +3,6 @@ import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
 import type { PrincipalTable } from "../../core/kv/access/principal.ts";
 import type { Principals } from "../../core/kv/access/principals.ts";
 import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
-import { HAND_OVER_MS_MAX } from "../../core/paxos/leader/hand-over.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
 import type { Member, Membership } from "../../core/paxos/membership/membership.ts";
 import type { Keyring } from "../../core/transport/handshake/keyring.ts";
@@ -28,6 +27,7 @@ import { Counters } from "./health/counters.ts";
 import { Load } from "./health/load.ts";
 import { Measures } from "./health/measures.ts";
 import { Status } from "./health/status.ts";
+import { Survey } from "./leading/survey.ts";
 import { Loop } from "./loop.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
@@ -100,7 +100,8 @@ export class KvdNode {
     const { peers, disks, vouching, founding } = members;
     const rights = new LinkRights(transport, peers, principals, keyring);
     const sources = new LinkSources({ ...base, rights });
-    const context: NodeContext = { ...base, peers, disks, vouching, founding, rights, sources };
+    const survey = new Survey({ ...base, peers, disks });
+    const context: NodeContext = { ...base, peers, disks, vouching, founding, rights, sources, survey };
 
     const groups = new Groups(context, new Group(context, home), time);
     this.#context = context;
@@ -126,9 +127,9 @@ export class KvdNode {
     );
     this.#loop.wake();
     if (led.length > 0) {
-      for (const { id } of led) this.#groups.wake(id)?.handOver();
+      const lengthsMs = led.map(({ id }) => this.#groups.wake(id)?.steering.handOver() ?? 0);
       this.#loop.scheduleIteration();
-      await this.#until(() => !led.some(({ isLeading }) => isLeading), HAND_OVER_MS_MAX);
+      await this.#until(() => !led.some(({ isLeading }) => isLeading), Math.max(...lengthsMs));
     }
     this.#loop.stop();
     const isQuiet = (): boolean => !commits.isWriting && !this.#groups.isWriting;

@@ -95,7 +95,8 @@ function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Findi
       severity: p99 > SLOW_COMMIT_MS ? "warning" : "advice",
       subject: name,
       evidence: `its ${commits} recent commits took ${shown(p50)} ms at p50 and ${shown(p99)} ms at p99`,
-      consequence: `a leader hands over at ${SLOW_COMMIT_MS} ms; a majority of slow disks slows every write`,
+      consequence:
+        "a leader hands over if the other disks are much faster; a majority of slow disks slows every write",
       remedy:
         "on its host: iostat -x 1 shows other load on the disk; kvadm doctor --data-dir DIR measures it",
     },

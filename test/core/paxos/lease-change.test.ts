@@ -106,7 +106,6 @@ t.test("a leader that an entry takes the vote from has no lease when it hands ov
 t.test("leadership never goes to a learner, for a faster disk or on request", async (t) => {
   const leading = leasing();
   leading.step({ kind: "propose", bytes: batch("x").bytes });
-  const notices = [];
   for (let beats = 0; beats < 50; beats++) {
     for (const effects of leading.run(50)) {
       for (const { message } of effects.messages)
@@ -116,10 +115,13 @@ t.test("leadership never goes to a learner, for a faster disk or on request", as
       const writeAgeMs = voter === 2 ? 5000 : 1;
       const ack = { kind: "heartbeat-ack", ballot: leading.ballot, round: leading.round } as const;
       const answer = { ...ack, digest: 0, granted: false, progress: { ...progress(2), writeAgeMs } };
-      notices.push(...leading.receive(voter, answer).notices.filter(({ kind }) => kind === "slow-disk"));
+      leading.receive(voter, answer);
     }
   }
-  t.same(notices, []);
+  t.same(
+    leading.replica.successors.map(({ id }) => id),
+    [2],
+  );
   t.equal(leading.view().serving, true);
 
   const quick = leasing();

@@ -62,7 +62,14 @@ class End {
       flush: nothing,
       stats: () => {
         const path = { windowBytes: 0, datagramBytes: 1200, acked: 0, lost: 0, largeLost: 0 };
-        return { rttMs: 1, loss: 0, queuedBytes: this.queuedBytes, inFlightBytes: 0, ...path };
+        return {
+          smallestRttMs: 0,
+          rttMs: 1,
+          loss: 0,
+          queuedBytes: this.queuedBytes,
+          inFlightBytes: 0,
+          ...path,
+        };
       },
       peek: () => undefined,
       screen: () => true,

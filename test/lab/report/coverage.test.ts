@@ -27,6 +27,6 @@ t.test("only a run with shards misses what belongs to them", async (t) => {
     coverageOf(new Map(), hasShards)
       .flatMap(({ covered }) => covered.map(({ name }) => name))
       .join(" ");
-  t.notMatch(missed(false), /shard|\bmap\b|\bmove|\brest\b|group|copyPage/);
+  t.notMatch(missed(false), /shard|\bmap\b|(?<!lead-)\bmove|\brest\b|group|copyPage/);
   t.match(missed(true), /adopted .* rest\b/);
 });

@@ -21,6 +21,8 @@ import { FailureDetector } from "./failure-detector.ts";
 const SPREAD = 0.1;
 /** After a failed ballot a node waits this many times as long. */
 const BACK_OFF = 2;
+/** Two promises are written one after the other, and each may wait for an earlier commit. */
+const ELECTION_COMMITS = 4;
 /** With proof, a node repeats its pre-vote this soon. A voter that has denied it may have the proof by then. */
 const RETRY_MS = HEARTBEAT_MS;
 
@@ -55,6 +57,8 @@ export class Election {
   private _gaveWayMs: number | undefined;
   /** An unfit node waits one more time-out before it stands, so that a fit one comes first. */
   isUnfit = false;
+  /** While a candidate gathers promises: how long a commit takes here. The candidate has to wait for several in a row. */
+  commitMs = 0;
 
   constructor(
     configuration: Pick<Configuration, "quorum">,
@@ -199,7 +203,7 @@ export class Election {
 
   private _standMs(): number {
     const isLate = this.isUnfit && this._configuration.quorum.voters.length > 1;
-    return this._deadlineMs + (isLate ? this._detector.timeoutMs : 0);
+    return this._deadlineMs + ELECTION_COMMITS * this.commitMs + (isLate ? this._detector.timeoutMs : 0);
   }
 
   private _hasProof(nowMs: number): boolean {

@@ -2,6 +2,7 @@ import type { NodeId, Slot } from "../../base/ids.ts";
 import { type Fitness, isClearlyFitter, isWorse, type QuorumSpace } from "../fitness.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
 import type { Progress } from "../messages.ts";
+import type { Successor } from "./best-leader.ts";
 import { FailureDetector } from "./failure-detector.ts";
 
 /**
@@ -103,6 +104,14 @@ export class Followers {
       if (best === undefined || this._isBetter(voter, best)) best = voter;
     }
     return best;
+  }
+
+  /** The other voters that were heard of lately, have a state, and have learned this far. */
+  successors(quorum: QuorumSystem, learnedMin: number, nowMs: number): readonly Successor[] {
+    return [...this._progress].flatMap(([id, { learned, lacksState, writeAgeMs, fitness = "fit" }]) => {
+      const isReady = quorum.isVoter(id) && !lacksState && learned >= learnedMin;
+      return isReady && this._detector.isResponsive(id, nowMs) ? [{ id, fitness, writeAgeMs }] : [];
+    });
   }
 
   /** The other voters that could lead, and are clearly fitter than this. */

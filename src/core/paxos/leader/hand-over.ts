@@ -1,16 +1,20 @@
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, type Slot, slot } from "../../base/ids.ts";
 
-/** The target has this long to catch up. The group takes no writes meanwhile. */
-const DRAIN_MS = 600;
-/** Once it was asked to stand, the target has this long to depose its predecessor. */
-const TAKE_OVER_MS = 600;
-/** A hand-over has succeeded or failed after this long. */
-export const HAND_OVER_MS_MAX = DRAIN_MS + TAKE_OVER_MS;
+/** Each phase gets at least this long: for the target to catch up, and then to depose its predecessor. No write is taken meanwhile. */
+const PHASE_MS_MIN = 600;
+/** A phase needs a few commits and round trips in a row, so it also gets the time of this many writes. */
+const PHASE_WRITES = 4;
+const PHASE_MS_MAX = 6_000;
 const RESEND_MS = 200;
+
+/** A hand-over has succeeded or failed after this long, in a cluster in which a write takes `costMs`. */
+export function handOverMsMax(costMs: number): number {
+  return 2 * Math.min(PHASE_MS_MAX, PHASE_MS_MIN + PHASE_WRITES * costMs);
+}
 
 type HandOverState =
   | { readonly kind: "none" }
-  | { readonly kind: "draining"; readonly target: NodeId; readonly untilMs: number }
+  | { readonly kind: "draining"; readonly target: NodeId; readonly untilMs: number; readonly phaseMs: number }
   | { readonly kind: "sent"; readonly target: NodeId; readonly untilMs: number; readonly resendMs: number };
 
 const NONE: HandOverState = { kind: "none" };
@@ -39,9 +43,10 @@ export class HandOver {
     return this._state.kind === "none" ? NOBODY : this._state.target;
   }
 
-  begin(target: NodeId, nowMs: number): void {
+  begin(target: NodeId, nowMs: number, costMs = 0): void {
     if (this._state.kind === "none") {
-      this._state = { kind: "draining", target, untilMs: nowMs + DRAIN_MS };
+      const phaseMs = handOverMsMax(costMs) / 2;
+      this._state = { kind: "draining", target, untilMs: nowMs + phaseMs, phaseMs };
     }
   }
 
@@ -50,7 +55,7 @@ export class HandOver {
     const state = this._state;
     if (state.kind === "none") return "nothing";
     if (state.kind === "draining") {
-      if (isTargetReady) return this._send(state.target, nowMs + TAKE_OVER_MS, nowMs);
+      if (isTargetReady) return this._send(state.target, nowMs + state.phaseMs, nowMs);
       // The target was not asked yet, so this leader may simply go on.
       if (nowMs >= state.untilMs) this._state = NONE;
       return "nothing";
@@ -81,12 +86,12 @@ export class TakeOver {
 
   onHandOver(ballot: Ballot, chosen: Slot, nowMs: number): void {
     if (this._call?.ballot === ballot) return;
-    this._call = { ballot, chosen, untilMs: nowMs + TAKE_OVER_MS };
+    this._call = { ballot, chosen, untilMs: nowMs + PHASE_MS_MIN };
   }
 
   /** Call when an operator asks this node to stand because no leader answers. */
   onOperatorRequest(nowMs: number): void {
-    this._call = { ballot: BALLOT_ZERO, chosen: slot(0), untilMs: nowMs + TAKE_OVER_MS };
+    this._call = { ballot: BALLOT_ZERO, chosen: slot(0), untilMs: nowMs + PHASE_MS_MIN };
   }
 
   /**

@@ -8,6 +8,7 @@ import type { Membership } from "../membership/membership.ts";
 import type { MembershipCodec, MembershipEntry } from "../membership/membership-entry.ts";
 import { type HeartbeatAckMessage, NO_ROUND, type Progress, type PromiseMessage } from "../messages.ts";
 import type { Value } from "../value.ts";
+import type { Successor } from "./best-leader.ts";
 import { Followers } from "./followers.ts";
 import { HandOver } from "./hand-over.ts";
 import { HeartbeatPace } from "./heartbeat-pace.ts";
@@ -17,8 +18,6 @@ import { MembershipChange, type MembershipChangeLeader } from "./membership-chan
 import { PhaseTwo, type PhaseTwoDeps, type Recovery } from "./phase-two.ts";
 import { type LeaderPosition, ReadIndex } from "./read-index.ts";
 import { Repair } from "./repair.ts";
-import type { SlowDisk } from "./slow-disk.ts";
-import type { WriteAge } from "./write-age.ts";
 
 /** A round that is due within this time takes the place of an announcement. */
 const ROUND_EARLY_MS = 2 * TICK_MS;
@@ -32,8 +31,6 @@ export const FULL_LOAD = { slots: 64, gapMs: 5 };
 
 export interface LeadershipDeps extends PhaseTwoDeps {
   readonly truncation: Truncation;
-  readonly writeAge: WriteAge;
-  readonly slowDisk: SlowDisk;
   readonly grants: LeaseGrants;
   readonly configuration: Configuration;
   readonly codec: MembershipCodec;
@@ -172,10 +169,12 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return isUnfit(fitness) && (isClearlyFitter(own, fitness) || this._fitterThan(fitness, own).length > 0);
   }
 
-  /** A clearly fitter voter that can take over at once. */
-  successorFor(own: Fitness): NodeId | undefined {
-    const ready = this._fitterThan(own, own).filter((voter) => this._canHandOverTo(voter));
-    return this._followers.best(ready, this._nowMs);
+  /** The voters that can take over at once. `own` is this leader's fitness. */
+  successors(own: Fitness): readonly Successor[] {
+    const { quorum } = this._deps;
+    if (!this.isServing || this._handOver.isUnderWay || this._change.isUnderWay) return [];
+    if (!this._followers.canElect(quorum, own, this._nowMs)) return [];
+    return this._followers.successors(quorum, this.chosen - IN_FLIGHT_SLOTS_MAX, this._nowMs);
   }
 
   proposeMembership(entry: MembershipEntry): void {
@@ -218,7 +217,6 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._followers.note(from, progress, this._nowMs);
     if (!this._deps.quorum.isVoter(from)) return;
     this._phaseTwo.onAccepted(from, slots);
-    this._compareDisks(from, progress);
   }
 
   onHeartbeatAck(from: NodeId, { round, granted, progress, periodMsMax }: HeartbeatAckMessage): void {
@@ -227,7 +225,6 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     if (!this._deps.quorum.isVoter(from)) return;
     this._heartbeats.onAck(from, round);
     if (granted) this._lease.onGranted(from, round);
-    this._compareDisks(from, progress);
   }
 
   /**
@@ -270,13 +267,12 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * Begins to hand over to `target`, or without one to the best voter heard of lately. Does nothing
    * when that is not possible.
    */
-  beginHandOver(target: NodeId | undefined): void {
+  beginHandOver(target: NodeId | undefined, costMs = 0): void {
     const chosen = target ?? this._followers.best(this._deps.configuration.quorum.voters, this._nowMs);
     if (!this.isServing || chosen === undefined || chosen === this._deps.self) return;
     if (!this._deps.quorum.isVoter(chosen) || this._followers.lacksState(chosen) || this._change.isUnderWay)
       return;
-    this._handOver.begin(chosen, this._nowMs);
-    this._deps.slowDisk.onHandOver(this._nowMs);
+    this._handOver.begin(chosen, this._nowMs, costMs);
     this.startRound();
   }
 
@@ -395,23 +391,5 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     const { quorum } = this._deps;
     const canElect = this._followers.canElect(quorum, own, this._nowMs);
     return canElect ? this._followers.fitterThan(fitness, quorum, this._nowMs) : [];
-  }
-
-  private _canHandOverTo(voter: NodeId): boolean {
-    if (!this.isServing || this._handOver.isUnderWay || this._change.isUnderWay) return false;
-    return (
-      !this._followers.lacksState(voter) &&
-      this._followers.learned(voter) + IN_FLIGHT_SLOTS_MAX >= this.chosen
-    );
-  }
-
-  /** Hands over to a voter whose disk keeps up when this node's does not. */
-  private _compareDisks(voter: NodeId, { writeAgeMs, fitness }: Progress): void {
-    const { writeAge, slowDisk, outbox } = this._deps;
-    const ownMs = writeAge.ageMs(this._nowMs);
-    if (!slowDisk.isWorse(ownMs, writeAgeMs, this._nowMs)) return;
-    if (isUnfit(fitness) || !this._canHandOverTo(voter)) return;
-    outbox.notice({ kind: "slow-disk", ballot: this.ballot, target: voter, writeAgeMs: ownMs });
-    this.beginHandOver(voter);
   }
 }

@@ -46,6 +46,11 @@ export class WriteAge {
     return oldest === undefined ? 0 : nowMs - oldest.startedMs;
   }
 
+  /** The longest of the last writes that have ended. One hung write says little about the next, so the result has a bound. */
+  get longestMs(): number {
+    return Math.min(this._longestMs, REMEMBERED_MS / 2);
+  }
+
   /** The same age, or the duration of the longest write that ended lately, whichever is more. */
   latelyMs(nowMs: number): number {
     const isRemembered = nowMs - this._longestEndedMs < REMEMBERED_MS;

@@ -260,6 +260,7 @@ const EVENTS = [
   "membership_settled",
   "membership_void",
   "serving",
+  "lead_moved",
   "slow_disk",
   "stepped_down",
   "steps_aside",

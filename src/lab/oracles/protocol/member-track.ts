@@ -32,8 +32,6 @@ export class MemberTrack {
   promised: Ballot = BALLOT_ZERO;
   /** The ballot of the last hand-over request that this process has sent. */
   handedOver: Ballot = BALLOT_ZERO;
-  /** When this process last saw leadership handed over, by its own clock. */
-  leadershipMovedMs = Number.NEGATIVE_INFINITY;
   /** One past the highest slot proposed at the last own ballot. */
   proposed = { ballot: BALLOT_ZERO, end: 1 as Slot };
   /** The learned watermark in memory. */
@@ -85,7 +83,6 @@ export class MemberTrack {
     this.isNew = false;
     this.grants = new Grants(this.name, disk.startCount > 1);
     this.handedOver = BALLOT_ZERO;
-    this.leadershipMovedMs = Number.NEGATIVE_INFINITY;
     this.proposed = { ballot: BALLOT_ZERO, end: 1 as Slot };
     this.promised = summary.promised;
     this.learned = summary.learned;

@@ -5,12 +5,6 @@ import type { Step } from "../../../node/runtime/step.ts";
 import { demand } from "../violation.ts";
 import type { MemberTrack } from "./member-track.ts";
 
-/**
- * After a hand-over, a member must not hand over for a slow disk for this long, by its own clock. Clock drift does not
- * matter here.
- */
-const LEADERSHIP_STAYS_MS = 60_000;
-
 /** Checks one step against the process's state before it: I4, I6, I36, I40, and when its messages may leave. */
 export function checkStep(track: MemberTrack, step: Step): void {
   const { effects, view, input } = step;
@@ -46,7 +40,6 @@ export function checkStep(track: MemberTrack, step: Step): void {
       () => `${name} accepts ${formatBallot(message.ballot)} after it promised ${formatBallot(promised)}`,
     );
   }
-  checkHandOver(track, step);
   track.grants.onStep(step, promised);
   if (input.kind !== "received" || input.message.kind !== "pre-vote") return;
   for (const write of effects.writes) {
@@ -56,30 +49,6 @@ export function checkStep(track: MemberTrack, step: Step): void {
       () => `${name} writes a promise to ${input.from} because of its pre-vote`,
     );
   }
-}
-
-/** Leadership moves from a slow disk only to a quicker one, and not back and forth. */
-function checkHandOver(track: MemberTrack, { effects, input, nowMs }: Step): void {
-  for (const notice of effects.notices) {
-    if (notice.kind !== "slow-disk") continue;
-    const told = input.kind === "received" && "progress" in input.message ? input.message : undefined;
-    demand(
-      input.kind === "received" &&
-        input.from === notice.target &&
-        (told?.progress.writeAgeMs ?? Number.POSITIVE_INFINITY) * 2 < notice.writeAgeMs,
-      "leadership goes to a faster disk",
-      () => `${track.name} hands over to n${notice.target}, which has not reported that its disk keeps up`,
-    );
-    demand(
-      nowMs - track.leadershipMovedMs >= LEADERSHIP_STAYS_MS,
-      "leadership stays for a minute",
-      () => `${track.name} hands over again, ${nowMs - track.leadershipMovedMs} ms after the last hand-over`,
-    );
-    track.leadershipMovedMs = nowMs;
-  }
-  const stands = ({ message }: { message: Message }): boolean =>
-    message.kind === "prepare" && message.handOver !== BALLOT_ZERO;
-  if (effects.messagesAfterWrites.some(stands)) track.leadershipMovedMs = nowMs;
 }
 
 function checkWrites(track: MemberTrack, { effects, view }: Step): void {

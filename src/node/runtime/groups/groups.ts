@@ -267,10 +267,12 @@ export class Groups {
   #spreadLeaders(): void {
     const { map, alive } = this;
     const before = this.#spread;
-    const now = { groups: map.groups, alive: alive.join() };
+    const { preferred: names } = this.home.state.machine.leaderPolicy;
+    const favourites = alive.filter((id) => names.includes(this.#context.roster.nameOf(id)));
+    const now = { groups: map.groups, alive: `${alive} ${favourites}` };
     if (before?.groups === now.groups && before.alive === now.alive) return;
     this.#spread = now;
-    const leaders = preferredLeaders(map, alive);
+    const leaders = preferredLeaders(map, favourites.length > 0 ? favourites : alive);
     for (const [id, hosted] of this.#hosted) {
       const preferred = leaders.get(id) ?? NOBODY;
       if (preferred !== hosted.preferredLeader || before?.alive !== now.alive) this.wake(id);

@@ -2,7 +2,6 @@ import type { NodeId, Slot } from "../../../core/base/ids.ts";
 import { NOBODY } from "../../../core/base/ids.ts";
 import { HEARTBEAT_MS } from "../../../core/base/limits.ts";
 import { isUnfit } from "../../../core/paxos/fitness.ts";
-import { SLOW_WRITE_MS } from "../../../core/paxos/leader/slow-disk.ts";
 import type { Progress } from "../../../core/paxos/messages.ts";
 
 const LATELY_MS = 3 * HEARTBEAT_MS;
@@ -11,7 +10,7 @@ const PAUSE_MS_MIN = 2_000;
 const PAUSE_MS_MAX = 10_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** Decides when the leader of a group hands over to the member that should lead, for an even spread. */
+/** Decides when the leader of a group hands over to the member that should lead, for an even spread. It hears of that member only while the rule for leaders welcomes it. */
 export class LeaderBalance {
   readonly preferred: NodeId;
   /** The leader's watermark when the preferred member was heard last. */
@@ -19,7 +18,6 @@ export class LeaderBalance {
   #readyMs = NEVER;
   #notBeforeMs = NEVER;
   #pauseMs = PAUSE_MS_MIN;
-  #hasResigned = false;
 
   constructor(preferred: NodeId = NOBODY) {
     this.preferred = preferred;
@@ -34,20 +32,14 @@ export class LeaderBalance {
    * Notes whether the preferred member keeps up, because writes wait until a successor has every slot. A small lag is
    * not enough to tell: the member may still need a snapshot.
    */
-  onProgress(
-    { learned, writeAgeMs, fitness }: Pick<Progress, "learned" | "writeAgeMs" | "fitness">,
-    chosen: Slot,
-    nowMs: number,
-  ): void {
+  onProgress({ learned, fitness }: Pick<Progress, "learned" | "fitness">, chosen: Slot, nowMs: number): void {
     const keepsUp = learned >= this.#heard.chosen && nowMs - this.#heard.atMs <= LATELY_MS;
-    if (keepsUp && !isUnfit(fitness) && !(this.#hasResigned && writeAgeMs > SLOW_WRITE_MS))
-      this.#readyMs = nowMs;
+    if (keepsUp && !isUnfit(fitness)) this.#readyMs = nowMs;
     this.#heard = { chosen, atMs: nowMs };
   }
 
-  /** The preferred member hands over: it stops, cannot serve, has a slow disk, or sees other nodes alive. */
+  /** The preferred member hands over: it stops, cannot serve, is slow, or sees other nodes alive. */
   onResigned(nowMs: number): void {
-    this.#hasResigned = true;
     this.#notBeforeMs = nowMs + PAUSE_MS_MAX;
   }
 

@@ -1,7 +1,23 @@
-import { type Ballot, formatBallot, HOME_GROUP, nodeId } from "../../../core/base/ids.ts";
+import { type Ballot, formatBallot, HOME_GROUP, type NodeId, nodeId } from "../../../core/base/ids.ts";
 import type { Notice } from "../../../core/paxos/effects.ts";
+import type { Fitness } from "../../../core/paxos/fitness.ts";
+import type { LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
+
+/** A leader logs the first two as it begins a hand-over. Every member logs the last when one has succeeded. */
+export type SteeringNotice = { readonly target: NodeId } & (
+  | { readonly kind: "steps-aside"; readonly ballot: Ballot; readonly fitness: Fitness }
+  | { readonly kind: "slow-disk"; readonly ballot: Ballot; readonly writeAgeMs: number }
+  | {
+      readonly kind: "lead-moved";
+      readonly former: NodeId;
+      readonly reason: LeadMove["reason"];
+      readonly cause?: LeadMove["cause"];
+      readonly writeMs?: number;
+      readonly expectedMs?: number;
+    }
+);
 
 /** Tells people what the protocol does: each notice is counted, and gets a line in the log. */
 export class Notices {
@@ -13,7 +29,7 @@ export class Notices {
     this.#context = context;
   }
 
-  add(notice: Notice | FetchNotice): void {
+  add(notice: Notice | FetchNotice | SteeringNotice): void {
     if (notice.kind === "became-leader" || notice.kind === "serving") {
       // After each change of the membership the leader repeats phase 1 at its ballot, which is no election.
       if (this.#elected.get(notice.kind) === notice.ballot) return;
@@ -38,7 +54,10 @@ export class Notices {
     return text.replace(/^n(\d+)(?= )/, (_, id) => this.#context.roster.nameOf(nodeId(Number(id))));
   }
 
-  #fieldsOf({ kind: _, ...rest }: Notice | FetchNotice): Readonly<Record<string, string | number>> {
+  #fieldsOf({
+    kind: _,
+    ...rest
+  }: Notice | FetchNotice | SteeringNotice): Readonly<Record<string, string | number>> {
     const { roster, group } = this.#context;
     const fields: Record<string, string | number> = group === HOME_GROUP ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
@@ -47,6 +66,9 @@ export class Notices {
         fields[name] = roster.nameOf(value);
       else if (name === "target") fields["to"] = roster.nameOf(value);
       else if (name === "writeAgeMs") fields["write_age"] = `${Math.round(value)} ms`;
+      else if (name === "former") fields["from"] = roster.nameOf(value);
+      else if (name === "writeMs" || name === "expectedMs")
+        fields[name.replace("Ms", "_ms")] = Math.ceil(value);
       else if (name === "reason") fields[name] = this.#named(value);
       else fields[name] = value;
     }

@@ -20,7 +20,10 @@ export class Members {
   readonly handshakes: Handshakes;
   readonly alarms: ClusterAlarms;
 
-  constructor(context: Omit<NodeContext, keyof MembersView | "rights" | "sources">, home: GroupCore) {
+  constructor(
+    context: Omit<NodeContext, keyof MembersView | "rights" | "sources" | "survey">,
+    home: GroupCore,
+  ) {
     const { clock, keys, lookup } = context;
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
     this.disks = new PeerDisks(context, () => home.state.machine.clusterVersion, pins);

@@ -1,7 +1,6 @@
 import t from "tap";
-import type { Ballot, Slot } from "../../../../src/core/base/ids.ts";
+import type { Ballot } from "../../../../src/core/base/ids.ts";
 import type { Effects } from "../../../../src/core/paxos/effects.ts";
-import { LASTING_MS } from "../../../../src/core/paxos/leader/slow-disk.ts";
 import { Bench, messagesOf, s } from "../fixtures.ts";
 
 function leading(): { bench: Bench; ballot: Ballot } {
@@ -54,59 +53,4 @@ t.test("a member with another digest is reported, and gets the digest of its own
   });
   t.match(notices, [{ kind: "disagreement", member: 2, isLeader: false }]);
   t.match(messages, [{ to: [2], message: { kind: "heartbeat", chosen: 1, digest: 0 } }]);
-});
-
-/** A leader at 1.1 with a write that is 80 ms old, as its ticks find it. */
-function withSlowDisk(): { bench: Bench; ballot: Ballot } {
-  const { bench, ballot } = leading();
-  const own = bench.durable(99);
-  bench.receive(2, accepted(ballot, own.proposed ?? s(1), 0));
-  bench.run(20);
-  bench.receive(2, {
-    kind: "heartbeat-ack",
-    ballot,
-    round: 1,
-    digest: 0,
-    granted: false,
-    progress: progressOf(2, 0),
-  });
-  bench.step({ kind: "propose", bytes: new Uint8Array(8) });
-  bench.run(80);
-  return { bench, ballot };
-}
-
-const progressOf = (learned: number, writeAgeMs: number) => ({
-  learned: s(learned),
-  stateDurable: s(1),
-  writeAgeMs,
-  epoch: 1,
-});
-
-const accepted = (ballot: Ballot, at: Slot, writeAgeMs: number) =>
-  ({ kind: "accepted", ballot, slots: [at], progress: progressOf(2, writeAgeMs) }) as const;
-
-t.test("a leader whose write lags hands over to a voter whose disk keeps up, and to no other", async (t) => {
-  const { bench, ballot } = withSlowDisk();
-  for (let ms = 0; ms < LASTING_MS; ms += 100) {
-    t.same(bench.receive(2, accepted(ballot, s(2), 5)).notices, [], "not before it has lasted");
-    bench.run(100);
-  }
-  const slow = bench.receive(3, accepted(ballot, s(2), 1045));
-  t.same(slow.notices, [], "whose own takes more than half as long");
-  const quick = bench.receive(2, accepted(ballot, s(2), 5));
-  t.match(quick.notices, [{ kind: "slow-disk", ballot, target: 2, writeAgeMs: 2080 }]);
-  t.equal(bench.replica.canPropose(0), false);
-  const told = bench.receive(2, accepted(ballot, s(2), 5));
-  t.same(told.notices, [], "once");
-});
-
-t.test("a write that waits because the process did says nothing of the disk", async (t) => {
-  const { bench, ballot } = leading();
-  bench.receive(2, accepted(ballot, s(1), 0));
-  bench.durable(99);
-  bench.step({ kind: "propose", bytes: new Uint8Array(8) });
-  for (let ms = 0; ms < 2 * LASTING_MS; ms += 140) {
-    bench.nowMs += 140;
-    t.same(bench.receive(2, accepted(ballot, s(2), 0)).notices, []);
-  }
 });

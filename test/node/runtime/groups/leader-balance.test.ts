@@ -5,11 +5,11 @@ import { preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { LeaderBalance } from "../../../../src/node/runtime/groups/leader-balance.ts";
 
 /** The times of the hand-overs in 20 s. The leader chooses a slot for each heartbeat. */
-function handOvers({ lag = 1, writeAgeMs = 0, hasResigned = false }): number[] {
+function handOvers({ lag = 1, hasResigned = false }): number[] {
   const balance = new LeaderBalance(2 as NodeId);
   if (hasResigned) balance.onResigned(0);
   return Array.from({ length: 400 }, (_, beat) => beat * 50).filter((nowMs, beat) => {
-    balance.onProgress({ learned: slot(100 + beat - lag), writeAgeMs }, slot(100 + beat), nowMs);
+    balance.onProgress({ learned: slot(100 + beat - lag) }, slot(100 + beat), nowMs);
     return balance.successor(nowMs, true) === 2;
   });
 }
@@ -19,10 +19,8 @@ t.test("only a member that keeps up gets the lead, and attempts become rarer", a
   t.same(handOvers({ lag: 20 }), []);
 });
 
-t.test("a member that gave the lead away gets it back late, and not while its disk is slow", async (t) => {
+t.test("a member that gave the lead away gets it back late", async (t) => {
   t.equal(handOvers({ hasResigned: true })[0], 10_000);
-  t.same(handOvers({ hasResigned: true, writeAgeMs: 200 }), []);
-  t.equal(handOvers({ writeAgeMs: 200 })[0], 50, "disks that are all slow do not prevent the balance");
 });
 
 t.test("a leader that cannot serve gives way", async (t) => {

@@ -60,7 +60,7 @@ for (const [name, isPaused, heldWrites] of [
       const leading = cluster.members.find(
         ({ isUp, host, isServing }) => isUp && host.state !== "paused" && isServing,
       );
-      leading?.groups[0]?.handOver(member.id);
+      leading?.groups[0]?.steering.handOver(member.id);
       await cluster.runFor(500);
     };
     const [copied, holder, lagging] = [node(1), node(2), node(3)];

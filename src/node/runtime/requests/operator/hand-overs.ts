@@ -18,12 +18,12 @@ interface WaitingOperator {
 /** Requests of operators for another leader, answered once there is one. */
 export class HandOvers {
   readonly #context: GroupContext;
-  readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">;
+  readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "steering">;
   #waiting: WaitingOperator[] = [];
 
   constructor(
     context: GroupContext,
-    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">,
+    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "steering">,
   ) {
     this.#context = context;
     this.#group = group;
@@ -47,14 +47,17 @@ export class HandOvers {
       const why = group.id === HOME_GROUP ? "is a learner" : `is not a member of group ${group.id}`;
       return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
     }
-    if (to === name) return replies.answer(origin, { kind: "handed-over", to });
+    if (to === name) {
+      group.steering.onNamed();
+      return replies.answer(origin, { kind: "handed-over", to });
+    }
     if (target !== undefined && group.consensus.mustStepAside(target))
       return this.#refuse(
         origin,
         `${to} cannot lead while its disk is nearly full or stalled; see kvadm status, or name another member`,
       );
     this.#await(origin, timeoutMs, false);
-    group.handOver(target);
+    group.steering.handOver(target, target === undefined ? "failover" : "named");
   }
 
   /** This node is to lead, when no leader answers. */

@@ -37,13 +37,13 @@ interface WaitingChange {
  */
 export class MemberChanges {
   readonly #context: GroupContext;
-  readonly #group: Pick<Group, "step" | "handOver">;
+  readonly #group: Pick<Group, "step" | "steering">;
   readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
   #waiting: WaitingChange[] = [];
 
   constructor(
     context: GroupContext,
-    group: Pick<Group, "step" | "handOver">,
+    group: Pick<Group, "step" | "steering">,
     groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] },
   ) {
     this.#context = context;
@@ -154,7 +154,7 @@ export class MemberChanges {
   /** A leader that is to be removed hands over first, and the next one makes the change. */
   #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
     if (dryRun) return this.#viewOf(next);
-    this.#group.handOver();
+    this.#group.steering.handOver(undefined, "failover");
     const message = `${step.name} is the leader, and must hand over before it is removed`;
     return asBody(failure("not_leader", "not_applied", message), false);
   }

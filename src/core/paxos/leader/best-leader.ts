@@ -1,0 +1,108 @@
+/**
+ * The one rule that says who should lead. In this order:
+ *
+ * 1. A leader whose disk is full or stalled gives way to a clearly fitter voter (`fitness.ts`).
+ * 2. A leader that the operator has named stays, unless it has become much slower since.
+ * 3. A preferred member leads while it is sound.
+ * 4. A leader gives way to a voter under which a write costs much less (`write-cost.ts`).
+ *
+ * The rule compares members with each other, so a fault that all of them share moves nothing. It judges one moment; its caller
+ * acts only on advice that lasts. The lead moves by an ordinary hand-over, so the rule affects only speed and liveness.
+ */
+import type { NodeId } from "../../base/ids.ts";
+import { FITNESS_LEVELS, type Fitness, isClearlyFitter, isUnfit, isWorse } from "../fitness.ts";
+import type { WriteCost } from "./write-cost.ts";
+
+const GAIN_FACTOR = 2;
+/** Smaller differences are the noise of schedulers. */
+const GAIN_MS_MIN = 4;
+/** A write has been pending for at least this long when its disk counts as stalled. */
+const STALL_MS_MIN = 2_000;
+/** A stall must be this many times as long as the successor's commits. Otherwise both disks are merely slow. */
+const STALL_FACTOR = 10;
+/** A leader that has been full for this long is not about to free space. */
+const FULL_MS = 3_000;
+/** A tight successor may soon be full too. This pause keeps the lead from circling among such members. */
+const TIGHT_PAUSE_MS = 60_000;
+
+/** A voter that could take over at once, as its acknowledgements describe it. */
+export interface Successor {
+  readonly id: NodeId;
+  readonly fitness: Fitness;
+  readonly writeAgeMs: number;
+}
+
+export interface Contender extends Successor {
+  readonly cost: WriteCost | undefined;
+  readonly isPreferred: boolean;
+}
+
+export interface Contest {
+  readonly leader: Contender;
+  readonly others: readonly Contender[];
+  readonly movesForSpeed: boolean;
+  /** What a write cost when the operator named this leader; undefined if the operator has not. */
+  readonly namedAtCostMs: number | undefined;
+  /** For how long the leader has led with its present fitness, and how long ago it last tried to hand over. */
+  readonly fitnessAgeMs: number;
+  readonly attemptAgeMs: number;
+}
+
+export interface Advice {
+  readonly to: Contender;
+  readonly reason: "unfit" | "preferred" | "speed";
+}
+
+/** Undefined if the leader should stay. */
+export function betterLeader(contest: Contest): Advice | undefined {
+  const { leader, movesForSpeed, namedAtCostMs } = contest;
+  const isFavourite = (one: Contender): boolean => one.isPreferred && isSound(one, contest);
+  const ranked = contest.others.toSorted(
+    (one, other) =>
+      FITNESS_LEVELS.indexOf(one.fitness) - FITNESS_LEVELS.indexOf(other.fitness) ||
+      Number(isFavourite(other)) - Number(isFavourite(one)) ||
+      costMsOf(one) - costMsOf(other),
+  );
+  const advise = (reason: Advice["reason"], suits: (one: Contender) => boolean): Advice | undefined => {
+    const to = ranked.find(suits);
+    return to && { to, reason };
+  };
+  if (isUnfit(leader.fitness)) return advise("unfit", (one) => relieves(one, contest));
+  if (leader.cost === undefined) return undefined;
+  if (namedAtCostMs !== undefined && !isMuchMore(leader.cost.ms, namedAtCostMs)) return undefined;
+  const isFaster = (one: Contender): boolean =>
+    movesForSpeed && !isUnfit(one.fitness) && isMuchMore(costMsOf(leader), costMsOf(one));
+  if (leader.isPreferred)
+    return advise("speed", (one) => isFaster(one) && (isFavourite(one) || !isFavourite(leader)));
+  return (
+    advise("preferred", (one) => isFavourite(one) && !isWorse(one.fitness, leader.fitness)) ??
+    advise("speed", isFaster)
+  );
+}
+
+/** Distance does not count against a member here, because the operator prefers it for its place. */
+export function isSound({ cost, fitness }: Contender, { leader, others, movesForSpeed }: Contest): boolean {
+  if (cost === undefined || isUnfit(fitness)) return false;
+  return (
+    !movesForSpeed || !isMuchMore(cost.ms, cost.distanceMs + Math.min(...[leader, ...others].map(costMsOf)))
+  );
+}
+
+export function isMuchMore(ms: number, thanMs: number): boolean {
+  return ms >= GAIN_FACTOR * thanMs && ms - thanMs >= GAIN_MS_MIN;
+}
+
+function relieves(
+  { fitness, writeAgeMs, cost }: Contender,
+  { leader, fitnessAgeMs, attemptAgeMs }: Contest,
+): boolean {
+  if (leader.fitness === "full" && fitness === "tight")
+    return fitnessAgeMs >= FULL_MS && attemptAgeMs >= TIGHT_PAUSE_MS;
+  const diskMs = Math.max(writeAgeMs, cost?.cause === "disk" ? cost.ms : 0);
+  if (leader.fitness === "stalled" && STALL_MS_MIN + fitnessAgeMs < STALL_FACTOR * diskMs) return false;
+  return isClearlyFitter(fitness, leader.fitness);
+}
+
+function costMsOf({ cost }: Contender): number {
+  return cost?.ms ?? Number.MAX_SAFE_INTEGER;
+}

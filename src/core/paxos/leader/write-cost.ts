@@ -1,0 +1,86 @@
+/**
+ * What a write would cost under each voter, from what the members have measured.
+ *
+ * A write is chosen once a quorum has it on disk. For a follower that takes one *exchange* with the leader, which is a message
+ * and its answer, and then one commit. The leader's own disk counts too, because it paces the batches. The members time real
+ * exchanges, so distance, loss, a thin link and a starved process all show in the same figure.
+ *
+ * A busy leader also answers late, but that delay would follow the lead to any successor. So the sound paths of a busy leader
+ * count only with their distance.
+ */
+import type { NodeId } from "../../base/ids.ts";
+
+/** With more loss than this, retransmissions explain a slow exchange. */
+const LOSSY_SHARE = 0.05;
+
+/** What one end has measured of the path between two members. */
+export interface PathCost {
+  readonly to: NodeId;
+  readonly exchangeMs: number;
+  /** The shortest round trip of a packet. Neither load nor loss lengthens it. */
+  readonly distanceMs: number;
+  /** From 0 to 1. */
+  readonly loss: number;
+}
+
+/** What a member has measured lately. */
+export interface CostReport {
+  /** A commit of the log. */
+  readonly diskMs: number;
+  /** How late its timers fire. */
+  readonly lateMs: number;
+  /** Whether its own work takes a large share of a processor. */
+  readonly isBusy: boolean;
+  readonly paths: readonly PathCost[];
+}
+
+/** The wire carries the index. */
+export const COST_CAUSES = ["disk", "processor", "loss", "distance", "bandwidth"] as const;
+
+export interface WriteCost {
+  readonly ms: number;
+  /** The part that the member's place explains. */
+  readonly distanceMs: number;
+  /** What takes most of the time. It is only for people. */
+  readonly cause: (typeof COST_CAUSES)[number];
+}
+
+export interface Measured {
+  readonly voters: readonly NodeId[];
+  /** The present leader. */
+  readonly leader: NodeId;
+  readonly reports: ReadonlyMap<NodeId, CostReport>;
+}
+
+/** Undefined unless a quorum has reported. A member before 0.8.0 reports nothing. */
+export function writeCostUnder(voter: NodeId, measured: Measured): WriteCost | undefined {
+  const { voters, reports } = measured;
+  const own = reports.get(voter);
+  const votes = voters.flatMap((other) => {
+    const path = pathBetween(voter, other, measured);
+    return path === undefined ? [] : [{ path, ms: path.exchangeMs + (reports.get(other)?.diskMs ?? 0) }];
+  });
+  const deciding = votes.sort((one, other) => one.ms - other.ms)[Math.floor(voters.length / 2) - 1];
+  if (own === undefined || deciding === undefined) return undefined;
+  const { path } = deciding;
+  const ms = Math.max(own.diskMs, deciding.ms);
+  return { ms, distanceMs: path.distanceMs, cause: path.exchangeMs < ms / 2 ? "disk" : causeOf(path, own) };
+}
+
+/** The slower end counts, because a starved process measures only in the moments when it runs. */
+function pathBetween(one: NodeId, other: NodeId, { leader, reports }: Measured): PathCost | undefined {
+  const there = reports.get(one)?.paths.find(({ to }) => to === other);
+  const back = reports.get(other)?.paths.find(({ to }) => to === one);
+  if (there === undefined || back === undefined) return undefined;
+  const exchangeMs = Math.max(there.exchangeMs, back.exchangeMs);
+  const distanceMs = Math.min(there.distanceMs, back.distanceMs, exchangeMs);
+  const loss = Math.max(there.loss, back.loss);
+  const isLoad = (one === leader || other === leader) && reports.get(leader)?.isBusy && loss <= LOSSY_SHARE;
+  return { to: other, exchangeMs: isLoad ? distanceMs : exchangeMs, distanceMs, loss };
+}
+
+function causeOf({ exchangeMs, distanceMs, loss }: PathCost, { lateMs }: CostReport): WriteCost["cause"] {
+  if (distanceMs >= exchangeMs / 2) return "distance";
+  if (loss > LOSSY_SHARE) return "loss";
+  return lateMs >= exchangeMs / 2 ? "processor" : "bandwidth";
+}

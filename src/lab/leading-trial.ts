@@ -1,0 +1,211 @@
+import type { Client } from "../client/client.ts";
+import { present } from "../core/base/assert.ts";
+import { DISK_TIMEOUT_MS } from "../core/base/limits.ts";
+import { failureOfTrial } from "./founding-trial.ts";
+import { demand } from "./oracles/violation.ts";
+import { failureOf, SlowCluster } from "./overload/cluster.ts";
+import { FOUNDER } from "./world/encrypted-transport.ts";
+import type { Member } from "./world/member.ts";
+import type { SeededRun } from "./world/scheduler.ts";
+
+const FAULTS = ["distance", "loss", "bandwidth", "processor", "disk"] as const;
+type Fault = (typeof FAULTS)[number];
+
+/** Seeds cycle through these. The lead must move in the first, and stay in the others. */
+export const STORIES = [
+  "sick leader",
+  "all sick",
+  "sick follower",
+  "flapping",
+  "fault follows the lead",
+  "named leader",
+  "bursts",
+] as const;
+
+/** In virtual ms. */
+const PHASES = { founding: 4_000, cure: 30_000, sample: 3_000, poll: 100, write: 100 };
+const VALUE = new Uint8Array(4096);
+const CALL = { timeoutMs: 30_000 };
+const PACE = [0.5, 1.5] as const;
+const BURST = { calls: 32, value: new Uint8Array(32_000) };
+
+/** The lead must leave a member that makes writes slow, and must stay where a move cannot help (I50). */
+export class LeadingTrial {
+  readonly #cluster: SlowCluster;
+  readonly #story: (typeof STORIES)[number];
+  readonly #stayMs: number;
+  readonly #client: Client;
+  readonly #ballots = new Set<number>();
+  readonly #starved = new Set<Member>();
+  #latenciesMs: number[] = [];
+
+  /** `stayMs`: for how long the trial watches a lead that should stay. */
+  constructor(run: SeededRun, stayMs: number) {
+    this.#story = STORIES[(run.seed - 1) % STORIES.length] ?? STORIES[0];
+    this.#stayMs = stayMs;
+    this.#cluster = new SlowCluster(run, {
+      size: run.seed % 4 === 0 ? 5 : 3,
+      onStep: (_, { view }) => void this.#ballots.add(view.promised),
+    });
+    this.#client = this.#cluster.client(FOUNDER, this.#cluster.members);
+  }
+
+  /** Rejects with the rule that was broken and the last lines of the trace. */
+  async run(): Promise<void> {
+    await this.#cluster.play(this.#play()).catch((thrown: unknown) => {
+      throw failureOfTrial(thrown, "leading", this.#cluster.trace);
+    });
+  }
+
+  async #play(): Promise<void> {
+    const { host, members, random } = this.#cluster;
+    for (const { storage } of members) storage.timeoutMs = DISK_TIMEOUT_MS;
+    this.#heal();
+    await host.sleep(PHASES.founding);
+    this.#write();
+    const healthyMs = await this.#medianMs();
+    const fault = random.pick(FAULTS);
+    const [leader, follower] = [
+      await this.#leader(),
+      random.pick(members.filter(({ isServing }) => !isServing)),
+    ];
+    switch (this.#story) {
+      case "sick leader":
+        for (const each of FAULTS) await this.#expectCure(each, healthyMs);
+        return;
+      case "all sick":
+        this.#sicken(members, fault);
+        return this.#expectStay(fault, 1);
+      case "sick follower":
+        this.#sicken([follower], fault);
+        return this.#expectStay(fault, 0);
+      case "flapping":
+        await this.#expectStay(fault, 0, () => this.#flap(leader, "distance", 600, 8_000));
+        return this.#expectStay(fault, 1, () =>
+          this.#flap(leader, fault, random.between(2_000, 15_000), 5_000),
+        );
+      case "fault follows the lead":
+        return this.#expectStay("distance", 1, async () =>
+          this.#flap(await this.#leader(), "distance", 500, 0),
+        );
+      case "named leader":
+        this.#sicken([follower], "distance");
+        await this.#client.operator.handOver(follower.name, CALL);
+        await this.#expectStay("distance", 0);
+        return this.#expectCure("disk", healthyMs);
+      case "bursts":
+        return this.#expectStay("load", 0, () => this.#burst());
+    }
+  }
+
+  async #expectCure(fault: Fault, healthyMs: number): Promise<void> {
+    const { host } = this.#cluster;
+    const [sick, endMs] = [await this.#leader(), host.nowMs() + PHASES.cure];
+    this.#sicken([sick], fault);
+    while ((await this.#leader()) === sick && host.nowMs() < endMs) await host.sleep(PHASES.poll);
+    demand(
+      (await this.#leader()) !== sick,
+      "I50 a slow leader gives way",
+      () => `${sick.name} leads despite its ${fault}`,
+    );
+    await host.sleep(PHASES.sample);
+    const ms = await this.#medianMs();
+    demand(
+      ms <= 3 * healthyMs,
+      "I50 a move cures the writes",
+      () => `after the ${fault}, they take ${ms} ms instead of ${healthyMs}`,
+    );
+    this.#heal();
+    await host.sleep(PHASES.sample);
+  }
+
+  async #expectStay(fault: string, movesMax: number, meanwhile?: () => Promise<void>): Promise<void> {
+    const { host } = this.#cluster;
+    const [before, endMs] = [this.#ballots.size, host.nowMs() + this.#stayMs];
+    while (host.nowMs() < endMs) await (meanwhile?.() ?? host.sleep(this.#stayMs));
+    const moves = this.#ballots.size - before;
+    demand(
+      moves <= movesMax,
+      "I50 the lead stays where a move cannot help",
+      () => `${moves} new ballots in the story "${this.#story}" with ${fault}`,
+    );
+  }
+
+  /** All of these members get the fault to the same degree. */
+  #sicken(sick: readonly Member[], fault: Fault): void {
+    const { network, members, random } = this.#cluster;
+    const degree = 1 + random.fraction();
+    for (const member of sick) {
+      if (fault === "loss") network.makeLossy(member.host, 0.2 + 0.05 * degree);
+      if (fault === "bandwidth") network.makeThin(member.host, (80 * members.length) / degree);
+      if (fault === "processor") this.#starve(member);
+      if (fault === "disk") member.storage.pace = [150 * degree, 450 * degree];
+      for (const { name } of fault === "distance" ? members : []) {
+        network.slowDown(member.name, name, 20 * degree);
+        network.slowDown(name, member.name, 20 * degree);
+      }
+    }
+  }
+
+  /** The member runs for a twentieth of the time. */
+  #starve(member: Member): void {
+    const { host, random } = this.#cluster;
+    this.#starved.add(member);
+    const cycle = async (): Promise<void> => {
+      member.host.pause();
+      await host.sleep(random.between(180, 200));
+      member.host.resume();
+      await host.sleep(10);
+    };
+    this.#cluster.repeat(cycle, () => !this.#starved.has(member));
+  }
+
+  #heal(): void {
+    this.#cluster.network.heal();
+    this.#starved.clear();
+    for (const { storage } of this.#cluster.members) storage.pace = PACE;
+  }
+
+  async #flap(member: Member, fault: Fault, sickMs: number, soundMs: number): Promise<void> {
+    this.#sicken([member], fault);
+    await this.#cluster.host.sleep(sickMs);
+    this.#heal();
+    await this.#cluster.host.sleep(soundMs);
+  }
+
+  async #burst(): Promise<void> {
+    const { host, random } = this.#cluster;
+    const endMs = host.nowMs() + random.between(8_000, 15_000);
+    const put = async (): Promise<void> =>
+      void (await failureOf(this.#client.put("burst", BURST.value, CALL)));
+    for (let call = 0; call < BURST.calls; call++) this.#cluster.repeat(put, () => host.nowMs() >= endMs);
+    await host.sleep(3 * (endMs - host.nowMs()));
+  }
+
+  #write(): void {
+    const { host, scheduler } = this.#cluster;
+    host.every(PHASES.write, () => {
+      const [beganMs, latenciesMs] = [host.nowMs(), this.#latenciesMs];
+      this.#client
+        .put("key", VALUE, CALL)
+        .then(() => latenciesMs.push(host.nowMs() - beganMs), scheduler.fail);
+    });
+  }
+
+  async #medianMs(): Promise<number> {
+    this.#latenciesMs = [];
+    await this.#cluster.host.sleep(PHASES.sample);
+    return present(
+      this.#latenciesMs.sort((one, other) => one - other)[this.#latenciesMs.length >> 1],
+      "writes succeed",
+    );
+  }
+
+  /** Waits for a leader. A write fails the trial if none comes. */
+  async #leader(): Promise<Member> {
+    for (; ; await this.#cluster.host.sleep(PHASES.poll)) {
+      const leader = this.#cluster.members.find(({ groups }) => groups[0]?.isLeading);
+      if (leader !== undefined) return leader;
+    }
+  }
+}

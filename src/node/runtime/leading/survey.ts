@@ -1,0 +1,232 @@
+// To tell who should lead, a leader must know the paths between its followers, which no write uses. So every member times
+// an exchange with every other, in *rounds*. Question and answer wait in the same queues as an Accept and its answer, and
+// each carries its sender's figures. So every member knows those of all.
+//
+// Rounds are rare, because each wakes the other members. They come often only after a surprising result, and while a
+// leader is thinking of a hand-over. A cluster without writes has none, unless its operator prefers some leaders.
+
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import { type ClusterVersion, hasRule } from "../../../core/base/cluster-version.ts";
+import type { NodeId } from "../../../core/base/ids.ts";
+import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
+import { isMuchMore } from "../../../core/paxos/leader/best-leader.ts";
+import type { CostReport, PathCost } from "../../../core/paxos/leader/write-cost.ts";
+import type { LinkId, TransportService } from "../../../core/transport/service.ts";
+import { encodeSurvey, type SurveyMessage } from "../../../core/wire/members/leading-codec.ts";
+import type { Roster } from "../members/roster.ts";
+import type { NodeDeps } from "../node-deps.ts";
+
+const ROUND_MS = 3_000;
+const HURRIED_ROUND_MS = 250;
+/** An ordinary round begins only this soon after a commit. */
+const AFTER_COMMIT_MS = 400;
+/** One call of `hurry` lasts this long. */
+const HURRY_MS = 1_500;
+/** An exchange is given up after this time, and counts with it. */
+const EXCHANGE_MS_MAX = 1_500;
+/** An ordinary question fits one packet. When a move is at stake it takes a few, as a typical batch does. */
+const PADDING = { ordinary: new Uint8Array(800), hurried: new Uint8Array(4_000) };
+const SAMPLES = 8;
+/** A disk without a commit for this long is no longer known to be slow. */
+const DISK_AGE_MS_MAX = 15_000;
+/** A starved process gets less of a processor than this. */
+const BUSY_SHARE = 0.25;
+
+interface SurveyContext extends Pick<NodeDeps, "clock" | "processorMs"> {
+  readonly self: NodeId;
+  readonly homeState: { readonly machine: { readonly leaderPolicy: LeaderPolicy } };
+  readonly roster: Pick<Roster, "members">;
+  readonly transport: Pick<TransportService, "sendMessage" | "stats">;
+  readonly peers: { linkTo(node: NodeId): LinkId | undefined };
+  readonly disks: { versionOf(node: NodeId): ClusterVersion };
+}
+
+interface Path {
+  readonly exchanges: Samples;
+  question?: { readonly round: number; readonly sentMs: number } | undefined;
+  /** From the member at the other end. */
+  report?: CostReport;
+}
+
+/** Measures this node's disk and its paths to the other members, and gathers what those have measured. */
+export class Survey {
+  readonly #context: SurveyContext;
+  readonly #paths = new Map<NodeId, Path>();
+  #commits = new Samples();
+  readonly #lateness = new Samples();
+  /** What has happened since the last round began. */
+  #period = newPeriod(Number.NEGATIVE_INFINITY, 0);
+  #lastCommit = { endedMs: 0, tookMs: 0 };
+  #isBusy = false;
+  #round = 0;
+  /** Until when this node wants frequent rounds, and until when any member does. */
+  #hurryingUntilMs = 0;
+  #hurriedUntilMs = 0;
+
+  constructor(context: SurveyContext) {
+    this.#context = context;
+  }
+
+  /** Rises with each round of this node. */
+  get round(): number {
+    return this.#round;
+  }
+
+  /** The figures of this node, and of the members to which it has a link. `worst` also believes this node's single latest samples. */
+  reports(figure: "typical" | "worst" = "typical"): ReadonlyMap<NodeId, CostReport> {
+    const reports = new Map([[this.#context.self, this.#report(figure)]]);
+    for (const [id, { report }] of this.#paths) if (report !== undefined) reports.set(id, report);
+    return reports;
+  }
+
+  /** The link to a member that knows these messages. */
+  linkTo(member: NodeId): LinkId | undefined {
+    const { peers, disks } = this.#context;
+    const link = peers.linkTo(member);
+    return link !== undefined && hasRule(disks.versionOf(member), "surveys") ? link : undefined;
+  }
+
+  hurry(): void {
+    this.#hurryingUntilMs = this.#context.clock.nowMs() + HURRY_MS;
+    this.#hurriedUntilMs = this.#hurryingUntilMs;
+  }
+
+  onCommit(tookMs: number): void {
+    const period = this.#period;
+    period.commits++;
+    period.commitsMs += tookMs;
+    period.fastestCommitMs = Math.min(period.fastestCommitMs, tookMs);
+    this.#lastCommit = { endedMs: this.#context.clock.nowMs(), tookMs };
+  }
+
+  onMessage(
+    from: NodeId,
+    link: LinkId,
+    { round, isAnswer, isHurried, padding: _, ...report }: SurveyMessage,
+  ): void {
+    const [path, nowMs] = [this.#pathTo(from), this.#context.clock.nowMs()];
+    if (path.report === undefined) this.#period.hasSurprise = true;
+    path.report = report;
+    if (isHurried) this.#hurriedUntilMs = nowMs + HURRY_MS;
+    if (!isAnswer) this.#send(link, round, true);
+    else if (path.question?.round === round) this.#endExchange(path, nowMs - path.question.sentMs);
+  }
+
+  /** `lateMs`: how long after its time this tick has come. */
+  tick(nowMs: number, lateMs: number): void {
+    const period = this.#period;
+    period.lateMs = Math.max(period.lateMs, lateMs);
+    const isHurried = period.hasSurprise || nowMs < this.#hurriedUntilMs;
+    const isIdle = nowMs - this.#lastCommit.endedMs > AFTER_COMMIT_MS;
+    if (isIdle && !isHurried && this.#context.homeState.machine.leaderPolicy.preferred.length === 0) return;
+    if (nowMs - period.startMs >= (isHurried ? HURRIED_ROUND_MS : ROUND_MS)) this.beginRound();
+  }
+
+  beginRound(): void {
+    const nowMs = this.#context.clock.nowMs();
+    this.#closePeriod(nowMs);
+    this.#round++;
+    for (const id of this.#paths.keys()) if (this.linkTo(id) === undefined) this.#paths.delete(id);
+    for (const { id } of this.#context.roster.members) {
+      const link = this.linkTo(id);
+      if (link === undefined) continue;
+      const path = this.#pathTo(id);
+      if (nowMs - (path.question?.sentMs ?? nowMs) >= EXCHANGE_MS_MAX)
+        this.#endExchange(path, EXCHANGE_MS_MAX);
+      // With one question at a time, a single pause spoils only one sample.
+      if (path.question !== undefined) continue;
+      path.question = { round: this.#round, sentMs: nowMs };
+      this.#send(link, this.#round, false);
+    }
+  }
+
+  #closePeriod(nowMs: number): void {
+    const { startMs, processorMs, commits, commitsMs, fastestCommitMs, lateMs } = this.#period;
+    this.#period = newPeriod(nowMs, this.#context.processorMs?.() ?? 0);
+    this.#isBusy = this.#period.processorMs - processorMs > BUSY_SHARE * (nowMs - startMs);
+    this.#lateness.add(lateMs);
+    if (nowMs - this.#lastCommit.endedMs > DISK_AGE_MS_MAX) this.#commits = new Samples();
+    // A busy process learns late that a commit has ended.
+    else if (commits > 0)
+      this.#period.hasSurprise = this.#commits.add(this.#isBusy ? fastestCommitMs : commitsMs / commits);
+  }
+
+  #endExchange(path: Path, tookMs: number): void {
+    path.question = undefined;
+    if (path.exchanges.add(Math.min(tookMs, EXCHANGE_MS_MAX))) this.#period.hasSurprise = true;
+  }
+
+  #pathTo(member: NodeId): Path {
+    const path = this.#paths.get(member) ?? { exchanges: new Samples() };
+    this.#paths.set(member, path);
+    return path;
+  }
+
+  #send(link: LinkId, round: number, isAnswer: boolean): void {
+    const { clock, transport } = this.#context;
+    const padding = clock.nowMs() < this.#hurriedUntilMs ? PADDING.hurried : PADDING.ordinary;
+    const head = { round, isAnswer, isHurried: clock.nowMs() < this.#hurryingUntilMs };
+    transport.sendMessage(
+      link,
+      encodeSurvey({ ...head, ...this.#report("typical"), padding: isAnswer ? EMPTY_BYTES : padding }),
+    );
+  }
+
+  #report(figure: "typical" | "worst"): CostReport {
+    const paths = [...this.#paths].flatMap(([to, { exchanges }]): PathCost[] => {
+      const link = this.linkTo(to);
+      const [stats, exchangeMs] = [
+        link === undefined ? undefined : this.#context.transport.stats(link),
+        exchanges[figure],
+      ];
+      return stats && exchangeMs !== undefined
+        ? [{ to, exchangeMs, distanceMs: stats.smallestRttMs, loss: stats.loss }]
+        : [];
+    });
+    const diskMs = Math.max(this.#commits.typical ?? 0, figure === "worst" ? this.#lastCommit.tookMs : 0);
+    return {
+      diskMs,
+      lateMs: this.#lateness.typical ?? 0,
+      isBusy: this.#isBusy && figure === "typical",
+      paths,
+    };
+  }
+}
+
+function newPeriod(startMs: number, processorMs: number) {
+  return {
+    startMs,
+    processorMs,
+    commits: 0,
+    commitsMs: 0,
+    fastestCommitMs: Number.POSITIVE_INFINITY,
+    lateMs: 0,
+    hasSurprise: false,
+  };
+}
+
+/** The latest samples of one duration. */
+class Samples {
+  readonly #all: number[] = [];
+
+  /** The mean without the worst sample. A median would hide the loss that strikes every third exchange. */
+  get typical(): number | undefined {
+    const all = this.#all;
+    return all.length < 2
+      ? undefined
+      : Math.max(0, all.reduce((sum, ms) => sum + ms) - Math.max(...all)) / (all.length - 1);
+  }
+
+  /** The typical duration, or the latest one if that is longer. */
+  get worst(): number | undefined {
+    const latest = this.#all.at(-1);
+    return latest === undefined ? undefined : Math.max(latest, this.typical ?? 0);
+  }
+
+  /** Returns whether the sample is a surprise. */
+  add(ms: number): boolean {
+    if (this.#all.push(ms) > SAMPLES) this.#all.shift();
+    const { typical } = this;
+    return typical === undefined || isMuchMore(ms, typical) || isMuchMore(typical, ms);
+  }
+}
