@@ -15,7 +15,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^f
 const MS_PER_SEED_MAX = 180_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [2481007315, 499783342, 1136520011, 1343249725, 289582195, 1753302586];
+const DIGESTS = [1148495168, 3942648797, 1134782910, 3852047048, 2304349378, 3563518446];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];

@@ -108,6 +108,20 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "question-votes-at-any-ballot",
+    breaks: "a follower's question counts as its vote although it has promised a higher ballot",
+    invariants: [29],
+    detectors: [explorer("voted-reads")],
+    apply: () =>
+      override(
+        Leadership.prototype,
+        "read",
+        (read, { ballot }) =>
+          (from, id, held) =>
+            read(from, id, held && ballot),
+      ),
+  },
+  {
     name: "serves-before-own-entry",
     breaks: "a leader serves before an entry of its own ballot is chosen",
     invariants: [30],

@@ -170,6 +170,8 @@ export interface HandOverMessage {
 export interface ReadIndexMessage {
   readonly kind: "read-index";
   readonly id: number;
+  /** The sender has promised nothing higher. Absent before 0.8.0, and if the sender may not vote. */
+  readonly ballot?: Ballot;
 }
 
 export interface ReadIndexReplyMessage {

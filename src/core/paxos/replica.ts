@@ -22,7 +22,7 @@ import { TakeOver } from "./leader/hand-over.ts";
 import { periodMsMaxOf } from "./leader/heartbeat-pace.ts";
 import { LeaseGrants } from "./leader/lease.ts";
 import { Proposer } from "./leader/proposer.ts";
-import { RemoteRead } from "./leader/remote-read.ts";
+import { type Asking, RemoteRead } from "./leader/remote-read.ts";
 import { WriteAge } from "./leader/write-age.ts";
 import { CatchUp } from "./log/catch-up.ts";
 import { Learner } from "./log/learner.ts";
@@ -45,6 +45,7 @@ import {
   type PreVoteMessage,
   type PreVoteReplyMessage,
   type Progress,
+  type ReadIndexMessage,
   type RejectMessage,
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
@@ -337,9 +338,9 @@ export class Replica {
       case "hand-over":
         return this._onHandOver(from, message);
       case "read-index":
-        return this._onReadIndex(from, message.id);
+        return this._onReadIndex(from, message);
       case "read-index-reply":
-        return this._remoteRead.onReply(from, message, this._nowMs);
+        return this._remoteRead.onReply(message, this._asking(from));
       default:
         return unreachable(message);
     }
@@ -351,7 +352,7 @@ export class Replica {
     this._learner.onTick();
     this._catchUp.onTick(leader, this._nowMs);
     this._dropUnrepairable();
-    this._remoteRead.onTick(leader, this._nowMs);
+    this._remoteRead.onTick(this._asking(leader));
     this._truncation.onTick();
     if (this._election.takeProbe(this._nowMs)) this._outbox.notice({ kind: "probe", leader });
     this._preVoteIfDue();
@@ -442,12 +443,17 @@ export class Replica {
   private _onRead(id: number): void {
     const leadership = this._proposer.leadership;
     if (leadership !== undefined) leadership.read(this._self, id);
-    else this._remoteRead.ask(id, this._election.leader(this._nowMs), this._nowMs);
+    else this._remoteRead.ask(id, this._asking(this._election.leader(this._nowMs)));
   }
 
-  private _onReadIndex(from: NodeId, id: number): void {
+  private _asking(leader: NodeId): Asking {
+    const [{ promised }, { leaderBallot }] = [this._acceptor, this._election];
+    return { leader, ballot: promised > leaderBallot ? promised : leaderBallot, nowMs: this._nowMs };
+  }
+
+  private _onReadIndex(from: NodeId, { id, ballot }: ReadIndexMessage): void {
     const leadership = this._proposer.leadership;
-    if (leadership !== undefined) leadership.read(from, id);
+    if (leadership !== undefined) leadership.read(from, id, ballot);
     else this._outbox.send(from, { kind: "read-index-reply", id, index: undefined });
   }
 

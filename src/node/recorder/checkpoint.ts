@@ -10,6 +10,7 @@ import { Heartbeats } from "../../core/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../core/paxos/leader/leadership.ts";
 import { LeaderLease, LeaseGrants } from "../../core/paxos/leader/lease.ts";
 import { MembershipChange } from "../../core/paxos/leader/membership-change.ts";
+import { Overlap } from "../../core/paxos/leader/overlap.ts";
 import { PhaseOne } from "../../core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../core/paxos/leader/phase-two.ts";
 import { Proposer } from "../../core/paxos/leader/proposer.ts";
@@ -62,6 +63,7 @@ const CLASSES = new Map<string, { readonly prototype: object }>(
     Outbox,
     PageWindow,
     Peers,
+    Overlap,
     PhaseOne,
     PhaseTwo,
     Proposer,

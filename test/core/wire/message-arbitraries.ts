@@ -95,6 +95,7 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
   }),
   shape({ kind: fc.constant("hand-over" as const), ballot: usedBallot, chosen: slot }),
   shape({ kind: fc.constant("read-index" as const), id: count }),
+  shape({ kind: fc.constant("read-index" as const), id: count, ballot: usedBallot }),
   shape({
     kind: fc.constant("read-index-reply" as const),
     id: count,

@@ -77,7 +77,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     name: "a read answered without a round",
     scenario: "reads",
     rules: ["I28"],
-    faults: [fault("leader/read-index.js", "!position.isConfirmed(this._current.round)", "false")],
+    faults: [fault("leader/read-index.js", "position.isConfirmed(first.round)", "true")],
   },
   {
     name: "a heartbeat answered below the promise",
@@ -123,7 +123,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
       fault(
         "leader/read-index.js",
         "this._waiting.push({ from, id, arrivedMs: nowMs });",
-        "(this._current?.readers ?? this._waiting).push({ from, id, arrivedMs: nowMs });",
+        "(this._rounds[0]?.readers ?? this._waiting).push({ from, id, arrivedMs: nowMs });",
       ),
     ],
   },
@@ -131,7 +131,27 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     name: "an answer to an older question taken for the newer one",
     scenario: "asked-again",
     rules: ["I28"],
-    faults: [fault("leader/remote-read.js", "question.id !== reply.id || ", "")],
+    faults: [fault("leader/remote-read.js", "id === reply.id && ", "")],
+  },
+  {
+    name: "a question taken for a vote whatever its ballot",
+    scenario: "voted-reads",
+    rules: ["I28"],
+    faults: [fault("leader/leadership.js", "held === this.ballot", "held !== undefined")],
+  },
+  {
+    name: "a learner's question taken for a vote",
+    scenario: "learner-reads",
+    rules: ["I28"],
+    faults: [
+      fault("leader/leadership.js", "quorum.isQuorum(quorum.bitOf(self) | quorum.bitOf(from))", "true"),
+    ],
+  },
+  {
+    name: "an answer that also serves later questions",
+    scenario: "overlapping-reads",
+    rules: ["I28"],
+    faults: [fault("leader/remote-read.js", "splice(0, at + 1)", "splice(0)")],
   },
   {
     name: "a page that closes up over a damaged slot",

@@ -209,8 +209,12 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this._change.begin(next, this._nowMs);
   }
 
-  read(from: NodeId, id: number): void {
-    this._reads.ask(from, id, this._nowMs);
+  /** `held` is the ballot that a follower had when it asked. Its question then counts as its answer to a round (I29). */
+  read(from: NodeId, id: number, held?: Ballot): void {
+    const { quorum, self } = this._deps;
+    const isConfirmed = held === this.ballot && quorum.isQuorum(quorum.bitOf(self) | quorum.bitOf(from));
+    if (isConfirmed && this.isServing) this._reads.answerVoter(from, id, this);
+    else this._reads.ask(from, id, this._nowMs);
   }
 
   onAccepted(from: NodeId, slots: readonly Slot[], progress: Progress): void {
@@ -289,7 +293,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     }
     if (this._heartbeats.isOvertakenByMinority) return "prepare-again";
     if (this._settleHandOver() === "prepare-again") return "prepare-again";
-    this._reads.settle(this);
+    this._reads.settle(this, this._nowMs);
     this._change.settle(this, this._nowMs);
     if (this._nowMs >= this._announcementDueMs()) this.announce();
     return "continue";

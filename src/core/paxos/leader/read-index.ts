@@ -6,13 +6,14 @@
  * read's *index*, and then sends a round of heartbeats. If a quorum answers at its ballot, no later leader existed when the
  * read arrived. Any node that has applied up to the index may then answer the read from its own state.
  *
- * One round is under way at a time. A read that arrives meanwhile must wait for the next one, and shares it with all others
- * that wait. A follower asks the leader for an index (`remote-read.ts`), and a lease replaces the round (`lease.ts`).
+ * A read cannot join a round that is under way. It shares the next one with all others that wait (`overlap.ts`). A follower
+ * asks the leader for an index (`remote-read.ts`). No round is needed if the two are a quorum, or with a lease (`lease.ts`).
  * Source: Ongaro 2014, 6.4.
  */
 import { assert } from "../../base/assert.ts";
 import type { NodeId, Slot } from "../../base/ids.ts";
 import type { Outbox } from "../outbox.ts";
+import { Overlap } from "./overlap.ts";
 
 /**
  * A read that wants an index. It comes from a client of this node, or from another member for its own
@@ -24,10 +25,13 @@ interface Reader {
   readonly arrivedMs: number;
 }
 
+type Asker = Pick<Reader, "from" | "id">;
+
 interface ReadRound {
   readonly round: number;
   readonly index: Slot;
-  readonly readers: readonly Reader[];
+  readonly sentMs: number;
+  readers: readonly Reader[];
 }
 
 /** The leader's present state, and what a read needs from it. */
@@ -49,7 +53,9 @@ export class ReadIndex {
   private readonly _self: NodeId;
   private readonly _outbox: Outbox;
   private _waiting: Reader[] = [];
-  private _current: ReadRound | undefined;
+  /** Oldest first. */
+  private readonly _rounds: ReadRound[] = [];
+  private readonly _overlap = new Overlap();
 
   constructor(self: NodeId, outbox: Outbox) {
     this._self = self;
@@ -66,52 +72,54 @@ export class ReadIndex {
     this._waiting.push({ from, id, arrivedMs: nowMs });
   }
 
-  settle(position: LeaderPosition): void {
-    for (;;) {
-      if (this._current !== undefined) {
-        if (!position.isConfirmed(this._current.round)) return;
-        const { readers, index } = this._current;
-        this._current = undefined;
-        for (const reader of readers) this._answer(reader, index);
-      }
-      if (this._waiting.length === 0 || !position.isServing) return;
-      const readers = this._waiting;
-      if (position.isLeased) {
-        this._waiting = [];
-        // A follower can answer only once it knows that the slots below the index are chosen.
-        if (readers.some(({ from }) => from !== this._self)) position.announce();
-        for (const reader of readers) this._answer(reader, position.chosen);
-        return;
-      }
-      // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its slow pace.
-      this._current = { round: position.startRound(), index: position.chosen, readers };
-      this._waiting = [];
-      assert(this._current.round > 0, "I29: a read waits for a round sent after it arrived");
-    }
+  /** Answers the question of a follower whose vote completes a quorum. */
+  answerVoter(from: NodeId, id: number, position: LeaderPosition): void {
+    this._answerNow([{ from, id }], position);
+  }
+
+  settle(position: LeaderPosition, nowMs: number): void {
+    this._answerConfirmed(position, nowMs);
+    if (this._waiting.length === 0 || !position.isServing) return;
+    if (position.isLeased) return this._answerNow(this._waiting.splice(0), position);
+    if (!this._overlap.allows(this._rounds, nowMs)) return;
+    // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its slow pace.
+    const round = position.startRound();
+    assert(round > 0, "I29: a read waits for a round sent after it arrived");
+    this._rounds.push({ round, index: position.chosen, sentMs: nowMs, readers: this._waiting.splice(0) });
+    // A lone voter is a quorum.
+    this._answerConfirmed(position, nowMs);
   }
 
   /** Refuses reads that arrived before this time. */
   expire(beforeMs: number): void {
-    const isLate = (reader: Reader) => reader.arrivedMs < beforeMs;
-    if (this._current?.readers.some(isLate)) {
-      const { round, index, readers } = this._current;
-      for (const reader of readers.filter(isLate)) this._answer(reader, undefined);
-      this._current = { round, index, readers: readers.filter((reader) => !isLate(reader)) };
-    }
-    if (this._waiting[0] === undefined || !isLate(this._waiting[0])) return;
-    for (const reader of this._waiting.filter(isLate)) this._answer(reader, undefined);
-    this._waiting = this._waiting.filter((reader) => !isLate(reader));
+    const withoutLate = (readers: readonly Reader[]): Reader[] => {
+      for (const reader of readers) if (reader.arrivedMs < beforeMs) this._answer(reader, undefined);
+      return readers.filter(({ arrivedMs }) => arrivedMs >= beforeMs);
+    };
+    for (const round of this._rounds) round.readers = withoutLate(round.readers);
+    this._waiting = withoutLate(this._waiting);
   }
 
   /** Call when this node no longer leads. Reads that were asked under its ballot get no index. */
   refuseAll(): void {
-    for (const reader of this._current?.readers ?? []) this._answer(reader, undefined);
-    for (const reader of this._waiting) this._answer(reader, undefined);
-    this._current = undefined;
-    this._waiting = [];
+    this.expire(Number.POSITIVE_INFINITY);
   }
 
-  private _answer(reader: Reader, index: Slot | undefined): void {
+  private _answerConfirmed(position: LeaderPosition, nowMs: number): void {
+    for (let [first] = this._rounds; first && position.isConfirmed(first.round); [first] = this._rounds) {
+      this._rounds.shift();
+      this._overlap.onTripEnded(nowMs - first.sentMs);
+      for (const reader of first.readers) this._answer(reader, first.index);
+    }
+  }
+
+  private _answerNow(readers: readonly Asker[], position: LeaderPosition): void {
+    // A follower can answer only once it knows that the slots below the index are chosen.
+    if (readers.some(({ from }) => from !== this._self)) position.announce();
+    for (const reader of readers) this._answer(reader, position.chosen);
+  }
+
+  private _answer(reader: Asker, index: Slot | undefined): void {
     if (reader.from === this._self) this._outbox.answerRead({ id: reader.id, index });
     else this._outbox.send(reader.from, { kind: "read-index-reply", id: reader.id, index });
   }

@@ -1,8 +1,17 @@
-import { NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
+import { present } from "../../base/assert.ts";
+import { type Ballot, NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
 import type { Outbox } from "../outbox.ts";
+import { Overlap } from "./overlap.ts";
 
 const ATTEMPTS_MAX = 3;
+
+/** Whom this node would ask at this moment, and the highest ballot that it has promised or follows. */
+export interface Asking {
+  readonly leader: NodeId;
+  readonly ballot: Ballot;
+  readonly nowMs: number;
+}
 
 interface Question {
   readonly id: number;
@@ -20,8 +29,10 @@ export class RemoteRead {
   private readonly _outbox: Outbox;
   private readonly _attemptMs: number;
   private _nextId: number;
-  private _waiting: number[] = [];
-  private _question: Question | undefined;
+  private readonly _waiting: number[] = [];
+  /** Oldest first. */
+  private readonly _questions: Question[] = [];
+  private readonly _overlap = new Overlap();
 
   /** `firstId` is random, so that a late answer to an earlier process of this node matches no request. */
   constructor(outbox: Outbox, firstId: number, electionTimeoutMs: number) {
@@ -30,56 +41,52 @@ export class RemoteRead {
     this._nextId = firstId;
   }
 
-  ask(id: number, leader: NodeId, nowMs: number): void {
+  ask(id: number, asking: Asking): void {
     this._waiting.push(id);
-    this._sendNext(leader, nowMs);
+    this._sendNext(asking);
   }
 
-  onReply(
-    from: NodeId,
-    reply: { readonly id: number; readonly index: Slot | undefined },
-    nowMs: number,
-  ): void {
-    const question = this._question;
-    if (question === undefined || question.id !== reply.id || question.leader !== from) return;
-    this._question = undefined;
-    for (const id of question.readers) this._outbox.answerRead({ id, index: reply.index });
-    this._sendNext(from, nowMs);
+  /** `asking.leader` has sent the reply. It also serves all earlier questions, since their reads had begun too. */
+  onReply(reply: { readonly id: number; readonly index: Slot | undefined }, asking: Asking): void {
+    const at = this._questions.findIndex(({ id, leader }) => id === reply.id && leader === asking.leader);
+    const question = this._questions[at];
+    if (question === undefined) return;
+    this._overlap.onTripEnded(asking.nowMs - question.sentMs);
+    for (const { readers } of this._questions.splice(0, at + 1)) this._answer(readers, reply.index);
+    this._sendNext(asking);
   }
 
-  /** When the open question is to be given up: after its time-out, or at once if it went to another leader. */
+  /** When the oldest question is to be given up: after its time-out, or at once if it went to another leader. */
   dueMs(leader: NodeId): number {
-    const question = this._question;
+    const [question] = this._questions;
     if (question === undefined) return Number.POSITIVE_INFINITY;
     return question.sentMs + (question.leader === leader ? this._attemptMs : 0);
   }
 
-  onTick(leader: NodeId, nowMs: number): void {
-    const question = this._question;
-    if (question === undefined || nowMs < this.dueMs(leader)) return;
-    this._question = undefined;
-    if (question.attempt >= ATTEMPTS_MAX || leader === NOBODY) {
-      for (const id of question.readers) this._outbox.answerRead({ id, index: undefined });
-      this._sendNext(leader, nowMs);
-    } else {
-      this._send(question.readers, { leader, nowMs, attempt: question.attempt + 1 });
+  onTick(asking: Asking): void {
+    const { leader, nowMs } = asking;
+    while (nowMs >= this.dueMs(leader)) {
+      const { attempt, readers } = present(this._questions.shift(), "only a question can be due");
+      if (attempt >= ATTEMPTS_MAX || leader === NOBODY) this._answer(readers, undefined);
+      else this._send(readers, asking, attempt + 1);
     }
+    this._sendNext(asking);
   }
 
-  private _sendNext(leader: NodeId, nowMs: number): void {
-    if (this._question !== undefined || this._waiting.length === 0) return;
-    const readers = this._waiting;
-    this._waiting = [];
-    if (leader === NOBODY) {
-      for (const id of readers) this._outbox.answerRead({ id, index: undefined });
-    } else {
-      this._send(readers, { leader, nowMs, attempt: 1 });
-    }
+  private _sendNext(asking: Asking): void {
+    if (this._waiting.length === 0 || !this._overlap.allows(this._questions, asking.nowMs)) return;
+    const readers = this._waiting.splice(0);
+    if (asking.leader === NOBODY) this._answer(readers, undefined);
+    else this._send(readers, asking, 1);
   }
 
-  private _send(readers: readonly number[], to: { leader: NodeId; nowMs: number; attempt: number }): void {
+  private _send(readers: readonly number[], { leader, ballot, nowMs }: Asking, attempt: number): void {
     const id = this._nextId++;
-    this._question = { id, leader: to.leader, sentMs: to.nowMs, attempt: to.attempt, readers };
-    this._outbox.send(to.leader, { kind: "read-index", id });
+    this._questions.push({ id, leader, sentMs: nowMs, attempt, readers });
+    this._outbox.send(leader, { kind: "read-index", id, ballot });
+  }
+
+  private _answer(readers: readonly number[], index: Slot | undefined): void {
+    for (const id of readers) this._outbox.answerRead({ id, index });
   }
 }

@@ -1,7 +1,7 @@
 import { PAGE_SLOTS_MAX } from "../../base/limits.ts";
 import type { FetchMessage } from "../../paxos/messages.ts";
 import type { Value } from "../../paxos/value.ts";
-import { converted, count, optional, slot } from "../declared-message.ts";
+import { converted, count, optional, slot, usedBallot } from "../declared-message.ts";
 import { malformed, slotField } from "../fields.ts";
 import { kvd } from "../schema.generated.js";
 import { declaredPeer } from "./group-message.ts";
@@ -22,7 +22,10 @@ export const LEARNING = {
     })),
     end: optional(slot("end")),
   }),
-  "read-index": declaredPeer("read-index", kvd.ReadIndex, { id: count("id") }),
+  "read-index": declaredPeer("read-index", kvd.ReadIndex, {
+    id: count("id"),
+    ballot: optional(usedBallot("ballot")),
+  }),
   "read-index-reply": declaredPeer("read-index-reply", kvd.ReadIndexReply, {
     id: count("id"),
     index: converted(

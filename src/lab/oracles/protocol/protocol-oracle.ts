@@ -156,7 +156,11 @@ export class ProtocolOracle {
       sender.statements.onAccepted(message.ballot, message.slots, log());
       for (const at of message.slots) this.#acceptances.onAccepted(from, at, message.ballot);
     } else if (message.kind === "read-index") {
-      track.floors.set(`${from}/${message.id}`, this.#learnedMax);
+      // A question that is a vote speaks for the moment when it was sent. The asker's own floor checks that.
+      track.floors.set(
+        `${from}/${message.id}`,
+        message.ballot === undefined ? this.#learnedMax : track.learned,
+      );
     }
   }
 

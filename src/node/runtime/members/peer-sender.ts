@@ -43,8 +43,11 @@ export class PeerSender {
   }
 
   /** Sends one message to several members. */
-  broadcast({ to, message }: Broadcast): void {
-    const { group, clock, time, quiescence } = this.#context;
+  broadcast({ to, message: meant }: Broadcast): void {
+    const { group, clock, time, quiescence, vouching } = this.#context;
+    // With its ballot, a question would be a vote.
+    const message =
+      meant.kind === "read-index" && !vouching.mayVote ? { kind: meant.kind, id: meant.id } : meant;
     const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
     const payload = encodePeer(group, message, {
       timeMs,
