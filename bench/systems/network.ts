@@ -62,17 +62,21 @@ export async function setPlugged(server: number, isPlugged: boolean): Promise<vo
 }
 
 /** Impairs both directions between a server and those before it, until the relay is closed. Clients are not affected. */
-export async function impairHost(server: number, way: Way): Promise<Relay> {
+export function impairHost(server: number, way: Way): Promise<Relay> {
+  return relayBetween(
+    Array.from({ length: server }, (_, other) => [other, server]),
+    way,
+  );
+}
+
+type Pair = readonly [number, number];
+
+/** Sends the packets between each pair of hosts through a relay, until that is closed. */
+export async function relayBetween(pairs: readonly Pair[], way: Way = {}): Promise<Relay> {
   assert(isInside, "the bench changes no network but its own");
-  const others = Array.from({ length: server }, (_, other) => other);
-  const relay = await Relay.start([...others, server].map(nameOf));
-  for (const [from, to] of others.flatMap(
-    (other) =>
-      [
-        [other, server],
-        [server, other],
-      ] as const,
-  )) {
+  const length = Math.max(...pairs.flat()) + 1;
+  const relay = await Relay.start(Array.from({ length }, (_, host) => nameOf(host)));
+  for (const [from, to] of [...pairs, ...pairs.map(([one, other]): Pair => [other, one])]) {
     const ip = (...args: string[]) => outputOf(["ip", "-n", nameOf(from), ...args]);
     await ip("link", "set", "way", "up");
     await ip("route", "add", addressOf(to), "dev", "way", "src", addressOf(from));

@@ -1,0 +1,101 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Load, LoadResult, Timing } from "../load/load.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { Generator } from "../systems/generator.ts";
+import { onHost } from "../systems/network.ts";
+import type { Relay } from "../systems/relay.ts";
+import { type Case, NEAR, type Path, STARVED } from "./cases.ts";
+
+const SERVERS = [0, 1, 2];
+/** The load has a host of its own, so that the bench's questions to the servers do not pass the relay. */
+const CLIENT = SERVERS.length;
+export const HOSTS = [...SERVERS, CLIENT];
+export const PAIRS = HOSTS.flatMap((host) => HOSTS.slice(0, host).map((lower) => [lower, host] as const));
+const POLL_MS = 250;
+
+export interface Times extends Timing {
+  /** The time between the start of the case and its window. The warm-up comes before both. */
+  readonly afterMs: number;
+}
+
+export interface Measured extends LoadResult {
+  /** Whether another server led at the end. */
+  readonly hasMoved: boolean;
+  /** The time from the fault of a leader until another server led. */
+  readonly movedAfterMs: number | undefined;
+}
+
+/** Measures one case. */
+export async function measure(cluster: Cluster, relay: Relay, wanted: Case, times: Times): Promise<Measured> {
+  const { load, path, clientAt, sick } = wanted;
+  const { system } = cluster;
+  const generator = new Generator(onHost(CLIENT, system.generator), system.directory);
+  const rolesNow = async () => {
+    const leader = await cluster.leader();
+    return { leader, apart: leader, follower: (leader + 1) % SERVERS.length };
+  };
+  const run = async (calls: Load, server: number, timing: Timing): Promise<LoadResult> => {
+    generator.send("window", { ...calls, ...timing, leader: system.endpoints[server] as string });
+    // START and END come before the result.
+    await generator.read(timing.warmUpMs);
+    await generator.read(timing.windowMs);
+    return JSON.parse(await generator.read());
+  };
+  const soundPathOf = (near: number) => (lower: number, higher: number) =>
+    lower === near && higher === CLIENT && clientAt !== "apart" ? { ...NEAR, loss: path.loss } : path;
+
+  if (load.op === "get") await cluster.fill(load);
+  const called = (await rolesNow())[clientAt];
+  setPaths(relay, soundPathOf(called));
+  await run({ ...load, rate: 0, outstanding: 16 }, called, { warmUpMs: 0, windowMs: times.warmUpMs });
+
+  const roles = await rolesNow();
+  setPaths(relay, (...pair) =>
+    sick !== undefined && sick.fault !== "starved" && pair.includes(roles[sick.role])
+      ? sick.fault
+      : soundPathOf(roles[clientAt])(...pair),
+  );
+  const end = new AbortController();
+  const [result, movedAfterMs] = await Promise.all([
+    run(load, roles[clientAt], { warmUpMs: times.afterMs, windowMs: times.windowMs }).finally(() =>
+      end.abort(),
+    ),
+    sick?.role === "leader" ? timeOfMove(cluster, roles.leader, end.signal) : undefined,
+    sick?.fault === "starved" && starve(cluster, roles[sick.role], end.signal),
+  ]);
+  await generator.stop();
+  setPaths(relay, () => NEAR);
+  return { ...result, movedAfterMs, hasMoved: (await cluster.leader()) !== roles.leader };
+}
+
+export function setPaths(relay: Relay, pathOf: (lower: number, higher: number) => Path): void {
+  for (const [lower, higher] of PAIRS) {
+    const { roundTripMs, loss } = pathOf(lower, higher);
+    const way = { delayMs: roundTripMs / 2, loss };
+    relay.set(lower, higher, way);
+    relay.set(higher, lower, way);
+  }
+}
+
+async function timeOfMove(
+  { system }: Cluster,
+  leader: number,
+  end: AbortSignal,
+): Promise<number | undefined> {
+  const others = SERVERS.filter((server) => server !== leader);
+  for (const startMs = performance.now(); !end.aborted; await sleep(POLL_MS)) {
+    const leads = await Promise.all(others.map((server) => system.isLeader(server).catch(() => false)));
+    if (leads.includes(true)) return performance.now() - startMs;
+  }
+  return undefined;
+}
+
+async function starve(cluster: Cluster, server: number, end: AbortSignal): Promise<void> {
+  while (!end.aborted) {
+    const pids = cluster.pidsOf(server);
+    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    await sleep(STARVED.periodMs - STARVED.runsMs);
+    for (const pid of pids) process.kill(pid, "SIGCONT");
+    await sleep(STARVED.runsMs);
+  }
+}
