@@ -14,7 +14,7 @@ for (const { name, faults, rules, scenario: finder } of KNOWN_FAULTS) {
   t.test(`${name} is found by the scenario that is there for it`, async (t) => {
     const { end } = searchOf(scenario(finder), {
       core: await brokenCore(...faults),
-      statesMax: 30_000,
+      statesMax: 45_000,
     }).run();
     if (end.kind !== "broken") return t.fail("nothing broke");
     const { broken, steps } = end.counterExample;

@@ -2,7 +2,7 @@ import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../../core/base/ids.ts";
-import { HEARTBEAT_MS, HOME_AGE_MS_MAX } from "../../../core/base/limits.ts";
+import { HEARTBEAT_MS, HOME_AGE_MS_MAX, HOME_STAMP_MS } from "../../../core/base/limits.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { groupOf, type ShardGroup, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { leftoverOf } from "../../../core/kv/shards/move-progress.ts";
@@ -12,6 +12,7 @@ import type { CopyCursor, CopyPage } from "../../../core/kv/shards/page.ts";
 import { emptyLastPage, PageMaker } from "../../../core/kv/shards/page-maker.ts";
 import { preferredLeaders } from "../../../core/kv/shards/placement.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
+import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { GroupStatus } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
@@ -38,6 +39,8 @@ const GRACE_PERIOD_MS = HOME_AGE_MS_MAX + 2_000;
 const REVISIONS_PER_MS_MAX = 1_000;
 
 const DISK_TICK_MS = 250;
+/** Once a stamp of home is this late, the node reads home this often. */
+const CONFIRM_MS = 2_000;
 
 export const HOME_IS_AWAY = failure(
   "no_leader",
@@ -68,6 +71,7 @@ export class Groups {
   #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
   /** The cluster time at which this node first saw each lost group of the map as lost. */
   #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
+  #confirmedMs = Number.NEGATIVE_INFINITY;
   #tickedMs = Number.NEGATIVE_INFINITY;
   #diskTickedMs = Number.NEGATIVE_INFINITY;
   /** No quiescent group needs anything before this cluster time. */
@@ -132,7 +136,7 @@ export class Groups {
 
   /** Whether this node knows home's principals and time well enough to serve shards. */
   get isCurrent(): boolean {
-    return this.#time.isCurrent;
+    return this.#time.isCurrent || (this.home.queries.ageMs ?? HOME_AGE_MS_MAX) < HOME_AGE_MS_MAX;
   }
 
   /** This node, and the members that have a link to it. */
@@ -216,13 +220,14 @@ export class Groups {
       this.shrinker.tick(nowMs);
       if (this.map.groups !== this.#followed) this.#followMap();
     }
+    if (this.map.groups.length > 0) this.#confirmHome(nowMs);
     if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
     this.#tickedMs = nowMs;
     this.#spreadLeaders();
     this.#followRights();
     for (const hosted of this.#awake) {
       this.#discardLeftover(hosted);
-      if (!hosted.isQuiescent) hosted.tick(nowMs);
+      if (!hosted.isQuiescent) hosted.tick(nowMs, this.isCurrent);
       this.#touched.add(hosted);
       if (!hosted.isQuiescent) continue;
       this.#awake.delete(hosted);
@@ -278,6 +283,18 @@ export class Groups {
       if (preferred !== hosted.preferredLeader || before?.alive !== now.alive) this.wake(id);
       hosted.preferredLeader = preferred;
     }
+  }
+
+  /** Exhausted disks store no stamps. A read proves just as well that the copy of home is current, so shards stay readable. */
+  #confirmHome(nowMs: number): void {
+    const { state, queries } = this.home;
+    const isStampLate = this.#time.timeMs - state.machine.timeMs > HOME_STAMP_MS + CONFIRM_MS;
+    if (!isStampLate || nowMs - this.#confirmedMs < CONFIRM_MS) return;
+    this.#confirmedMs = nowMs;
+    queries.read(
+      { link: OWN_LINK, id: 0 },
+      { kind: "floor", id: 0, timeoutMs: CONFIRM_MS, consistency: LINEARIZABLE },
+    );
   }
 
   /** Requests that wait at other groups depend on home's principals, too. */

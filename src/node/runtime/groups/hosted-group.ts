@@ -22,7 +22,6 @@ const QUIET_MS = 1_000;
 export class HostedGroup {
   readonly group: Group;
   readonly #clock: Clock;
-  readonly #homeTime: ClusterClock;
 
   #activeMs: number;
   /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
@@ -32,7 +31,6 @@ export class HostedGroup {
   constructor(context: NodeContext, id: GroupId, homeTime: ClusterClock) {
     const { options, storage, crypto, clock } = context;
     this.#clock = clock;
-    this.#homeTime = homeTime;
     this.#activeMs = clock.nowMs();
     this.#currentMs = this.#activeMs;
 
@@ -81,7 +79,7 @@ export class HostedGroup {
   }
 
   /** A tick while the group is awake. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, isHomeCurrent: boolean): void {
     const { group } = this;
     const { view } = group.consensus;
     // No heartbeat follows the rest message, or it would wake the others again.
@@ -91,7 +89,7 @@ export class HostedGroup {
       return this.group.consensus.clock.pause();
     }
     group.tick();
-    if (this.#homeTime.isCurrent) this.#currentMs = nowMs;
+    if (isHomeCurrent) this.#currentMs = nowMs;
     if (!group.consensus.view.serving) return;
     const successor = this.#balance.successor(nowMs, nowMs - this.#currentMs < QUIET_MS);
     if (successor === undefined) return;

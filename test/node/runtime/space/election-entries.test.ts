@@ -1,5 +1,6 @@
 import t from "tap";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import { virtualCluster } from "../virtual-cluster.ts";
 
 t.test("reads go on through elections although every disk is exhausted", async (t) => {
@@ -24,4 +25,19 @@ t.test("reads go on through elections although every disk is exhausted", async (
     );
   }
   await t.rejects(ended(client.put("a", "c")), { message: /too few members have disk space/ });
+});
+
+t.test("sharded keys stay readable too, and their leader stays", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  await ended(client.shards.spread("shard/", 1));
+  await awaitMoves(cluster);
+  await ended(client.put("shard/a", "b"));
+  for (const { storage } of cluster.members) storage.fill(10e6);
+  await cluster.runFor(3000);
+  const { view } = leader().groups[1]!.consensus;
+  for (let count = 0; count < 3; count++) {
+    await cluster.runFor(10_000);
+    t.equal(keyText((await ended(client.get("shard/a"))).record!.value), "b");
+  }
+  t.equal(leader().groups[1]?.consensus.view.ballot, view.ballot);
 });
