@@ -387,8 +387,14 @@ function textOf(record: { readonly value: Uint8Array } | undefined): string {
   return record === undefined ? "" : Buffer.from(record.value).toString();
 }
 
+/** LMDB's own thread may print a line after the node's last one. */
 export function lastLine(text: string): string {
-  return text.trimEnd().split("\n").at(-1) ?? "";
+  return (
+    text
+      .trimEnd()
+      .split("\n")
+      .findLast((line) => !line.startsWith("mdb_")) ?? ""
+  );
 }
 
 function standing(status: NodeStatus | undefined): string {

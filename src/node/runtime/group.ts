@@ -21,6 +21,7 @@ import { Queries } from "./requests/queries.ts";
 import { Writes } from "./requests/writes/writes.ts";
 import { type DiskCondition, SOUND_DISK } from "./space/disk-condition.ts";
 import { ElectionEntries } from "./space/election-entries.ts";
+import { UnappliedEntries } from "./space/unapplied-entries.ts";
 import { flushRank } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
@@ -52,6 +53,7 @@ export class Group {
   /** The reads and writes that this node has taken for the group. */
   requests = 0;
   readonly #agreement: Agreement;
+  readonly #unapplied = new UnappliedEntries();
   readonly #applier: Applier;
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
@@ -104,6 +106,14 @@ export class Group {
 
   get disk(): DiskCondition {
     return this.#disk;
+  }
+
+  /** The size of the writes that this node has admitted or accepted, and will apply. A snapshot takes the place of the latter. */
+  get pendingBytes(): number {
+    const { needed, end } = this.consensus.view;
+    return (
+      this.writes.pendingBytes + this.#unapplied.bytesFrom(needed === undefined ? this.state.applied : end)
+    );
   }
 
   /** Whether this node fetches the entries of an election, although its disk is exhausted. */
@@ -297,6 +307,7 @@ export class Group {
       else this.#notices.add(notice);
     }
     for (const broadcast of effects.messages) this.peerSender.broadcast(broadcast);
+    if (!this.isLeading) this.#unapplied.add(effects.writes, this.consensus.view.chosen);
     if (!this.context.commits.add(this.id, effects)) this.peerSender.send(effects.messagesAfterWrites);
     if (effects.chosen.length > 0) this.#applier.add(effects.chosen);
     for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);

@@ -228,15 +228,12 @@ export async function openDataDirectory(directory: string, given: StorageDeps): 
   }
 }
 
-/** LMDB reports a full disk as "Commit failed" or as an error of input and output. */
+/** LMDB reports a full disk as "Commit failed" or as an error of input and output. That cause would mislead, so it is left out. */
 function namingFullDisk(path: string, disk: Disk, fatal: Fatal): Fatal {
   return (reason, cause) =>
-    fatal(
-      reason.includes(COMMIT_FAILED) && disk.isFull(path)
-        ? `${diskFull(path, cause).message} (${reason})`
-        : reason,
-      cause,
-    );
+    reason.includes(COMMIT_FAILED) && disk.isFull(path)
+      ? fatal(`${diskFull(path, cause).message} (${reason})`)
+      : fatal(reason, cause);
 }
 
 /** Frees space for the start's own commits, which come before the snapshots are opened. */

@@ -86,10 +86,10 @@ export class Groups {
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of context.storage.groups) this.#open(id);
     context.space.watch(() =>
-      this.all.map(({ id, state, writes, snapshots, reclaimer, consensus }) => ({
+      this.all.map(({ id, state, pendingBytes, snapshots, reclaimer, consensus }) => ({
         ...state.space,
         group: id,
-        proposedBytes: writes.pendingBytes,
+        proposedBytes: pendingBytes,
         snapshotBytes: snapshots.unwrittenBytes,
         isQuorumFull: consensus.quorumSpace === "critical",
         reclaimer,

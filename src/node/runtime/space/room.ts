@@ -24,7 +24,7 @@ export interface GroupSpace {
   readonly spareBytes: number;
   /** What one flush may rewrite. */
   readonly rewrittenBytes: number;
-  /** Admitted, and not applied yet. */
+  /** Admitted or accepted, and not applied yet. */
   readonly proposedBytes: number;
   /** Applied, and not in the state's file yet. */
   readonly unflushedBytes: number;

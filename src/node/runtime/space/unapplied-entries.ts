@@ -1,0 +1,23 @@
+import { WINDOW_SLOTS } from "../../../core/base/limits.ts";
+import type { Write } from "../../../core/paxos/effects.ts";
+
+/** The entries that a follower has taken and not applied yet. The state will need space for them, although no file shows that. */
+export class UnappliedEntries {
+  readonly #bytesBySlot = new Map<number, number>();
+
+  /** Votes far above `chosen` do not count, because a snapshot will replace them. */
+  add(writes: readonly Write[], chosen: number): void {
+    for (const write of writes)
+      if (write.kind === "entry" && write.entry.slot < chosen + WINDOW_SLOTS)
+        this.#bytesBySlot.set(write.entry.slot, write.entry.value.bytes.length);
+  }
+
+  /** Forgets the slots below this one, and returns the size of the rest. */
+  bytesFrom(applied: number): number {
+    let sum = 0;
+    for (const [slot, bytes] of this.#bytesBySlot)
+      if (slot < applied) this.#bytesBySlot.delete(slot);
+      else sum += bytes;
+    return sum;
+  }
+}
