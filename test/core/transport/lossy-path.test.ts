@@ -115,6 +115,30 @@ t.test("a snapshot stays fast on that path when its packets are often held up fo
   t.ok(rate > 20_000, `${rate} KiB in the first second`);
 });
 
+for (const [state, idleMs, busyMs] of [
+  ["idle", 5000, 500],
+  ["busy", 0, 4200],
+] as const)
+  t.test(`a link that was ${state} when its path became long and lossy fills that path`, async (t) => {
+    const [IN_FLIGHT, ROUND_TRIP_MS, ROUND_TRIPS] = [64, 40, 15];
+    const world = new LossyWorld(1);
+    const { a, b } = world.pair();
+    world.run(200);
+    world.faults = { loss: 0.01, duplicate: 0, delayMs: [ROUND_TRIP_MS / 2, ROUND_TRIP_MS / 2] };
+    for (let ms = 0; ms < idleMs; ms += HEARTBEAT_MS) {
+      for (const { endpoint, link } of [a, b]) endpoint.sendDatagram(link, numbered(ms, 40));
+      world.run(HEARTBEAT_MS);
+    }
+    const put = numbered(0, 4096);
+    a.onMessage = (link) => a.endpoint.sendMessage(link, put);
+    b.onMessage = (link) => b.endpoint.sendMessage(link, numbered(0, 60));
+    for (let count = 0; count < IN_FLIGHT; count++) a.endpoint.sendMessage(a.link, put);
+    world.run(busyMs);
+    b.forget();
+    world.run(ROUND_TRIPS * ROUND_TRIP_MS);
+    t.ok(b.payloads.length > 0.8 * IN_FLIGHT * ROUND_TRIPS, `${b.payloads.length} messages`);
+  });
+
 t.test("a queue too short to show by round trips is found by what it lets through", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [10, 10] };

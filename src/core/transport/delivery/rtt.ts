@@ -144,8 +144,9 @@ export class RttEstimator {
 
   #notePeriod(roundTripMs: number, nowMs: number): void {
     if (nowMs >= this.#periodEndMs) {
+      // A link that carries only heartbeats takes no samples, and its route may have changed long ago.
+      this.#formerMs = nowMs < this.#periodEndMs + PERIOD_MS ? this.#presentMs : roundTripMs;
       this.#periodEndMs = nowMs + PERIOD_MS;
-      this.#formerMs = this.#presentMs;
       this.#presentMs = roundTripMs;
     } else if (roundTripMs < this.#presentMs) this.#presentMs = roundTripMs;
   }

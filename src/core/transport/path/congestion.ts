@@ -70,6 +70,11 @@ export class CongestionWindow {
     this.#windowBytes = this.#floorBytes();
   }
 
+  /** The delay that looked like a queue belongs to the path, whose capacity is therefore unknown. */
+  onLongerPath(): void {
+    this.#slowStartBelowBytes = Number.POSITIVE_INFINITY;
+  }
+
   #floorBytes(): number {
     return WINDOW_DATAGRAMS_MIN * this.#datagramBytes;
   }

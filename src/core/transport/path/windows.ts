@@ -16,6 +16,8 @@ const BACKGROUND_WINDOWS_PER_TICK = BUSY_LINKS / 2;
 const BACKGROUND_EVERY = 8;
 /** Loss above this share counts as congestion, even without queueing delay. */
 const LOSS_BY_CHANCE_MAX = 0.3;
+/** A shortest round trip that jumps by this factor, and by a tick more, belongs to another route. */
+const LONGER_PATH_FACTOR = 2;
 
 /**
  * Limits a link's bytes in flight by the congestion window and by the peer's receive window, and shares them
@@ -36,6 +38,8 @@ export class Windows {
   #limitedShare = 1;
   /** Packets with prompt content since the last one from the background. */
   #promptRun = 0;
+  /** The shortest round trip, as of the last acknowledgement. */
+  #smallestMs = 0;
 
   /** `peerBytes` is the peer's receive window, in charged bytes. */
   constructor(
@@ -107,6 +111,9 @@ export class Windows {
   onAcked(packet: SentPacket, nowMs: number): void {
     const isLimited = packet.number < this.#limitedBelow;
     this.#deliveries.onAcked(packet, nowMs);
+    const { smallestMs } = this.#rtt;
+    if (smallestMs > LONGER_PATH_FACTOR * this.#smallestMs + TICK_MS) this.#congestion.onLongerPath();
+    this.#smallestMs = smallestMs;
     if (isLimited) this.#congestion.onAcked(packet.bytes, packet.sentMs, this.#isQueueing());
   }
 
