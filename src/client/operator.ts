@@ -1,5 +1,6 @@
 import { CLUSTER_LATEST } from "../core/base/cluster-version.ts";
 import type { Slot } from "../core/base/ids.ts";
+import type { LeaderPolicy } from "../core/base/leader-policy.ts";
 import type { Address } from "../core/base/seams.ts";
 import { pause } from "../core/calls/pause.ts";
 import type { AnswerTo, Question } from "../core/calls/question.ts";
@@ -13,7 +14,7 @@ import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
 import type { ChangeKeysRequest, KeyChange } from "../core/wire/request-messages.ts";
 import type { NodeStatus } from "../core/wire/status-messages.ts";
-import { type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
+import { listOf, misuse, type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import { LEADER, nodeAt, type Target } from "./calls/target.ts";
@@ -29,6 +30,7 @@ import {
 } from "./reports.ts";
 
 const ANY_KEY = Uint8Array.of(0);
+const LEADER_POLICY_NAMES: Names<LeaderPolicy> = { preferred: true, movesForSpeed: "flag" };
 const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAgeMs: "wait" };
 
 /** How long the leader may hold a membership change until a temporary obstacle clears. */
@@ -256,6 +258,19 @@ export class Operator {
   /** Sets the leader lease of the whole cluster, in ms; 0 turns it off. */
   async setLeaderLease(leaderLeaseMs: number, options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "configure", leaderLeaseMs }), options);
+  }
+
+  /** Sets who should lead, and ends the effect of an earlier `handOver`. A part that is left out stays as it is. */
+  async setLeaderPolicy(policy: Partial<LeaderPolicy>, options: RequestOptions = {}): Promise<void> {
+    refuseUnfit("option", policy, LEADER_POLICY_NAMES);
+    const preferred =
+      policy.preferred === undefined ? undefined : [...new Set(listOf(policy.preferred, "preferred"))];
+    const names = (await this.members(options)).membership.members.map(({ name }) => name);
+    for (const name of preferred ?? [])
+      if (!names.includes(name))
+        throw misuse(`no member is called '${name}'; the members are ${names.join(", ")}`);
+    const change = { preferred, movesForSpeed: policy.movesForSpeed };
+    await this.#caller.change(() => ({ kind: "set-leader-policy", change }), options);
   }
 
   /** Sets how many entries the audit trail keeps. A lower number drops entries at once. */

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
-import { CLUSTER_0_5, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { CLUSTER_0_5, CLUSTER_0_6, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
 import { ballot, nodeId } from "../../src/core/base/ids.ts";
 import type { BackupProgress } from "../../src/core/kv/backup-holds.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
@@ -45,10 +45,12 @@ const UNFINISHED: Load = {
   noSpace: undefined,
 };
 
+const SINCE_0_8 = ["operation 25", "operation 25 field 1 leaderPolicyChange"];
+
 t.test("every kind of command and row that 0.5.0 does not know waits for the finish", async (t) => {
   t.strictSame(
     [...storedNames()].filter((name) => !RELEASED["0.5.0"].names.includes(name)).sort(),
-    [...Object.keys(AFTER_FINISH), ...HINTS].sort(),
+    [...Object.keys(AFTER_FINISH), ...SINCE_0_8, ...HINTS].sort(),
   );
   for (const [name, operation] of Object.entries(AFTER_FINISH)) {
     const asked = command(operation, { sequence: 1 });
@@ -57,11 +59,19 @@ t.test("every kind of command and row that 0.5.0 does not know waits for the fin
   }
 });
 
-t.test("0.6.0 knows every kind of command and row, and skips the hints", async (t) => {
+t.test("what 0.6.0 does not know is a hint that it skips, or waits for the finish", async (t) => {
   t.strictSame(
-    [...storedNames()].filter((name) => !RELEASED["0.6.0"].names.includes(name)),
-    HINTS,
+    [...storedNames()].filter((name) => !RELEASED["0.6.0"].names.includes(name)).sort(),
+    [...SINCE_0_8, ...HINTS].sort(),
   );
+  const asked = command(
+    { kind: "set-leader-policy", change: { preferred: [], movesForSpeed: false } },
+    { sequence: 1 },
+  );
+  t.match(admissionRefusal(asked, { ...UNFINISHED, clusterVersion: CLUSTER_0_6 }), {
+    message: /kvadm upgrade/,
+  });
+  t.equal(admissionRefusal(asked, { ...UNFINISHED, clusterVersion: CLUSTER_LATEST }), undefined);
 });
 
 for (const [release, stored] of Object.entries(RELEASED))

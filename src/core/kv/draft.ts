@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes, equalBytes } from "../base/bytes.ts";
 import { CLUSTER_0_2, type ClusterVersion, hasRule } from "../base/cluster-version.ts";
+import type { LeaderPolicy } from "../base/leader-policy.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { AuditTrail } from "./audit/trail.ts";
@@ -63,6 +64,7 @@ export interface DraftStart {
   readonly floor?: number;
   readonly clearings?: readonly Clearing[];
   readonly leaderLeaseMs: number;
+  readonly leaderPolicy: LeaderPolicy;
   readonly clusterVersion?: ClusterVersion;
   /** The serial of a principal that this slot creates. */
   readonly serial?: number | undefined;
@@ -123,6 +125,7 @@ export class Draft {
   /** The oldest first. */
   clearings: readonly Clearing[];
   leaderLeaseMs: number;
+  leaderPolicy: LeaderPolicy;
   readonly #authors: Authors;
   readonly #leaderMs: number;
   #revision: number;
@@ -139,6 +142,7 @@ export class Draft {
     this.floor = start.floor ?? 0;
     this.clearings = start.clearings ?? [];
     this.leaderLeaseMs = start.leaderLeaseMs;
+    this.leaderPolicy = start.leaderPolicy;
     this.#revision = start.revision;
     this.#keyCount = start.keyCount;
     this.#lastLeaseId = start.lastLeaseId;

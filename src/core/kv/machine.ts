@@ -9,7 +9,7 @@ import {
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { BALLOT_ZERO, type Ballot, HOME_GROUP, type Slot } from "../base/ids.ts";
-import { DEFAULT_LEADER_POLICY } from "../base/leader-policy.ts";
+import { DEFAULT_LEADER_POLICY, isDefaultPolicy, type LeaderPolicy } from "../base/leader-policy.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
@@ -81,7 +81,6 @@ const UNBOUND: CommandOutcome = {
 export class Machine {
   /** The shards after the last applied slot. */
   readonly ownedShards: OwnedShards;
-  readonly leaderPolicy = DEFAULT_LEADER_POLICY;
   readonly #reader: MachineReader;
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #executed: ExactlyOnce;
@@ -100,6 +99,7 @@ export class Machine {
   #compacted: number;
   #floor: number;
   #leaderLeaseMs: number;
+  #leaderPolicy: LeaderPolicy;
   #clusterVersion: ClusterVersion;
   #wallMs: number;
   #sinceMs: number;
@@ -128,6 +128,7 @@ export class Machine {
     this.#compacted = recovered.meta.compacted;
     this.#floor = recovered.meta.floor ?? 0;
     this.#leaderLeaseMs = recovered.meta.leaderLeaseMs;
+    this.#leaderPolicy = recovered.meta.leaderPolicy ?? DEFAULT_LEADER_POLICY;
     this.#clusterVersion = recovered.meta.clusterVersion ?? CLUSTER_0_2;
     this.#wallMs = recovered.meta.wall?.lastMs ?? 0;
     this.#sinceMs = recovered.meta.wall?.sinceMs ?? 0;
@@ -178,6 +179,11 @@ export class Machine {
   /** The duration of the leader lease in ms; 0 when it is off. */
   get leaderLeaseMs(): number {
     return this.#leaderLeaseMs;
+  }
+
+  /** It becomes another object whenever the operator sets it, even to the same values. */
+  get leaderPolicy(): LeaderPolicy {
+    return this.#leaderPolicy;
   }
 
   /** Whether any batch was applied since the cluster was founded or restored. */
@@ -283,6 +289,7 @@ export class Machine {
       floor: this.#floor,
       clearings: this.#clearings,
       leaderLeaseMs: this.#leaderLeaseMs,
+      leaderPolicy: this.#leaderPolicy,
       timeMs: this.#timeMs,
       wallMs: this.#wallMs,
       leaderMs: nextWallMs(0, batch.wallMs),
@@ -329,6 +336,7 @@ export class Machine {
     this.#floor = draft.floor;
     this.#clearings = draft.clearings;
     this.#leaderLeaseMs = draft.leaderLeaseMs;
+    this.#leaderPolicy = draft.leaderPolicy;
     return { effects: this.#effects(slot, draft.rows()), outcomes };
   }
 
@@ -502,7 +510,7 @@ export class Machine {
       ...(this.#wallMs > 0 && { wall: { sinceMs: this.#sinceMs, lastMs: this.#wallMs } }),
       ...(authors && { authors }),
       ...(this.#mustSkip && { mustSkip: true }),
-
+      ...(!isDefaultPolicy(this.#leaderPolicy) && { leaderPolicy: this.#leaderPolicy }),
       ...(this.#clearings.length > 0 && { clearings: this.#clearings }),
     };
     const sharding = this.ownedShards.encoded;

@@ -1,5 +1,6 @@
 import { unreachable } from "../base/assert.ts";
 import { crc32Within } from "../base/crc32.ts";
+import { LEADER_POLICY } from "../base/leader-policy.ts";
 import type { Crypto } from "../base/seams.ts";
 import { encodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
@@ -206,6 +207,7 @@ export class StateHash {
     if (meta.authors !== undefined) this.#lasting(meta.authors);
     if (meta.sharding !== undefined) this.#lasting(meta.sharding);
     if (meta.clearings !== undefined) this.#bytes(encodeShape(CLEARINGS, meta.clearings));
+    if (meta.leaderPolicy !== undefined) this.#bytes(encodeShape(LEADER_POLICY, meta.leaderPolicy));
   }
 
   #lasting(bytes: Uint8Array): void {

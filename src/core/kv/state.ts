@@ -1,5 +1,6 @@
 import type { ClusterVersion } from "../base/cluster-version.ts";
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
+import type { LeaderPolicy } from "../base/leader-policy.ts";
 import type { Principal } from "./access/principal.ts";
 import type { Clearing } from "./clearings.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
@@ -118,6 +119,8 @@ export interface MachineMeta {
   readonly mustSkip?: true;
   /** The range deletes that are not finished, the oldest first; absent without any. */
   readonly clearings?: readonly Clearing[];
+  /** Absent while it is the default. */
+  readonly leaderPolicy?: LeaderPolicy;
 }
 
 /** The number of principals that an operator is told. */

@@ -1,5 +1,7 @@
 import type { ClusterVersion } from "../base/cluster-version.ts";
 import type { GroupId, NodeId, Slot } from "../base/ids.ts";
+import type { LeaderPolicy } from "../base/leader-policy.ts";
+import type { CostReport, WriteCost } from "../paxos/leader/write-cost.ts";
 import type { Alarm } from "./alarm.ts";
 
 export interface LeaderHint {
@@ -94,6 +96,8 @@ export interface NodeStatus {
   readonly doorUrl?: string;
   /** Absent from older nodes. */
   readonly measures?: NodeMeasures;
+  /** Only a status with measures has it, from 0.8.0 on. */
+  readonly leading?: LeadingStatus;
   /** The groups at this node, home first. Absent in a cluster that has only home. */
   readonly groups?: readonly GroupStatus[];
 }
@@ -113,4 +117,33 @@ export interface GroupStatus {
   readonly requests: number;
   /** The keys that the group has copied as the target of the current move. */
   readonly copiedKeys: number;
+}
+
+/** The last two are the operator's: `named` with a target, and `failover` without one. */
+export const MOVE_REASONS = ["unfit", "preferred", "speed", "named", "failover"] as const;
+
+/** Why the lead has moved. */
+export interface MoveGrounds {
+  readonly reason: (typeof MOVE_REASONS)[number];
+  /** What took most of a write's time under the former leader. */
+  readonly cause: WriteCost["cause"];
+  /** What a write cost under the former leader, and was expected to cost under the new one; 0 if unknown. */
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A move, with the names of its members. */
+export interface MoveStatus extends MoveGrounds {
+  readonly from: string;
+  readonly to: string;
+  readonly ageMs: number;
+}
+
+/** The part of a node's status that tells who should lead. */
+export interface LeadingStatus {
+  readonly policy: LeaderPolicy;
+  /** Absent if an election has made the present leader, or the node has started since. */
+  readonly lastMove?: MoveStatus;
+  /** The node's own lasting figures. Absent if it has not measured lately. */
+  readonly costs?: CostReport;
 }

@@ -7,11 +7,14 @@ import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
 import { frontFindings, nodeFindings } from "./node-findings.ts";
-import { hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
+import { commonEnd, hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
+import { type Sickness, sickMembers, sicknessFinding } from "./sick-members.ts";
 
 /** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
 export const IMPORT_MARKER = "kvadm-import-etcd";
+
+const CLOSER_ROUNDS = 3;
 
 export interface ClusterProbe {
   readonly members: readonly PolledMember[];
@@ -64,7 +67,12 @@ async function measurePaths(
 export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
   const before = await pollMembers(client, timeoutMs);
   const measured = await measurePaths(client, before, timeoutMs);
-  const members = await pollAgain(client, before);
+  let members = await pollAgain(client, before);
+  // It takes more packets to find the cause of a bad path than to notice it.
+  if (pathFindings(before, members).length > 0) {
+    for (let round = 0; round < CLOSER_ROUNDS; round++) await measurePaths(client, members, timeoutMs);
+    members = await pollAgain(client, members);
+  }
   const groups = await pollGroups(client, members);
   const findings = [
     ...findingsOf(before, members),
@@ -82,13 +90,32 @@ export function findingsOf(
   members: readonly PolledMember[],
 ): readonly Finding[] {
   const answered = answeredOf(members);
+  const sick = sicknesses(before, members);
+  const causeAt = (name: string) => sick.find((one) => one.name === name)?.cause;
+  const isExplained = (name: string): boolean => (causeAt(name) ?? "disk") !== "disk";
+  const unexplained = answered.map(({ status, ...member }) => ({
+    ...member,
+    status: {
+      ...status,
+      peers: status.peers.filter(({ name }) => !isExplained(name) && !isExplained(member.name)),
+    },
+  }));
   return worstFirst([
     ...diagnose(members),
-    ...leaderPathFindings(before, members),
-    ...answered.flatMap(nodeFindings),
+    ...sick.map(sicknessFinding),
+    ...leaderPathFindings(before, unexplained),
+    ...answered.flatMap((member) => nodeFindings(member, causeAt(member.name))),
     ...clusterFindings(answered),
-    ...pathFindings(before, members),
+    ...pathFindings(before, unexplained),
   ]);
+}
+
+/** Test packets tell more about a link than the survey does, but a starved process spoils them too. */
+function sicknesses(before: readonly PolledMember[], members: readonly PolledMember[]): readonly Sickness[] {
+  const [surveyed, end] = [sickMembers(answeredOf(members)), commonEnd(before, members)];
+  if (end === undefined || surveyed.some(({ name, cause }) => name === end.name && cause === "processor"))
+    return surveyed;
+  return [end, ...surveyed.filter(({ name, cause }) => name !== end.name || cause === "disk")];
 }
 
 /** The problems of the endpoints at which no member is known. */

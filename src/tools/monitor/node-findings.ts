@@ -6,9 +6,10 @@ import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
 import { compareNames } from "./poll.ts";
+import type { Sickness } from "./sick-members.ts";
 import { formatBytes } from "./status-table.ts";
 
-/** A leader hands over at 75 ms. A third of that already deserves advice. */
+/** Slower commits deserve a warning, and a third of that deserves advice. */
 export const SLOW_COMMIT_MS = 75;
 export const DULL_COMMIT_MS = 25;
 /** A quantile of fewer commits is not meaningful. */
@@ -49,14 +50,15 @@ const EXPIRIES = [
 ] as const;
 const DISK_SPACE = { free: "disk_free_bytes", reserve: "disk_reserve_bytes" } as const;
 
-/** Finds the problems that a node's measurements show, if it reports any. */
-export function nodeFindings(member: Answered): readonly Finding[] {
+/** Finds the problems that a node's measurements show, if it reports any. It leaves out the signs of a `known` sickness. */
+export function nodeFindings(member: Answered, known?: Sickness["cause"]): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
   return [
     ...unmendedEngine(member, measures),
-    ...slowDisk(member, measures),
-    ...stalls(member, measures),
+    ...(known === "disk" || known === "processor"
+      ? []
+      : [...slowDisk(member, measures), ...stalls(member, measures)]),
     ...smallBuffers(member, measures),
     ...littleSpace(member, measures),
     ...filling(member, measures),
@@ -118,7 +120,7 @@ function stalls({ name }: Answered, measures: NodeMeasures): readonly Finding[] 
       evidence: `it recently stalled for ${delayMs.toFixed(0)} ms (load ${load.toFixed(1)}, ${processors} processors)`,
       consequence: "after a stall as long as their election_timeout, the others may elect a new leader",
       remedy:
-        "on its host: vmstat 1; add processors, reduce other load, and avoid swapping and VM suspension",
+        "on its host: vmstat 1; the cause may be a disk that hung or was frozen (fsfreeze, a snapshot), too few processors, swapping, or a suspended VM",
     },
   ];
 }

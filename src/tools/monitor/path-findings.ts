@@ -1,6 +1,7 @@
 import type { PathStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
 import { leaderOf, linkOf, type PolledMember } from "./poll.ts";
+import { lossyLink, type Sickness } from "./sick-members.ts";
 
 /** A loss rate from fewer packets is not meaningful. */
 const PACKETS_MIN = 20;
@@ -21,19 +22,72 @@ export function pathFindings(
   before: readonly PolledMember[],
   after: readonly PolledMember[],
 ): readonly Finding[] {
+  return waysOf(before, after).flatMap(wayFindings);
+}
+
+/** The member at which all bad paths end, if there is exactly one. Its own link is then the likely cause. */
+export function commonEnd(
+  before: readonly PolledMember[],
+  after: readonly PolledMember[],
+): Sickness | undefined {
+  const bad = waysOf(before, after).filter((way) => wayFindings(way).length > 0);
+  const [end, another] = after.filter(({ name }) =>
+    bad.every(({ member, to }) => member.name === name || to === name),
+  );
+  if (bad.length === 0 || end === undefined || another !== undefined) return undefined;
+  const { name } = end;
+  const rttMs = Math.max(...bad.map(({ peer }) => peer.rttMs));
+  const queueMs = Math.max(
+    ...bad.map(({ member, peer }) => peer.rttMs - 2 * distanceMsOf(member, peer, after)),
+  );
+  if (queueMs > RTT_MS_MAX / 2)
+    return {
+      name,
+      cause: "bandwidth",
+      text: `has a thin or overloaded link (a round trip takes ${rttMs.toFixed(0)} ms under load)`,
+    };
+  if (bad.some((way) => loss(way).length > 0))
+    return {
+      name,
+      ...lossyLink(Math.max(...bad.map(({ lost, sent }) => lost / Math.max(sent, PACKETS_MIN)))),
+    };
+  if (bad.some((way) => smallMtu(way).length > 0))
+    return {
+      name,
+      cause: "mtu",
+      text: "has a link on which small packets arrive, but those of 900 to 1200 bytes do not",
+    };
+  return {
+    name,
+    cause: "delay",
+    text: `has slow paths to the others (a round trip takes ${rttMs.toFixed(0)} ms)`,
+  };
+}
+
+function distanceMsOf({ status }: Answered, peer: PeerStatus, members: readonly PolledMember[]): number {
+  const id = members.find(({ name }) => name === peer.name)?.status?.id;
+  return status.leading?.costs?.paths.find(({ to }) => to === id)?.distanceMs ?? peer.rttMs;
+}
+
+function waysOf(before: readonly PolledMember[], after: readonly PolledMember[]): readonly Way[] {
   return answeredOf(after).flatMap((member) => {
     const earlier = before.find(({ name }) => name === member.name);
-    return member.status.peers.flatMap((peer): readonly Finding[] => {
-      if (!peer.up || peer.path === undefined) return [];
-      const was = linkOf(earlier, peer.name);
-      const way = { member, to: peer.name, path: peer.path };
+    return member.status.peers.flatMap((peer) => {
+      const [{ path }, was] = [peer, linkOf(earlier, peer.name)];
+      if (!peer.up || path === undefined) return [];
+      // A new link restarts its counters at 0.
+      const since =
+        was?.path && was.path.acked <= path.acked && was.path.lost <= path.lost ? was.path : undefined;
+      const lost = path.lost - (since?.lost ?? 0);
       return [
-        ...smallMtu(way),
-        ...loss(way, was?.path),
-        ...(isStillSlow(was, peer) ? [slow(way, peer)] : []),
+        { member, to: peer.name, peer, was, path, lost, sent: lost + path.acked - (since?.acked ?? 0) },
       ];
     });
   });
+}
+
+function wayFindings(way: Way): readonly Finding[] {
+  return [...smallMtu(way), ...loss(way), ...(isStillSlow(way.was, way.peer) ? [slow(way)] : [])];
 }
 
 /** Whether a path of the leader looks slow or lossy. Only a second poll tells whether it still is. */
@@ -79,6 +133,11 @@ interface Way {
   readonly member: Answered;
   readonly to: string;
   readonly path: PathStatus;
+  readonly peer: PeerStatus;
+  readonly was: PeerStatus | undefined;
+  /** The packets between the two polls. */
+  readonly sent: number;
+  readonly lost: number;
 }
 
 function smallMtu({ member, to, path }: Way): readonly Finding[] {
@@ -94,25 +153,20 @@ function smallMtu({ member, to, path }: Way): readonly Finding[] {
   ];
 }
 
-/** A new link restarts its counters at 0. */
-function loss({ member, to, path }: Way, was: PathStatus | undefined): readonly Finding[] {
-  const since = was !== undefined && was.acked <= path.acked && was.lost <= path.lost ? was : undefined;
-  const acked = path.acked - (since?.acked ?? 0);
-  const lost = path.lost - (since?.lost ?? 0);
-  if (path.largeLost >= LARGE_LOST_MIN || acked + lost < PACKETS_MIN) return [];
-  if (lost / (acked + lost) <= LOSS_MAX) return [];
+function loss({ member, to, path, lost, sent }: Way): readonly Finding[] {
+  if (path.largeLost >= LARGE_LOST_MIN || sent < PACKETS_MIN || lost / sent <= LOSS_MAX) return [];
   return [
     {
       severity: "warning",
       subject: member.name,
-      evidence: `to ${to}: ${lost} of ${acked + lost} packets were lost just now`,
+      evidence: `to ${to}: ${lost} of ${sent} packets were lost just now`,
       consequence: "lost packets are resent: writes take longer, and heartbeats may be missed",
       remedy: `mtr between the hosts of ${member.name} and ${to}; errors and drops of their interfaces: ip -s link`,
     },
   ];
 }
 
-function slow({ member, to }: Way, { rttMs }: PeerStatus): Finding {
+function slow({ member, to, peer: { rttMs } }: Way): Finding {
   return {
     severity: "warning",
     subject: member.name,

@@ -2,6 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { DEFAULT_LEADER_POLICY } from "../../../src/core/base/leader-policy.ts";
 import { Principals } from "../../../src/core/kv/access/principals.ts";
 import { AuditTrail } from "../../../src/core/kv/audit/trail.ts";
 import { Draft } from "../../../src/core/kv/draft.ts";
@@ -44,6 +45,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     lastLeaseId: 0,
     compacted: 0,
     leaderLeaseMs: 0,
+    leaderPolicy: DEFAULT_LEADER_POLICY,
     timeMs: 0,
     wallMs: 0,
     authors: new Authors(),

@@ -91,6 +91,7 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
     | "wall"
     | "authors"
     | "mustSkip"
+    | "leaderPolicy"
     | "hasAuthRevision"
     | "clearings"
   >[]) {
@@ -112,7 +113,10 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
     };
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, clearings: [clearing] } }));
   }
-  t.equal(hashes.size, ROWS.length + 11 + Object.keys(FRESH_META).length);
+  for (const preferred of [["n1"], ["n2"]])
+    for (const movesForSpeed of [true, false])
+      hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, leaderPolicy: { preferred, movesForSpeed } } }));
+  t.equal(hashes.size, ROWS.length + 15 + Object.keys(FRESH_META).length);
   for (const hash of hashes) t.ok(Number.isSafeInteger(hash) && hash >= 0);
 });
 

@@ -101,6 +101,9 @@ const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Typ
   principalId: name,
   owner: fc.constantFrom("ada", "zoe"),
   role: fc.constantFrom(...ROLES),
+  leaderPolicyChange: fc
+    .tuple(fc.constantFrom(undefined, [], ["n1", "n2"]), fc.constantFrom(undefined, true, false))
+    .map(([preferred, movesForSpeed]) => ({ preferred, movesForSpeed })),
   accessChange: fc.oneof(
     fc.tuple(name, name).map(([id, name]) => ({ kind: "give-role", id, name }) as const),
     fc

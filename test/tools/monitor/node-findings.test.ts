@@ -14,7 +14,7 @@ const SETTINGS = new Map([
 
 function found(measures: Partial<NodeMeasures>, status: Partial<NodeStatus> = {}) {
   const member = { measures: { settings: SETTINGS, ...measures }, status: { version: VERSION, ...status } };
-  return polled([member]).flatMap(nodeFindings);
+  return polled([member]).flatMap((member) => nodeFindings(member));
 }
 
 function commits(quick: number, slow: number, slowMs: number): Partial<NodeMeasures> {

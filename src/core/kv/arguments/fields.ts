@@ -1,4 +1,5 @@
 import type { Failure } from "../../base/errors.ts";
+import type { LeaderPolicyChange } from "../../base/leader-policy.ts";
 import type { AccessChange } from "../access/access-change.ts";
 import type { Role } from "../access/principal.ts";
 import type { KeyRecord } from "../key-record.ts";
@@ -44,6 +45,7 @@ export interface FieldTypes {
   readonly wideLeaseId: string;
   readonly role: Role;
   readonly accessChange: AccessChange;
+  readonly leaderPolicyChange: LeaderPolicyChange;
   readonly condition: Condition;
   readonly lifetime: Lifetime;
   readonly fence: Fence;

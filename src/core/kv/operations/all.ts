@@ -15,6 +15,7 @@ import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
 import { raiseFloor } from "./raise-floor.ts";
 import { resetTime } from "./reset-time.ts";
+import { setLeaderPolicy } from "./set-leader-policy.ts";
 import { changeMap, deleteShards, moveStep, repairMap } from "./shards.ts";
 import { touch } from "./touch.ts";
 import { txn } from "./txn/txn.ts";
@@ -49,4 +50,5 @@ export const OPERATIONS = [
   noteBackup,
   resetTime,
   finishUpgrade,
+  setLeaderPolicy,
 ] as const;

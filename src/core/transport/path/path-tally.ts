@@ -28,6 +28,8 @@ export class PathTally {
   #acked = 0;
   #lost = 0;
   #largeLost = 0;
+  /** When the newest large packet that has arrived was sent. A loss is declared late, so it may concern an older one. */
+  #largeAckedMs = Number.NEGATIVE_INFINITY;
   /** The size of the packet whose messages were last sent again; 0 once one as large has arrived. */
   #stuckBytes = 0;
   #stuckSinceMs = 0;
@@ -73,13 +75,15 @@ export class PathTally {
     this.#loss -= this.#loss * LOSS_SMOOTHING;
     this.#acked++;
     if (packet.bytes >= this.#stuckBytes) this.#stuckBytes = 0;
-    if (this.#isLarge(packet)) this.#largeLost = 0;
+    if (!this.#isLarge(packet)) return;
+    this.#largeLost = 0;
+    this.#largeAckedMs = Math.max(this.#largeAckedMs, packet.sentMs);
   }
 
   onLost(packet: SentPacket): void {
     this.#loss += (1 - this.#loss) * LOSS_SMOOTHING;
     this.#lost++;
-    if (this.#isLarge(packet)) this.#largeLost++;
+    if (this.#isLarge(packet) && packet.sentMs > this.#largeAckedMs) this.#largeLost++;
   }
 
   /** Call when the messages of a packet have to be sent again. */

@@ -28,6 +28,7 @@ import {
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import { alarmsField } from "../members/alarm-codec.ts";
+import { LEADING_STATUS } from "../members/leading-codec.ts";
 import type { AnswerOf } from "../reply-messages.ts";
 import type { Request, RequestOf } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
@@ -163,6 +164,7 @@ export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   peers: (peers) => listed(peers, LIST_MAX).map(PEER.read),
   clusterVersion: optional(sharedVersion),
   doorUrl: optional(text("URL", TEXT_CHARACTERS_MAX)),
+  leading: optional(mapped(LEADING_STATUS.read, LEADING_STATUS.write)),
   groups: optional(each(GROUP)),
   measures: optional(mapped(measuresField, measuresBody)),
 });

@@ -1,6 +1,7 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { LEADER_POLICY_CHANGE } from "../../base/leader-policy.ts";
 import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
-import { decodeShape, encodeShape } from "../../base/shape.ts";
+import { decodeShape, encodeShape, type Shape } from "../../base/shape.ts";
 import { ACCESS_CHANGE } from "../../kv/access/access-change.ts";
 import { ROLES } from "../../kv/access/principal.ts";
 import type { FieldTypes } from "../../kv/arguments/fields.ts";
@@ -46,6 +47,17 @@ function codec<Value, const Values extends readonly unknown[]>(
   fromScalars: (scalars: Values, title: string) => Value | undefined,
 ): Codec<Value> {
   return { scalars, toScalars, fromScalars };
+}
+
+function shaped<Value extends object>(shape: Shape<Value>): Codec<Value> {
+  return codec(
+    [BYTES],
+    (value: Value) => [encodeShape(shape, value)],
+    ([bytes], title) => {
+      const value = decodeShape(shape, bytesField(bytes));
+      return typeof value === "string" ? malformed(`${title}: ${value}`) : value;
+    },
+  );
 }
 
 const CONDITIONS: readonly Condition["kind"][] = ["revision", "value"];
@@ -109,14 +121,8 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     (role) => [wordNumber(ROLES, role)],
     ([role], title) => wordField(ROLES, role, title),
   ),
-  accessChange: codec(
-    [BYTES],
-    (change) => [encodeShape(ACCESS_CHANGE, change)],
-    ([bytes], title) => {
-      const change = decodeShape(ACCESS_CHANGE, bytesField(bytes));
-      return typeof change === "string" ? malformed(`${title}: ${change}`) : change;
-    },
-  ),
+  accessChange: shaped(ACCESS_CHANGE),
+  leaderPolicyChange: shaped(LEADER_POLICY_CHANGE),
   condition: codec(
     [UINT32, DOUBLE, BYTES],
     (condition) => {

@@ -1,23 +1,24 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
-import {
-  COST_CAUSES,
-  type CostReport,
-  type PathCost,
-  type WriteCost,
-} from "../../paxos/leader/write-cost.ts";
+import { LEADER_POLICY } from "../../base/leader-policy.ts";
+import { COST_CAUSES, type CostReport, type PathCost } from "../../paxos/leader/write-cost.ts";
 import {
   amount,
   count,
   declaredMessage,
   declaredPayload,
   each,
+  mapped,
   nodeId,
+  optional,
+  shaped,
+  text,
   unchecked,
   word,
 } from "../declared-message.ts";
 import { groupField } from "../fields.ts";
 import { decodeBytes, MESSAGE_TYPE, type PayloadCodec } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
+import { type LeadingStatus, MOVE_REASONS, type MoveGrounds, type MoveStatus } from "../status-messages.ts";
 
 /** A question that its receiver answers at once, or that answer. Both tell what their sender has measured. */
 export interface SurveyMessage extends CostReport {
@@ -28,20 +29,11 @@ export interface SurveyMessage extends CostReport {
   readonly padding: Uint8Array;
 }
 
-/** The last two are the operator's: `named` with a target, and `failover` without one. */
-export const MOVE_REASONS = ["unfit", "preferred", "speed", "named", "failover"] as const;
-
 /** A hand-over that has succeeded, as the former leader tells it. */
-export interface LeadMove {
+export interface LeadMove extends MoveGrounds {
   readonly group: GroupId;
   readonly from: NodeId;
   readonly to: NodeId;
-  readonly reason: (typeof MOVE_REASONS)[number];
-  /** What took most of a write's time under the former leader. */
-  readonly cause: WriteCost["cause"];
-  /** What a write cost under the former leader, and was expected to cost under the new one; 0 if unknown. */
-  readonly fromMs: number;
-  readonly toMs: number;
   /** How many recent moves were for speed, including this one. */
   readonly streak: number;
 }
@@ -53,14 +45,25 @@ const PATH = declaredMessage<kvd.PathCost.$Properties, PathCost>({
   loss: amount("loss"),
 });
 
-const SURVEY: PayloadCodec<SurveyMessage> = declaredPayload(MESSAGE_TYPE.survey, kvd.Survey, {
-  round: count("round"),
-  isAnswer: unchecked,
-  isHurried: unchecked,
+const COST_FIELDS = {
   diskMs: amount("commit"),
   lateMs: amount("lateness"),
   isBusy: unchecked,
   paths: each(PATH),
+};
+
+const REASON_FIELDS = {
+  reason: word("reason", MOVE_REASONS),
+  cause: word("cause", COST_CAUSES),
+  fromMs: amount("former cost"),
+  toMs: amount("cost"),
+};
+
+const SURVEY: PayloadCodec<SurveyMessage> = declaredPayload(MESSAGE_TYPE.survey, kvd.Survey, {
+  round: count("round"),
+  isAnswer: unchecked,
+  isHurried: unchecked,
+  ...COST_FIELDS,
   padding: unchecked,
 });
 
@@ -68,11 +71,23 @@ const LEAD_MOVE: PayloadCodec<LeadMove> = declaredPayload(MESSAGE_TYPE["lead-mov
   group: groupField,
   from: nodeId("former leader"),
   to: nodeId("leader"),
-  reason: word("reason", MOVE_REASONS),
-  cause: word("cause", COST_CAUSES),
-  fromMs: amount("former cost"),
-  toMs: amount("cost"),
+  ...REASON_FIELDS,
   streak: count("streak"),
+});
+
+const COSTS = declaredMessage<kvd.CostReport.$Properties, CostReport>(COST_FIELDS);
+
+const MOVE = declaredMessage<kvd.MoveStatus.$Properties, MoveStatus>({
+  from: text("former leader"),
+  to: text("leader"),
+  ...REASON_FIELDS,
+  ageMs: amount("age"),
+});
+
+export const LEADING_STATUS = declaredMessage<kvd.LeadingStatus.$Properties, LeadingStatus>({
+  policy: shaped(LEADER_POLICY),
+  lastMove: optional(mapped(MOVE.read, MOVE.write)),
+  costs: optional(mapped(COSTS.read, COSTS.write)),
 });
 
 export const encodeSurvey = SURVEY.encode;

@@ -100,6 +100,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
       return { kind: operation.kind, revision: store.revision };
     case "audit-note":
     case "limit-audit":
+    case "set-leader-policy":
     case "note-backup":
     case "finish-upgrade":
       return { kind: operation.kind, revision: store.revision };
@@ -144,6 +145,7 @@ export function keysMaxOf(operation: Operation): number {
     case "configure":
     case "audit-note":
     case "limit-audit":
+    case "set-leader-policy":
     case "note-backup":
     case "finish-upgrade":
     case "change-access":

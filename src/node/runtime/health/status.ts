@@ -5,7 +5,12 @@ import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
 import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-figures.ts";
-import type { NodeMeasures, NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
+import type {
+  LeadingStatus,
+  NodeMeasures,
+  NodeStatus,
+  PeerStatus,
+} from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
@@ -102,9 +107,22 @@ export class Status {
       ...plain,
       counters,
       measures: { ...measures, figures },
+      leading: this.#leading(group),
       ...(doorUrl !== undefined && { doorUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
+  }
+
+  #leading({ steering: { lastMove } }: Group): LeadingStatus {
+    const { homeState, survey, roster } = this.#context;
+    const costs = survey.lastingCosts();
+    return {
+      policy: homeState.machine.leaderPolicy,
+      ...(lastMove && {
+        lastMove: { ...lastMove, from: roster.nameOf(lastMove.from), to: roster.nameOf(lastMove.to) },
+      }),
+      ...(costs && { costs }),
+    };
   }
 
   /** `reportedBackupMs`: how far a backup has come that reports to this node, and not through the log. */

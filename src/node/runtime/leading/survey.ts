@@ -79,6 +79,15 @@ export class Survey {
     return reports;
   }
 
+  /** This node's figures for people, who should not hear of a passing delay. Undefined if there was no round lately. */
+  lastingCosts(): CostReport | undefined {
+    if (this.#context.clock.nowMs() - this.#period.startMs > 2 * ROUND_MS) return undefined;
+    const paths = this.#report("typical").paths.map((path) =>
+      this.#pathTo(path.to).exchanges.isFull ? path : { ...path, exchangeMs: path.distanceMs },
+    );
+    return { diskMs: this.#commits.lasting, lateMs: this.#lateness.lasting, isBusy: this.#isBusy, paths };
+  }
+
   /** The link to a member that knows these messages. */
   linkTo(member: NodeId): LinkId | undefined {
     const { peers, disks } = this.#context;
@@ -118,8 +127,14 @@ export class Survey {
     period.lateMs = Math.max(period.lateMs, lateMs);
     const isHurried = period.hasSurprise || nowMs < this.#hurriedUntilMs;
     const isIdle = nowMs - this.#lastCommit.endedMs > AFTER_COMMIT_MS;
-    if (isIdle && !isHurried && this.#context.homeState.machine.leaderPolicy.preferred.length === 0) return;
+    if (isIdle && !isHurried && !this.#hasPreferredMember()) return;
     if (nowMs - period.startMs >= (isHurried ? HURRIED_ROUND_MS : ROUND_MS)) this.beginRound();
+  }
+
+  /** The setting keeps the name of a removed member, for its replacement. */
+  #hasPreferredMember(): boolean {
+    const { homeState, roster } = this.#context;
+    return roster.members.some(({ name }) => homeState.machine.leaderPolicy.preferred.includes(name));
   }
 
   beginRound(): void {
@@ -221,6 +236,15 @@ class Samples {
   get worst(): number | undefined {
     const latest = this.#all.at(-1);
     return latest === undefined ? undefined : Math.max(latest, this.typical ?? 0);
+  }
+
+  get isFull(): boolean {
+    return this.#all.length === SAMPLES;
+  }
+
+  /** The duration that more than half of `SAMPLES` have reached; 0 while there are too few. */
+  get lasting(): number {
+    return this.#all.toSorted((one, other) => other - one)[SAMPLES / 2] ?? 0;
   }
 
   /** Returns whether the sample is a surprise. */

@@ -24,7 +24,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * and the row `#revision` among the principals, with a flag for it in the mark.
  * It also has long rows in the log, and snapshots whose changes hold their keys.
  * Version 22 added tails for large rows of `keys` and `replaced`. It also keeps 0.5.0 away from a state with later rules.
- * Version 23 keeps 0.6.0 and 0.7.0 away in the same way.
+ * Version 23 added the policy for leaders to the mark. It keeps 0.6.0 and 0.7.0 away in the same way.
  * Older records are read as they are.
  */
 const FORMATS = [18, 19, 20, 21, 22, 23] as const;

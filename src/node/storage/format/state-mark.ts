@@ -2,6 +2,7 @@ import { copyBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_2, CLUSTER_VERSIONS, hasRule } from "../../../core/base/cluster-version.ts";
 import { type Ballot, isBallot, isSlot } from "../../../core/base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../../core/base/layout.ts";
+import { LEADER_POLICY } from "../../../core/base/leader-policy.ts";
 import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
 import { CLEARINGS } from "../../../core/kv/clearings.ts";
 import type { StateMark } from "../snapshot.ts";
@@ -12,6 +13,7 @@ import type { RowTable } from "./schema.ts";
 
 const MUST_SKIP = 1;
 const HAS_AUTH_REVISION = 2;
+const HAS_LEADER_POLICY = 4;
 
 /** How many rows each table of a state must have, for the tables that its mark counts. */
 export function rowCounts({ machine, counts }: StateMark): Readonly<Partial<Record<RowTable, number>>> {
@@ -61,13 +63,18 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     mustSkip,
     hasAuthRevision,
     clearings,
+    leaderPolicy,
   } = mark.machine;
   if (sharding !== undefined || clusterVersion || floor) writer.bytes(sharding ?? EMPTY_BYTES);
   if (clusterVersion || floor) writer.u8(clusterVersion);
   if (floor || wall) writer.safeInteger(floor);
   if (wall) writer.safeInteger(wall.sinceMs).safeInteger(wall.lastMs).bytes(authors);
-  const flags = (mustSkip ? MUST_SKIP : 0) | (hasAuthRevision && wall ? HAS_AUTH_REVISION : 0);
+  const flags =
+    (mustSkip ? MUST_SKIP : 0) |
+    (hasAuthRevision && wall ? HAS_AUTH_REVISION : 0) |
+    (leaderPolicy ? HAS_LEADER_POLICY : 0);
   if (flags || clearings) writer.u8(flags);
+  if (leaderPolicy) LEADER_POLICY.write(writer, leaderPolicy);
   if (clearings) writer.bytes(encodeShape(CLEARINGS, clearings));
 }
 
@@ -105,6 +112,7 @@ export function readStateMark(reader: FieldReader): StateMark {
   const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
   const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());
   const flags = reader.isAtEnd ? 0 : reader.u8();
+  const leaderPolicy = (flags & HAS_LEADER_POLICY) !== 0 && LEADER_POLICY.read(reader);
   const clearings = reader.isAtEnd ? undefined : decodeShape(CLEARINGS, copyBytes(reader.bytes()));
   if (typeof clearings === "string")
     throw new LayoutError(`the unfinished range deletes are malformed: ${clearings}`);
@@ -114,6 +122,7 @@ export function readStateMark(reader: FieldReader): StateMark {
     ...(wall && { wall }),
     ...((flags & MUST_SKIP) !== 0 && { mustSkip: true as const }),
     ...((flags & HAS_AUTH_REVISION) !== 0 && { hasAuthRevision: true as const }),
+    ...(leaderPolicy && { leaderPolicy }),
     ...(clearings && { clearings }),
     ...(authors.length > 0 && { authors }),
     ...(sharding.length > 0 && { sharding }),

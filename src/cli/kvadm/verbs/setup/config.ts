@@ -1,4 +1,5 @@
 import { figureOf } from "../../../../core/base/figures.ts";
+import { type LeaderPolicy, policySettings } from "../../../../core/base/leader-policy.ts";
 import {
   AUDIT_ENTRIES_MAX,
   AUDIT_ENTRIES_MIN,
@@ -11,11 +12,11 @@ import { yesOrNo } from "../../../../core/base/text/yes-no.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { leaderOf, noLeaderError, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
-const SETTINGS = ["lease", "audit"] as const;
+const SETTINGS = ["lease", "audit", "leaders", "speed-moves"] as const;
 
 /** `kvadm config show|set`: cluster-wide settings, replicated through the log. */
 export const configCommand: Command = {
@@ -26,7 +27,8 @@ export const configCommand: Command = {
     {
       usage: "set <setting> <value>",
       describe:
-        "change a setting on all nodes; lease is the leader's lease: 150ms to 300ms, or off; audit is how many entries the audit trail keeps",
+        "change a setting on all nodes; lease is the leader's lease: 150ms to 300ms, or off; audit is how many entries the audit trail keeps; " +
+        "leaders are the members that lead whenever they are sound, or any; speed-moves is whether the lead moves to a much faster member: on or off",
       positionals: {
         setting: { type: "string", choices: SETTINGS, describe: "the setting's name" },
         value: { type: "string", describe: "its value" },
@@ -35,6 +37,8 @@ export const configCommand: Command = {
         ["$0 config set lease 250ms", "the leader serves linearizable reads without a quorum round trip"],
         ["$0 config set lease off", "the default"],
         ["$0 config set audit 50000", "keep five times as many entries as by default"],
+        ["$0 config set leaders n1,n2", "prefer the members near the application"],
+        ["$0 config set speed-moves off", "a slow leader stays"],
       ],
       run: set,
     },
@@ -45,14 +49,25 @@ async function show(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => pollMembers(client, timeoutOf(run)));
   const status = leaderOf(members)?.status;
   if (status === undefined) throw noLeaderError(members);
+  const policy = status.leading?.policy;
+  for (const name of policy?.preferred ?? [])
+    if (!status.voters.includes(name))
+      print(run, { note: `kvadm: the preferred leader ${name} is not a voting member, so it cannot lead\n` });
   return settingsResult(run, {
+    ...policy,
     leaseMs: status.leaderLeaseMs,
     audit: figureOf(status.measures, "audit_limit"),
   });
 }
 
 async function set(run: Run): Promise<Result> {
-  if (run.args.text("setting") === "audit") {
+  const setting = run.args.text("setting");
+  if (setting === "leaders" || setting === "speed-moves") {
+    const policy = (setting === "leaders" ? leadersOf : speedMovesOf)(run.args.text("value"));
+    await withClient(run, (client) => client.operator.setLeaderPolicy(policy));
+    return settingsResult(run, policy);
+  }
+  if (setting === "audit") {
     const audit = entriesOf(run.args.text("value"));
     await withClient(run, (client) => client.operator.setAuditLimit(audit));
     return settingsResult(run, { audit });
@@ -65,18 +80,29 @@ async function set(run: Run): Promise<Result> {
 /** Shows the settings that are given. `-o value` prints only the first, as it did when there was only one. */
 function settingsResult(
   run: Run,
-  { leaseMs, audit }: { leaseMs?: number; audit?: number | undefined },
+  { leaseMs, audit, ...policy }: Partial<LeaderPolicy> & { leaseMs?: number; audit?: number | undefined },
 ): Result {
   const rows = [
     ...(leaseMs === undefined ? [] : [["lease", leaseMs === 0 ? "off" : showDuration(leaseMs)]]),
     ...(audit === undefined ? [] : [["audit", `${audit}`]]),
+    ...policySettings(policy),
   ];
   return {
     kind: "config",
-    json: { lease_ms: leaseMs, audit },
+    json: { lease_ms: leaseMs, audit, leaders: policy.preferred, speed_moves: policy.movesForSpeed },
     text: tableText(run, ["SETTING", "VALUE"], rows),
     value: `${rows[0]?.[1]}\n`,
   };
+}
+
+function leadersOf(text: string): Partial<LeaderPolicy> {
+  return { preferred: text === "any" ? [] : [...new Set(text.split(",").map((name) => name.trim()))] };
+}
+
+function speedMovesOf(text: string): Partial<LeaderPolicy> {
+  const movesForSpeed = yesOrNo(text);
+  if (movesForSpeed === undefined) throw usageError(`speed-moves: '${text}' is neither on nor off`);
+  return { movesForSpeed };
 }
 
 function entriesOf(text: string): number {

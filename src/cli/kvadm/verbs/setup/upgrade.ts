@@ -27,6 +27,7 @@ const RELEASE = releaseOf(CLUSTER_LATEST);
 /** What a cluster gains with the latest cluster version, as a user sees it. */
 const ENABLED = [
   "a revision of its own for each lease that expires, without making other writes wait",
+  "the settings leaders and speed-moves of kvadm config",
   `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");

@@ -5,10 +5,11 @@ import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { copyText, shrinkText } from "../../../../tools/monitor/copy-text.ts";
-import { disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
+import { answeredOf, disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
 import { frontOf } from "../../../../tools/monitor/front-state.ts";
 import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
 import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
+import { jsonMove, moveText } from "../../../../tools/monitor/last-move.ts";
 import { jsonMember } from "../../../../tools/monitor/member-json.ts";
 import {
   bestInformed,
@@ -20,6 +21,7 @@ import {
   type PolledMember,
   pollMembers,
 } from "../../../../tools/monitor/poll.ts";
+import { sickMembers } from "../../../../tools/monitor/sick-members.ts";
 import { alarmLines, briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
 import {
   areAllEmpty,
@@ -105,18 +107,20 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   ];
   const { verdict, reason } = verdictOn(seen);
   const upgrade = upgradeOf(members);
+  const move = leaderOf(members)?.status?.leading?.lastMove;
   const lines = [
     ...(isBrief ? alarmLines(members) : []),
     ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
     ...(upgrade.wayBack.kind === "none" || areAllEmpty(members)
       ? []
       : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
+    ...(move === undefined ? [] : [moveText(move)]),
     `${verdict}: ${reason}\n`,
   ];
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
 }
 
-/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data or has an alarm. */
+/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data, is sick or has an alarm. */
 function verdictOn({ members, groups }: Seen): {
   readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
   readonly reason: string;
@@ -143,6 +147,7 @@ function verdictOn({ members, groups }: Seen): {
       return [`${name} is catching up, so old data has fewer copies than usual`];
     return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
   });
+  for (const { name, text } of sickMembers(answeredOf(members))) troubles.push(`${name} ${text}`);
   if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
   return { verdict: "degraded", reason: `${leading}, but ${troubles.join(", ")}; see kvadm doctor` };
 }
@@ -171,6 +176,7 @@ function exitCodeOf(run: Run, seen: Seen): ExitCode {
 function resultOf(run: Run, seen: Seen): Result {
   const { members, groups } = seen;
   const leader = leaderOf(members);
+  const move = leader?.status?.leading?.lastMove;
   return {
     kind: "status",
     json: {
@@ -179,6 +185,8 @@ function resultOf(run: Run, seen: Seen): Result {
       revision: leader?.status?.revision ?? null,
       upgrade: jsonUpgrade(upgradeOf(members)),
       nodes: members.map(jsonMember),
+      last_move: move === undefined ? null : jsonMove(move),
+      sick: sickMembers(answeredOf(members)).map(({ name, cause, text }) => ({ node: name, cause, text })),
       ...(groups && { groups: jsonGroups(groups) }),
     },
     text: textOf(run, seen, columnsOf(run.terminal)),

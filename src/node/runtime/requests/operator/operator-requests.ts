@@ -134,7 +134,8 @@ export class OperatorRequests {
   }
 
   #measurePaths(origin: Origin): void {
-    const { roster, peers, transport } = this.#context;
+    const { roster, peers, transport, survey } = this.#context;
+    survey.hurry();
     for (const { id } of roster.members) {
       const link = peers.linkTo(id);
       if (link !== undefined) transport.measure(link, MEASURING_PACKETS);

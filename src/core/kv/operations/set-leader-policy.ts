@@ -1,0 +1,33 @@
+import { CLUSTER_0_8 } from "../../base/cluster-version.ts";
+import type { Failure } from "../../base/errors.ts";
+import { type LeaderPolicyChange, policySettings } from "../../base/leader-policy.ts";
+import { MEMBERS_MAX } from "../../base/limits.ts";
+import { field } from "../arguments/fields.ts";
+import { badRequest } from "../arguments/invalid-reasons.ts";
+import { operation } from "./operation.ts";
+
+const NAME = /^[\w.-]{1,63}$/;
+
+/** Changes who should lead. The state machine does not know the members, and a name that none of them has is without effect. */
+export const setLeaderPolicy = operation({
+  kind: "set-leader-policy",
+  type: 25,
+  admission: "exempt",
+  fields: { change: field("leaderPolicyChange", 1, "policy", invalidChangeReason) },
+  result: {},
+  access: () => "admin",
+  versionNeeded: () => CLUSTER_0_8,
+  acts: ({ change }) =>
+    policySettings(change).map(([name, value]) => ({ what: "setting", detail: `set ${name} to ${value}` })),
+  apply({ change }, draft) {
+    const { preferred = draft.leaderPolicy.preferred, movesForSpeed = draft.leaderPolicy.movesForSpeed } =
+      change;
+    draft.leaderPolicy = { preferred, movesForSpeed };
+    return { kind: "result", result: { kind: "set-leader-policy", revision: draft.revision } };
+  },
+});
+
+function invalidChangeReason({ preferred = [] }: LeaderPolicyChange): Failure | undefined {
+  if (preferred.length <= MEMBERS_MAX && preferred.every((name) => NAME.test(name))) return undefined;
+  return badRequest(`the preferred leaders must be at most ${MEMBERS_MAX} names of members`);
+}

@@ -1,0 +1,33 @@
+import type { MoveStatus } from "../../core/wire/status-messages.ts";
+import { showDuration } from "../../system/text/duration.ts";
+
+const CAUSES = {
+  disk: "a slow disk",
+  processor: "a starved process",
+  loss: "packet loss",
+  distance: "distance",
+  bandwidth: "a thin link",
+};
+
+/** The line of `kvadm status` that says why the present leader leads. */
+export function moveText({ from, to, reason, cause, fromMs, toMs, ageMs }: MoveStatus): string {
+  const why = {
+    unfit: `the disk of ${from} was full or stalled`,
+    preferred: `${to} is a preferred leader`,
+    speed: `a write took ${fromMs.toFixed(1)} ms (${CAUSES[cause]}), and would take ${toMs.toFixed(1)} ms under ${to}`,
+    named: `an operator named ${to}`,
+    failover: "an operator asked for another leader",
+  }[reason];
+  const stepMs = [86_400_000, 3_600_000, 60_000].find((ms) => ageMs >= 2 * ms) ?? 1_000;
+  return `the lead moved from ${from} to ${to} ${showDuration(Math.max(1, Math.round(ageMs / stepMs)) * stepMs)} ago, because ${why}`;
+}
+
+export function jsonMove({ from, to, reason, cause, fromMs, toMs, ageMs }: MoveStatus) {
+  return {
+    from,
+    to,
+    reason,
+    age_ms: Math.round(ageMs),
+    ...(reason === "speed" && { cause, write_ms: fromMs, expected_ms: toMs }),
+  };
+}

@@ -1,0 +1,107 @@
+// A member is *sick* if its disk, its process or its own link has been much slower than those of the others for a while. The
+// bounds are far above those that move the lead, because an operator should not hear of a busy moment. Distance is no sickness.
+
+import type { Answered, Finding } from "./findings.ts";
+import { linkOf } from "./poll.ts";
+
+const SICK_FACTOR = 10;
+const SICK_MS_MIN = 50;
+const SICK_LOSS_MIN = 0.1;
+/** The loss of a quiet link may be old, so it counts only while it delays the exchanges. */
+const LOSSY_MS_MIN = 5;
+
+export interface Sickness {
+  readonly name: string;
+  readonly cause: keyof typeof REMEDIES;
+  /** A phrase that follows the member's name, with figures. */
+  readonly text: string;
+}
+
+const REMEDIES = {
+  disk: "iostat -x 1 shows other load on the disk; kvadm doctor --data-dir DIR measures it",
+  processor: "vmstat 1; look for other load, a processor quota, swapping, or a disk that blocks the process",
+  loss: "ip -s link shows errors and drops; check its cable, its port of the switch and rate limits, and run mtr to another member",
+  bandwidth: "check the speed of its interface (ethtool), rate limits (tc qdisc), and other traffic",
+  delay: "ping and mtr to another member; is the host far away, or its link overloaded?",
+  mtu: "ping -M do -s 1172 to another member; its link has to carry 1228 bytes",
+};
+
+/** From the members' own surveys. An idle cluster has none. */
+export function sickMembers(members: readonly Answered[]): readonly Sickness[] {
+  const measured = members.filter(({ status }) => status.leading?.costs !== undefined);
+  return measured.flatMap((member) => {
+    const others = measured.filter((other) => other !== member);
+    const found = sickMachine(member, others) ?? sickLink(member, others);
+    return found === undefined ? [] : [{ name: member.name, ...found }];
+  });
+}
+
+export function sicknessFinding({ name, cause, text }: Sickness): Finding {
+  return {
+    severity: "warning",
+    subject: name,
+    evidence: `it ${text}`,
+    consequence: "its own clients wait longer, and so do all writes while it leads or another member is down",
+    remedy: `on its host: ${REMEDIES[cause]}`,
+  };
+}
+
+function sickMachine(member: Answered, others: readonly Answered[]): Omit<Sickness, "name"> | undefined {
+  const outlier = (figure: "diskMs" | "lateMs"): string | undefined => {
+    const [own = 0, ...theirs] = [member, ...others].map(
+      ({ status }) => status.leading?.costs?.[figure] ?? 0,
+    );
+    // A disk of 0 ms has not been measured.
+    const usual = median(theirs.filter((ms) => figure === "lateMs" || ms > 0));
+    return own >= Math.max(SICK_MS_MIN, SICK_FACTOR * usual) ? own.toFixed(0) : undefined;
+  };
+  // A starved process also learns late that a commit has ended.
+  const [late, disk] = [outlier("lateMs"), outlier("diskMs")];
+  if (late !== undefined && !member.status.leading?.costs?.isBusy)
+    return { cause: "processor", text: `has a starved process (it runs ${late} ms late)` };
+  return disk === undefined || late !== undefined
+    ? undefined
+    : { cause: "disk", text: `has a slow disk (a commit takes ${disk} ms)` };
+}
+
+/** Only a sound path between two others shows which end of a bad path is at fault. */
+function sickLink(member: Answered, others: readonly Answered[]): Omit<Sickness, "name"> | undefined {
+  const own = others.flatMap((other) => pathBetween(member, other));
+  const theirs = others.flatMap((one, at) => others.slice(0, at).flatMap((other) => pathBetween(one, other)));
+  const least = (figure: "delayMs" | "queueMs" | "loss", paths = own): number =>
+    Math.min(...paths.map((path) => path[figure]));
+  const [delayMs, loss] = [least("delayMs"), least("loss")];
+  if (own.length < 2 || delayMs < Math.max(LOSSY_MS_MIN, SICK_FACTOR * least("delayMs", theirs)))
+    return undefined;
+  // A thin link drops packets too, but only from a full queue.
+  if (Math.min(delayMs, least("queueMs")) >= SICK_MS_MIN && !member.status.leading?.costs?.isBusy)
+    return {
+      cause: "bandwidth",
+      text: `has a thin or overloaded link (messages wait ${delayMs.toFixed(0)} ms)`,
+    };
+  return loss >= Math.max(SICK_LOSS_MIN, SICK_FACTOR * least("loss", theirs)) ? lossyLink(loss) : undefined;
+}
+
+export function lossyLink(share: number): Omit<Sickness, "name"> {
+  return { cause: "loss", text: `has a lossy link (${(100 * share).toFixed(0)} % of the packets are lost)` };
+}
+
+/** Empty unless both ends have measured. The better end's delay counts, because a single pause of one spoils the other's. */
+function pathBetween(one: Answered, other: Answered) {
+  const there = one.status.leading?.costs?.paths.find(({ to }) => to === other.status.id);
+  const back = other.status.leading?.costs?.paths.find(({ to }) => to === one.status.id);
+  if (there === undefined || back === undefined) return [];
+  const allowedMs = 2 * Math.max(there.distanceMs, back.distanceMs);
+  const rttMs = Math.max(linkOf(one, other.name)?.rttMs ?? 0, linkOf(other, one.name)?.rttMs ?? 0);
+  return [
+    {
+      delayMs: Math.min(there.exchangeMs, back.exchangeMs) - allowedMs,
+      queueMs: rttMs - allowedMs,
+      loss: Math.max(there.loss, back.loss),
+    },
+  ];
+}
+
+function median(values: readonly number[]): number {
+  return values.toSorted((one, other) => one - other)[values.length >> 1] ?? Number.POSITIVE_INFINITY;
+}
