@@ -112,7 +112,9 @@ export function findingsOf(
 
 /** Test packets tell more about a link than the survey does, but a starved process spoils them too. */
 function sicknesses(before: readonly PolledMember[], members: readonly PolledMember[]): readonly Sickness[] {
-  const [surveyed, end] = [sickMembers(answeredOf(members)), commonEnd(before, members)];
+  const hasBadPath = pathFindings(before, members).length > 0;
+  const surveyed = sickMembers(answeredOf(members)).filter(({ cause }) => cause !== "loss" || hasBadPath);
+  const end = commonEnd(before, members);
   if (end === undefined || surveyed.some(({ name, cause }) => name === end.name && cause === "processor"))
     return surveyed;
   return [end, ...surveyed.filter(({ name, cause }) => name !== end.name || cause === "disk")];

@@ -7,7 +7,7 @@ import { linkOf } from "./poll.ts";
 const SICK_FACTOR = 10;
 const SICK_MS_MIN = 50;
 const SICK_LOSS_MIN = 0.1;
-/** The loss of a quiet link may be old, so it counts only while it delays the exchanges. */
+/** The loss of a quiet link may be old, so it counts only while it delays some exchanges. */
 const LOSSY_MS_MIN = 5;
 
 export interface Sickness {
@@ -71,14 +71,16 @@ function sickLink(member: Answered, others: readonly Answered[]): Omit<Sickness,
   const least = (figure: "delayMs" | "queueMs" | "loss", paths = own): number =>
     Math.min(...paths.map((path) => path[figure]));
   const [delayMs, loss] = [least("delayMs"), least("loss")];
-  if (own.length < 2 || delayMs < Math.max(LOSSY_MS_MIN, SICK_FACTOR * least("delayMs", theirs)))
-    return undefined;
+  if (own.length < 2) return undefined;
+  const isQueueing =
+    Math.min(delayMs, least("queueMs")) >= SICK_MS_MIN && delayMs >= SICK_FACTOR * least("delayMs", theirs);
   // A thin link drops packets too, but only from a full queue.
-  if (Math.min(delayMs, least("queueMs")) >= SICK_MS_MIN && !member.status.leading?.costs?.isBusy)
+  if (isQueueing && !member.status.leading?.costs?.isBusy)
     return {
       cause: "bandwidth",
       text: `has a thin or overloaded link (messages wait ${delayMs.toFixed(0)} ms)`,
     };
+  if (own.every(({ worstDelayMs }) => worstDelayMs < LOSSY_MS_MIN)) return undefined;
   return loss >= Math.max(SICK_LOSS_MIN, SICK_FACTOR * least("loss", theirs)) ? lossyLink(loss) : undefined;
 }
 
@@ -96,6 +98,7 @@ function pathBetween(one: Answered, other: Answered) {
   return [
     {
       delayMs: Math.min(there.exchangeMs, back.exchangeMs) - allowedMs,
+      worstDelayMs: Math.max(there.exchangeMs, back.exchangeMs) - allowedMs,
       queueMs: rttMs - allowedMs,
       loss: Math.max(there.loss, back.loss),
     },

@@ -56,7 +56,7 @@ function cluster(fault: Fault, at = [3]) {
 const FAULTS = {
   "slow disk": { own: { diskMs: 200 } },
   "starved process": { own: { lateMs: 200, diskMs: 200 }, rttMs: 150 },
-  "lossy link": { cost: { exchangeMs: 80, loss: 0.3 }, packets: { lost: 30 } },
+  "lossy link": { cost: { exchangeMs: 6, loss: 0.3 }, packets: { lost: 30 } },
   "thin or overloaded link": {
     cost: { exchangeMs: 300, loss: 0.3 },
     packets: { lost: 30, largeLost: 12 },
@@ -85,4 +85,5 @@ t.test("distance, a member's own work and past loss are no sickness", async (t) 
     [],
   );
   t.same(sickMembers(cluster({ cost: { loss: 0.3 } })), []);
+  t.same(warnings({ cost: { exchangeMs: 80, loss: 0.3 } }), [], "the test packets arrive");
 });
