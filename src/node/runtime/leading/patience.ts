@@ -29,7 +29,7 @@ export type Wish = Pick<LeadMove, "reason" | "fromMs" | "toMs">;
 /** Decides when the advice for one group has lasted long enough. Times are monotonic. */
 export class Patience {
   #last: { readonly move: LeadMove; readonly atMs: number } | undefined;
-  /** The advice that has held in each round since `sinceMs`. */
+  /** The advice that has held in most rounds since `sinceMs`. */
   #held: Readonly<Record<"sinceMs" | "atMs" | "forMs" | "area", number>> | undefined;
   /** The cost under the new leader, if the last move has not helped. */
   #uncuredMs: number | undefined;
@@ -47,7 +47,20 @@ export class Patience {
     this.forget();
   }
 
-  /** Call when the rule advises no move, or an attempt has begun. */
+  /**
+   * Call in each round in which the rule advises no move. That wears the earlier advice down, but does not end it at once, because
+   * a lossy link has lucky moments. Returns whether some is left.
+   */
+  doubt(nowMs: number): boolean {
+    const held = this.#held;
+    if (held === undefined) return false;
+    const forMs = Math.min(held.forMs, LASTING_MS_MAX) - (nowMs - held.atMs);
+    this.#held =
+      forMs > 0 ? { ...held, atMs: nowMs, forMs, area: (held.area * forMs) / held.forMs } : undefined;
+    return forMs > 0;
+  }
+
+  /** Call when this node does not lead, or has begun to hand over. */
   forget(): void {
     this.#held = undefined;
   }

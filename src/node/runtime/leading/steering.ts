@@ -155,7 +155,7 @@ export class Steering {
     const { chosen } = consensus.view;
     if (chosen !== this.#written.chosen) this.#written = { chosen, atMs: nowMs };
     const advice = betterLeader(contest);
-    if (advice === undefined) return patience.forget();
+    if (advice === undefined) return patience.doubt(nowMs) ? survey.hurry() : undefined;
     const move = this.#moveTo(advice.to.id, advice.reason);
     if (move.reason === "speed" && move.cause === "disk" && nowMs - this.#written.atMs > WRITE_AGE_MS_MAX)
       return patience.forget();

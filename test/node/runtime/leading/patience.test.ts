@@ -51,3 +51,14 @@ t.test(
     t.ok(after(2).isOnProbation(MOVE.from, 59_000));
   },
 );
+
+t.test("advice that holds in most rounds adds up, and advice that holds in few does not", async (t) => {
+  const moves = (roundsOfTen: number) => {
+    const patience = new Patience();
+    for (let round = 0; round < 80; round++)
+      if (round % 10 >= roundsOfTen) patience.doubt(250 * round);
+      else if (patience.weigh(MOVE, 250 * round) === "move") return true;
+    return false;
+  };
+  t.same([7, 4].map(moves), [true, false]);
+});
