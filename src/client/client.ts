@@ -1,3 +1,5 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+
 import { assert } from "../core/base/assert.ts";
 import type { Address } from "../core/base/seams.ts";
 import { Writer } from "../core/calls/writer.ts";
@@ -50,6 +52,7 @@ import type {
   CompactOptions,
   CountOptions,
   CreatePrincipalOptions,
+  CurrentWatchOptions,
   DeleteRangeOptions,
   DiffOptions,
   FencedOptions,
@@ -114,7 +117,9 @@ import type {
   UsageReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
+import { json, jsonTextOf, text } from "./text.ts";
 import { changesPage } from "./watches/changes.ts";
+import type { CurrentWatch } from "./watches/current-watch.ts";
 import { historyOf } from "./watches/history.ts";
 import { revisionAt } from "./watches/revision-at.ts";
 import type { Watch } from "./watches/watch.ts";
@@ -229,6 +234,11 @@ export class Client {
   /** Stores a value, optionally with a condition and a lifetime. */
   put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
     return this.#caller.change(() => fenced(putOperation(key, value, options), options), options);
+  }
+
+  /** Like `put`, for a value that is stored as JSON. */
+  async putJson<Value>(key: Bytes, value: Value, options?: PutOptions): Promise<PutReply> {
+    return this.put(key, jsonTextOf(value), options);
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
@@ -395,6 +405,18 @@ export class Client {
     return { record, timeLeftMs, revision, servedBy, level, stalenessMs };
   }
 
+  /** A key's value as text; undefined if the key does not exist. */
+  async getText(key: Bytes, options?: GetOptions): Promise<string | undefined> {
+    const item = { key: bytesOf(key), ...(await this.get(key, options)) };
+    return text(item);
+  }
+
+  /** A key's value parsed as JSON; undefined if the key does not exist. Nothing checks the type. */
+  async getJson<Value = unknown>(key: Bytes, options?: GetOptions): Promise<Value | undefined> {
+    const item = { key: bytesOf(key), ...(await this.get(key, options)) };
+    return json<Value>(item);
+  }
+
   /** Reads one page of a range. Pages are consistent with each other only if `revision` or `at` is given. */
   range(options: RangeOptions = {}): Promise<RangePage> {
     return rangePage(this.#caller, options);
@@ -436,10 +458,14 @@ export class Client {
   /**
    * Reports every change of a key or range exactly once and in order. The watch starts immediately and ends
    * when the loop is left. Throws `compacted`, with the oldest available revision, if the next change was
-   * discarded.
+   * discarded. With `now`, it begins with the current keys, and catches up by itself instead.
    */
-  watch(options: WatchOptions): Watch {
-    return this.#watches.begin(options);
+  watch(options: CurrentWatchOptions): Watch | CurrentWatch;
+  watch(options: WatchOptions): Watch;
+  watch(options: Partial<CurrentWatchOptions>): Watch | CurrentWatch {
+    refuseUnfit("option", options, READ_NAMES.watch);
+    const { now, ...others } = options;
+    return now ? this.#watches.beginNow(others, this) : this.#watches.begin(others);
   }
 
   /**
@@ -536,9 +562,13 @@ export class Client {
     return observeHolder(lockName(name), options, this.#lockRequests);
   }
 
-  /** Abandons outstanding requests, stops all keep-alives and closes the socket. Idempotent. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+  }
+
+  /** Abandons outstanding requests, and closes the socket. Locks and leases that are still held are lost. Idempotent. */
   close(): void {
-    this.#leases.stopAll();
+    this.#leases.loseAll();
     this.#watches.failAll();
     if (this.#view === undefined) this.#calls.close();
   }

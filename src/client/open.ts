@@ -24,6 +24,8 @@ export type { Diff } from "./past/diff.ts";
 export type { Restore } from "./past/restore.ts";
 export type * from "./replies.ts";
 export type { AuditEntry, AuditOptions, AuditPage, ClusterLoad, LoadOptions } from "./reports.ts";
+export { json, type MaybeWithValue, text, type WithValue } from "./text.ts";
+export type { CurrentWatch } from "./watches/current-watch.ts";
 export type { Watch } from "./watches/watch.ts";
 
 /**

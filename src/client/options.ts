@@ -218,6 +218,11 @@ export interface WatchOptions extends IntervalOptions, AtOptions {
   readonly onOutage?: (error: KvdError) => void;
 }
 
+export interface CurrentWatchOptions extends WatchOptions {
+  /** Begins with a put for each current key, and catches up by itself after a compaction. Excludes `from`, `at` and `cursor`. */
+  readonly now: boolean;
+}
+
 export interface ChangesOptions extends RequestOptions, IntervalOptions, AtOptions {
   /** The first revision to report. Without it the page is empty, and `next` follows the current revision, or that of `at`. */
   readonly from?: number;

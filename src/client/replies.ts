@@ -129,6 +129,8 @@ export type WatchEvent =
       readonly previous: KeyRecord | undefined;
       /** Marks the last event of a revision. A watch that resumes at the next revision misses nothing. */
       readonly endsRevision: boolean;
+      /** Marks the keys with which a watch with `now` begins. */
+      readonly initial?: true;
     })
   /** All changes up to and including `revision` have been reported. */
   | { readonly kind: "progress"; readonly revision: number };

@@ -11,6 +11,7 @@ import {
   READ_NAMES,
 } from "../../src/client/arguments/option-names.ts";
 import type { Client } from "../../src/client/client.ts";
+import { json, text } from "../../src/client/text.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { parseRequestId } from "../../src/core/calls/request-id.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
@@ -32,7 +33,16 @@ type Example = (client: Client, openClient: () => Client, ...names: unknown[]) =
 function compiled(code: string): Example {
   const body = code.replace(/^import .*$/gm, "");
   const inner = `return (async () => {${body}})();`;
-  return new Function("client", "openClient", "assert", "KvdError", "parseRequestId", inner) as Example;
+  return new Function(
+    "client",
+    "openClient",
+    "assert",
+    "KvdError",
+    "parseRequestId",
+    "text",
+    "json",
+    inner,
+  ) as Example;
 }
 
 for (const { heading, code } of examples()) {
@@ -40,7 +50,9 @@ for (const { heading, code } of examples()) {
     const { world } = threeNodes();
     world.isUpgraded = true;
     const client = world.client();
-    await world.resolve(compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId));
+    await world.resolve(
+      compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId, text, json),
+    );
     client.close();
   });
 }

@@ -43,13 +43,17 @@ export class LockBench {
     };
     const clock = { nowMs: () => this.nowMs, wallMs: () => 0 };
     const timers = { after, every: after, soon: (action: () => void) => action() };
-    return {
+    const requests: LockRequests = {
       clock,
       timers,
+      enqueueIfFree: (_name, entry, options) => requests.enqueue(entry, options),
       holdNew: async (ttlMs) => {
         this.#refuse();
         const leaseId = ++this.#leaseId;
-        const keepAlive = async (): Promise<void> => this.#keepAlive(leaseId);
+        const keepAlive = async () => {
+          this.#keepAlive(leaseId);
+          return { ttlMs };
+        };
         return new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, this.nowMs);
       },
       enqueue: async ({ key, value, leaseId }) => {
@@ -81,6 +85,7 @@ export class LockBench {
         this.end(leaseId);
       },
     };
+    return requests;
   }
 
   /** Ends a lease, as an expiry or a revocation would. */

@@ -10,6 +10,7 @@ import type {
   CompareOptions,
   CountOptions,
   CreatePrincipalOptions,
+  CurrentWatchOptions,
   DeleteRangeOptions,
   DiffOptions,
   FencedOptions,
@@ -32,7 +33,6 @@ import type {
   RevisionsOptions,
   RotatePrincipalOptions,
   UsageOptions,
-  WatchOptions,
   WriteOptions,
 } from "../options.ts";
 import { misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
@@ -96,7 +96,8 @@ const LOCK: Names<LockOptions> = { ...REQUEST_NAMES, ttlMs: true, value: true };
 const CAMPAIGN: Names<CampaignOptions> = { ...REQUEST_NAMES, ttlMs: true };
 const CLAIM: Names<ClaimOptions> = { ...REQUEST_NAMES, value: true, waitMs: "wait" };
 const OBSERVE: Names<ObserveOptions> = { signal: "signal", onOutage: "function" };
-const WATCH: Names<WatchOptions> = {
+const WATCH: Names<CurrentWatchOptions> = {
+  now: "flag",
   ...INTERVAL,
   key: true,
   from: true,

@@ -15,6 +15,12 @@ export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
   /** Creates the key, or takes over the one that this lease already has. */
   readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
+  /** The same, but undefined if somebody else holds the lock or waits for it. */
+  readonly enqueueIfFree: (
+    name: Uint8Array,
+    entry: NewContender,
+    options: RequestOptions,
+  ) => Promise<QueuePosition | undefined>;
   /** Deletes the key if it was changed last at this revision. */
   readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<unknown>;
 }
@@ -47,7 +53,11 @@ export async function claimPlace(
     deadline.check(waitingFor(name));
     // This request ignores the abort signal, so that the place is known and can be given up below.
     const entry = { key, value: bytesOf(options.value ?? ""), leaseId };
-    const { token, revision } = await requests.enqueue(entry, { timeoutMs });
+    const position = await (waitMs > 0
+      ? requests.enqueue(entry, { timeoutMs })
+      : requests.enqueueIfFree(name, entry, { timeoutMs }));
+    if (position === undefined) return undefined;
+    const { token, revision } = position;
     if (waitMs > 0) void whenLost(requests.whenDeleted(key, revision + 1, ended.signal), lost);
     const lease = {
       lost: lost.signal,

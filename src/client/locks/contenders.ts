@@ -42,6 +42,11 @@ export function contenderOf(name: Uint8Array, { key, record }: RangeItem): Conte
   return { key, leaseId, token: createRevision, value };
 }
 
+/** Whether a contender's key is still attached to the lease in its name. A put without that lease takes it out of the queue. */
+export function isContending(item: RangeItem): boolean {
+  return contenderOf(item.key.subarray(0, -LEASE_DIGITS - 1), item) !== undefined;
+}
+
 /** Sorts contenders in queue order, the holder first. */
 export function inOrder(contenders: Iterable<Contender>): readonly Contender[] {
   return [...contenders].sort((left, right) => left.token - right.token);

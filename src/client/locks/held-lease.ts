@@ -13,12 +13,14 @@ const RETRIES_PER_TTL = 20;
 /** Caps the timeout of a keep-alive, which would otherwise grow with the TTL. */
 const KEEP_ALIVE_MS_MAX = 60_000;
 const RETRY_MS_MAX = 10_000;
+/** Timers stand still while the machine is suspended, so the deadline is also checked this often. */
+const CHECK_MS = 1_000;
 
 export interface LeaseRenewal {
   readonly leaseId: number;
   readonly ttlMs: number;
   /** Sends one keep-alive. Rejects with a KvdError. */
-  readonly keepAlive: (timeoutMs: number) => Promise<unknown>;
+  readonly keepAlive: (timeoutMs: number) => Promise<{ readonly ttlMs: number }>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -56,7 +58,8 @@ export class HeldLease {
   get isHeld(): boolean {
     if (this.#isStopped) return false;
     // After a pause of the process, this may run before the timers fire.
-    if (this.#lease.clock.nowMs() >= this.#reliableUntilMs) this.#lose(unconfirmed(this.leaseId));
+    if (this.#lease.clock.nowMs() >= this.#reliableUntilMs)
+      this.lose("was not renewed in time; it may have ended");
     return !this.#lost.signal.aborted;
   }
 
@@ -72,6 +75,11 @@ export class HeldLease {
     this.#deadline.cancel();
   }
 
+  /** Counts the lease as lost. `how` continues the words "lease 7". */
+  lose(how: string): void {
+    this.#lose(new KvdError(failure("lease_not_found", "not_applied", `lease ${this.leaseId} ${how}`)));
+  }
+
   /** Asks the cluster without delay whether the lease still exists. */
   renewNow(): void {
     if (this.isHeld) this.#renewAfter(0);
@@ -83,15 +91,18 @@ export class HeldLease {
   }
 
   #awaitDeadline(): Timer {
-    const leftMs = Math.max(0, this.#reliableUntilMs - this.#lease.clock.nowMs());
-    return this.#lease.timers.after(leftMs, () => this.#lose(unconfirmed(this.leaseId)));
+    const leftMs = Math.max(1, this.#reliableUntilMs - this.#lease.clock.nowMs());
+    return this.#lease.timers.after(Math.min(leftMs, CHECK_MS), () => {
+      if (this.isHeld) this.#deadline = this.#awaitDeadline();
+    });
   }
 
   #renew(): void {
     const { clock, ttlMs, keepAlive } = this.#lease;
     const sentMs = clock.nowMs();
     keepAlive(Math.max(1, Math.min(this.#reliableUntilMs - sentMs, KEEP_ALIVE_MS_MAX))).then(
-      () => {
+      (renewed) => {
+        if (renewed.ttlMs !== ttlMs) this.lose("has ended, and another lease has its id");
         if (!this.isHeld) return;
         this.#reliableUntilMs = sentMs + ttlMs * RELIABLE_SHARE;
         this.#deadline.cancel();
@@ -112,9 +123,4 @@ export class HeldLease {
     this.#deadline.cancel();
     this.#lost.abort(reason);
   }
-}
-
-function unconfirmed(leaseId: number): KvdError {
-  const message = `lease ${leaseId} was not renewed in time; it may have ended`;
-  return new KvdError(failure("lease_not_found", "not_applied", message));
 }

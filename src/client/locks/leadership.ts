@@ -48,6 +48,10 @@ export class Leadership {
     await this.#put(value, { ...options, leaseId: this.leaseId, fence: this.fence });
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.resign();
+  }
+
   /** Passes the leadership on. Behaves like `Lock.release`. */
   resign(): Promise<void> {
     return this.#lock.release();

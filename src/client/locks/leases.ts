@@ -50,9 +50,9 @@ export class Leases {
     for (const held of this.#held) held.renewNow();
   };
 
-  /** Stops all keep-alives. */
-  stopAll(): void {
-    for (const held of this.#held) held.stop();
+  /** Stops all keep-alives, and tells the holders. */
+  loseAll(): void {
+    for (const held of this.#held) held.lose("is no longer renewed, because its client was closed");
     this.#held = [];
     this.#restoreListeners.delete(this.#onRestored);
   }

@@ -24,7 +24,7 @@ export interface QueueRequests {
     name: Uint8Array,
     options: ReadOptions & { readonly keysOnly?: true },
   ) => Promise<Contenders>;
-  /** Waits until the key is deleted, at `from` or later; false when `signal` ended the wait. */
+  /** Waits until the key is deleted or loses its lease, at `from` or later; false when `signal` ended the wait. */
   readonly whenDeleted: (key: Uint8Array, from: number, signal: AbortSignal) => Promise<boolean>;
 }
 

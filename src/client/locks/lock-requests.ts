@@ -1,4 +1,5 @@
 import { hasCode, KvdError } from "../../core/base/errors.ts";
+import type { TxnRequest } from "../arguments/txn.ts";
 import type { Caller } from "../calls/caller.ts";
 import type {
   Bytes,
@@ -15,17 +16,22 @@ import type {
   DeleteReply,
   GetReply,
   GrantReply,
+  LeaseReply,
   PutReply,
   RangePage,
   RevokeReply,
+  TxnReply,
   WatchEvent,
 } from "../replies.ts";
 import type { QueuePosition } from "./claims.ts";
-import { type Contender, contenderInterval, contenderOf } from "./contenders.ts";
+import { type Contender, contenderInterval, contenderOf, isContending } from "./contenders.ts";
 import type { Leases } from "./leases.ts";
-import type { NewContender } from "./lock-queue.ts";
+import type { Contenders, NewContender } from "./lock-queue.ts";
 import type { LockRequests } from "./locks.ts";
 import type { ObserveRequests } from "./observe.ts";
+
+/** Other locks below the same name can spoil a conditional put again and again. */
+const TRIES_MAX = 4;
 
 /** The client methods that locks use. */
 export interface LockClient {
@@ -33,6 +39,8 @@ export interface LockClient {
   put(key: Bytes, value: Bytes, options: PutOptions): Promise<PutReply>;
   get(key: Bytes, options: GetOptions): Promise<GetReply>;
   delete(key: Bytes, options: WriteOptions): Promise<DeleteReply>;
+  txn(request: TxnRequest, options: ChangeOptions): Promise<TxnReply>;
+  lease(leaseId: number, options: RequestOptions): Promise<LeaseReply>;
   pages(options: RangeOptions): AsyncIterable<RangePage>;
   revokeLease(leaseId: number, options: ChangeOptions): Promise<RevokeReply>;
   watch(options: WatchOptions): AsyncIterable<WatchEvent>;
@@ -53,22 +61,62 @@ export function lockRequests(
     },
     enqueue: (entry, options) => enqueue(client, entry, options),
     leave: (key, revision, options) => client.delete(key, { ...options, ifRevision: revision }),
-    contenders: async (name, options) => {
-      const found: Contender[] = [];
-      let revision: number | undefined;
-      for await (const page of client.pages({ ...options, ...contenderInterval(name) })) {
-        revision ??= page.revision;
-        for (const item of page.items) {
-          const contender = contenderOf(name, item);
-          if (contender !== undefined) found.push(contender);
-        }
-      }
-      return { found, revision: revision ?? 0 };
-    },
+    enqueueIfFree: (name, entry, options) => enqueueIfFree(client, name, entry, options),
+    contenders: (name, options) => contendersOf(client, name, options),
     whenDeleted: (key, from, signal) => whenDeleted(client, { key, from, signal }),
     revoke: (leaseId, options) => client.revokeLease(leaseId, options),
     watch: (options) => client.watch(options),
   };
+}
+
+async function contendersOf(
+  client: LockClient,
+  name: Uint8Array,
+  options: RangeOptions,
+): Promise<Contenders> {
+  const found: Contender[] = [];
+  let revision: number | undefined;
+  for await (const page of client.pages({ ...options, ...contenderInterval(name) })) {
+    revision ??= page.revision;
+    for (const item of page.items) {
+      const contender = contenderOf(name, item);
+      if (contender !== undefined) found.push(contender);
+    }
+  }
+  return { found, revision: revision ?? 0 };
+}
+
+/**
+ * Creates the key only while the queue is empty. A caller that will not wait must not stand in the queue, or others would take
+ * it for a holder. In any unusual case this joins the queue after all, which also reports a lease that has ended.
+ */
+async function enqueueIfFree(
+  client: LockClient,
+  name: Uint8Array,
+  entry: NewContender,
+  options: RequestOptions,
+): Promise<QueuePosition | undefined> {
+  const { key, value, leaseId } = entry;
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const { found, revision } = await contendersOf(client, name, { ...options, keysOnly: true });
+    if (found.some((contender) => contender.leaseId === leaseId)) break;
+    if (found.length > 0)
+      return (await client.lease(leaseId, options)).lease ? undefined : enqueue(client, entry, options);
+    const noNewKey = { range: contenderInterval(name), createRevision: revision + 1, is: "<" } as const;
+    try {
+      const reply = await client.txn(
+        { if: [noNewKey, { key, exists: false }], do: [{ put: key, value, leaseId }] },
+        options,
+      );
+      if (reply.succeeded) return { token: reply.revision, revision: reply.revision };
+    } catch (error) {
+      // An old cluster cannot compare a range, and no cluster a huge one.
+      if (!hasCode(error, "bad_request") && !hasCode(error, "too_large") && !hasCode(error, "cross_shard"))
+        throw error;
+      break;
+    }
+  }
+  return enqueue(client, entry, options);
 }
 
 /**
@@ -103,14 +151,15 @@ async function whenDeleted(
   for (let next = from; ; ) {
     try {
       for await (const event of client.watch({ key, from: next, signal }))
-        if (event.kind === "delete") return true;
+        if (event.kind === "delete" || (event.kind === "put" && !isContending(event))) return true;
       return false;
     } catch (error) {
       if (!hasCode(error, "compacted")) throw error;
     }
     try {
       const { record, revision } = await client.get(key, { signal });
-      if (record === undefined || record.createRevision >= from) return true;
+      if (record === undefined || record.createRevision >= from || !isContending({ key, record }))
+        return true;
       next = revision + 1;
     } catch (error) {
       if (!(error instanceof KvdError) || !error.failure.retryable) throw error;

@@ -78,15 +78,19 @@ export class Lock {
     }
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release();
+  }
+
   /** Notices a deleted key or a revoked lease without waiting for the next keep-alive. */
   async #watchKey(): Promise<void> {
     try {
       if (!(await this.#acquired.whenDeleted(this.#stop.signal))) return;
-    } catch {
-      // The watch failed. The keep-alives still detect a lost lease.
-      return;
+    } catch (error) {
+      // As after a change of rights. The key could now go unnoticed, while the keep-alives still succeed.
+      return this.#lose(error);
     }
-    const message = `the key of the lock with token ${this.token} is gone: its lease expired or was revoked`;
+    const message = `the key of the lock with token ${this.token} is gone: its lease expired or was revoked, or the key was deleted or overwritten`;
     this.#lose(new KvdError(failure("lease_not_found", "not_applied", message)));
   }
 

@@ -4,7 +4,7 @@ import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
 import type { Bytes, ClaimOptions, LockOptions, ReadOptions, RequestOptions } from "../options.ts";
 import type { Claim, LockReply } from "../replies.ts";
-import { type ClaimRequests, claimPlace, LEAVE_MS } from "./claims.ts";
+import { type ClaimRequests, claimPlace, LEAVE_MS, type QueuePosition } from "./claims.ts";
 import { contenderKey, inOrder, lockName } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
 import { Lock } from "./lock.ts";
@@ -40,9 +40,11 @@ export class Locks {
     const deadline = new Deadline(options, this.#requests);
     try {
       for (;;) {
-        const place = await this.#enter(bytes, options, deadline);
-        const standing = await this.#queue.wait(place, deadline);
-        if (standing.kind === "mine") return this.#lockAt(name, place, standing.revision);
+        const place = await this.#enter(bytes, options, deadline, (_, ...put) =>
+          this.#requests.enqueue(...put),
+        );
+        const standing = place && (await this.#queue.wait(place, deadline));
+        if (place && standing?.kind === "mine") return this.#lockAt(name, place, standing.revision);
         // The lease expired during an outage, and the place with it. Queue again at the end.
       }
     } finally {
@@ -55,7 +57,8 @@ export class Locks {
     const bytes = lockName(name);
     const deadline = new Deadline(options, this.#requests);
     try {
-      const place = await this.#enter(bytes, options, deadline);
+      const place = await this.#enter(bytes, options, deadline, this.#requests.enqueueIfFree);
+      if (place === undefined) return undefined;
       const standing = await this.#queue.wait(place, deadline, AbortSignal.abort());
       return standing.kind === "mine" ? this.#lockAt(name, place, standing.revision) : undefined;
     } finally {
@@ -77,28 +80,38 @@ export class Locks {
   }
 
   /** Joins the queue. On failure, anything left in the queue expires with its lease. */
-  async #enter(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnEntry> {
+  async #enter(
+    name: Uint8Array,
+    options: LockOptions,
+    deadline: Deadline,
+    join: LockRequests["enqueueIfFree"],
+  ): Promise<OwnEntry | undefined> {
     deadline.check(waitingFor(name));
     try {
-      return await this.#enqueue(name, options, deadline);
+      return await this.#enqueue(name, options, deadline, join);
     } catch (error) {
       deadline.check(waitingFor(name));
       throw notEntered(error);
     }
   }
 
-  async #enqueue(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnEntry> {
+  async #enqueue(
+    name: Uint8Array,
+    options: LockOptions,
+    deadline: Deadline,
+    join: LockRequests["enqueueIfFree"],
+  ): Promise<OwnEntry | undefined> {
     const lease = await this.#requests.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
     const { leaseId } = lease;
     const key = contenderKey(name, leaseId);
     const value = bytesOf(options.value ?? "");
     const leave = (): Promise<void> => this.#leave(lease);
+    let position: QueuePosition | undefined;
     try {
-      const { token } = await this.#requests.enqueue({ key, value, leaseId }, deadline.request);
-      return { name, key, token, lease, leave };
-    } catch (error) {
-      await leave();
-      throw error;
+      position = await join(name, { key, value, leaseId }, deadline.request);
+      return position && { name, key, token: position.token, lease, leave };
+    } finally {
+      if (position === undefined) await leave();
     }
   }
 

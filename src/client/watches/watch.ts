@@ -75,6 +75,10 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#end({ kind: "failed", error: new KvdError(reason) });
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+  }
+
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
     try {
       for (

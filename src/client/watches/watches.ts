@@ -9,13 +9,14 @@ import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { WatchOptions } from "../options.ts";
+import { type CurrentSource, CurrentWatch } from "./current-watch.ts";
 import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
 
 /** The watches of one client. */
 export class Watches {
   readonly #caller: Caller;
-  readonly #open = new Set<Watch>();
+  readonly #open = new Set<Watch | CurrentWatch>();
 
   constructor(caller: Caller) {
     this.#caller = caller;
@@ -39,8 +40,23 @@ export class Watches {
       consistency,
       onOutage: options.onOutage,
     };
+    return this.#keep(signal, (onEnd) => new Watch(plan, this.#caller, onEnd));
+  }
+
+  /** Like `begin`, for a watch that reports the current keys first. */
+  beginNow(options: WatchOptions, source: CurrentSource): CurrentWatch {
+    return this.#keep(
+      options.signal,
+      (onEnd) => new CurrentWatch(options, source, this.#caller.timers, onEnd),
+    );
+  }
+
+  #keep<Kept extends Watch | CurrentWatch>(
+    signal: AbortSignal | undefined,
+    open: (onEnd: () => void) => Kept,
+  ): Kept {
     const close = (): void => watch.close();
-    const watch = new Watch(plan, this.#caller, () => {
+    const watch = open(() => {
       this.#open.delete(watch);
       signal?.removeEventListener("abort", close);
     });

@@ -17,7 +17,9 @@ function world(ttlMs = 300) {
       leaseId: 7,
       ttlMs,
       keepAlive: (timeoutMs) =>
-        new Promise<void>((resolve, reject) => asked.push({ timeoutMs, resolve, reject })),
+        new Promise((resolve, reject) =>
+          asked.push({ timeoutMs, resolve: () => resolve({ ttlMs }), reject }),
+        ),
       clock: { nowMs: () => nowMs, wallMs: () => 0 },
       timers: { after, every: after, soon: (action) => action() },
     },

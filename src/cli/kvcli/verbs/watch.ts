@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import type { Stats } from "node:fs";
 import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
-import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
-import type { PutChange, RangePage, WatchEvent } from "../../../client/replies.ts";
+import type { PutChange, WatchEvent } from "../../../client/replies.ts";
+import type { CurrentWatch } from "../../../client/watches/current-watch.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
@@ -24,8 +24,6 @@ import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
-
-type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
 
 /** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
 export const watchCommand: Command = {
@@ -80,11 +78,7 @@ async function watch(run: Run): Promise<ExitCode> {
     withClient(run, async (client) => {
       await tellRevisionAt(run, client, options);
       void warnOfFutureStart(run, client, { options, signal });
-      const watch = beginsNow(run.args)
-        ? await watchAfterPresent(run, client, { options, signal })
-        : client.watch({ ...options, signal });
-      const timer = closeInTime(watch, namedTimeoutOf(run));
-      await follow(run, watch, signal).finally(() => timer?.cancel());
+      await follow(run, client.watch({ ...options, signal, now: beginsNow(run.args) }), signal);
     });
   if (run.session !== undefined) {
     await until(run.session.interrupt);
@@ -119,7 +113,7 @@ function watchOptionsOf(run: Run): WatchOptions {
     ...(cursor === undefined ? {} : { cursor }),
     ...atOf(args, "from", "cursor", "now"),
     previous: args.flag("prev") || args.flag("decode"),
-    progress: args.flag("progress"),
+    progress: true,
     timeoutMs: timeoutOf(run),
     onOutage: (error) => warnOfOutage(run, error),
   };
@@ -132,43 +126,14 @@ export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): vo
 
 /** `--write` needs the current value and cannot wait for the next change. */
 function beginsNow(args: Arguments): boolean {
-  return args.flag("now") || (args.has("write") && !args.has("from") && !args.has("at"));
+  return (
+    args.flag("now") || (args.has("write") && !args.has("from") && !args.has("at") && !args.has("cursor"))
+  );
 }
 
 interface Present {
   readonly options: WatchOptions;
   readonly signal: AbortSignal;
-}
-
-/** Reports the current keys, and returns a watch that continues without gaps or duplicates. */
-async function watchAfterPresent(run: Run, client: Client, { options, signal }: Present): Promise<Watch> {
-  const tell = async ({ key, record }: RangeItem): Promise<void> => {
-    const revision = record.modRevision;
-    const change = {
-      kind: "put",
-      key,
-      revision,
-      previousRevision: 0,
-      time: undefined,
-      author: undefined,
-      record,
-    } as const;
-    await reportChange(run, { ...change, previous: undefined, endsRevision: true }, { signal });
-  };
-  const { key, prefix = "" } = options;
-  const how = { timeoutMs: timeoutOf(run), signal };
-  if (key !== undefined) {
-    const { record, revision } = await client.get(key, how);
-    if (record !== undefined) await tell({ key: bytesOf(key), record });
-    return client.watch({ ...options, from: revision + 1, signal });
-  }
-  const watch = client.watch({ ...options, signal });
-  const revision = (await watch.started) - 1;
-  // Groups have no common revision to read at. Skip keys that changed since the watch began: it will report them.
-  const past = revision === 0 || watch.cursor !== undefined ? {} : { revision };
-  for await (const item of client.scan({ prefix, ...past, ...how }))
-    if (item.record.modRevision < (await watch.firstRevisionOf(item.key))) await tell(item);
-  return watch;
 }
 
 /** Warns about a future start revision, which is probably a mistake. */
@@ -191,22 +156,30 @@ async function warnOfFutureStart(
 }
 
 /** Closes the watch after the timeout. A watch that has not started by then fails with its own, equal timeout. */
-function closeInTime(watch: Watch, timeoutMs: number | undefined): Timer | undefined {
+function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined): Timer | undefined {
   if (timeoutMs === undefined) return undefined;
   const close = (): void => watch.close();
   return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
 }
 
-async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void> {
+async function follow(run: Run, watch: Watch | CurrentWatch, signal: AbortSignal): Promise<void> {
+  // With the current keys, the time begins after them, at the first event of progress.
+  let timer = beginsNow(run.args) ? undefined : closeInTime(watch, namedTimeoutOf(run));
   let before = await watch.started.then(
     () => watch.cursor,
     () => undefined,
   );
-  for await (const event of watch) {
-    const { cursor } = watch;
-    await reportChange(run, event, { signal, cursor, before });
-    before = cursor;
-    if (event.kind !== "progress" && event.endsRevision && run.args.flag("once")) return;
+  try {
+    for await (const event of watch) {
+      const { cursor } = watch;
+      if (event.kind === "progress") timer ??= closeInTime(watch, namedTimeoutOf(run));
+      if (event.kind !== "progress" || run.args.flag("progress"))
+        await reportChange(run, event, { signal, cursor, before });
+      before = cursor;
+      if (event.kind !== "progress" && event.endsRevision && !event.initial && run.args.flag("once")) return;
+    }
+  } finally {
+    timer?.cancel();
   }
   if (signal.aborted || !run.args.flag("once")) return;
   throw new ProgramError("timed out, and nothing has changed", {

@@ -1,0 +1,69 @@
+// Replies hold bytes in plain objects, which programs compare and serialise. So these are functions, and not methods of replies.
+
+import { misuse } from "./arguments/misuse.ts";
+
+/** A key or value, or anything that has a value: a record, an item of a range, a put, a lock's holder. */
+export type WithValue =
+  | Uint8Array
+  | { readonly value: Uint8Array }
+  | { readonly record: { readonly value: Uint8Array } };
+
+/** The same, or something whose value may be absent: the reply of a get, any event, a missing record. */
+export type MaybeWithValue =
+  | WithValue
+  | { readonly value: Uint8Array | undefined }
+  | { readonly revision: number; readonly record?: { readonly value: Uint8Array } | undefined }
+  | undefined;
+
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+/** The bytes or the value as text; undefined if there is no value. Throws `bad_request` unless they are UTF-8. */
+export function text(source: WithValue): string;
+export function text(source: MaybeWithValue): string | undefined;
+export function text(source: MaybeWithValue): string | undefined {
+  const bytes = bytesIn(source);
+  try {
+    return bytes && decoder.decode(bytes);
+  } catch {
+    throw misuse(`${nameOf(source)} is not text in UTF-8; use its bytes`);
+  }
+}
+
+/** The value parsed as JSON; undefined if there is none. Throws `bad_request` for other text. Nothing checks the type. */
+export function json<Value = unknown>(source: WithValue): Value;
+export function json<Value = unknown>(source: MaybeWithValue): Value | undefined;
+export function json(source: MaybeWithValue): unknown {
+  // Some editors begin a file with a byte order mark.
+  const written = text(source)?.replace(/^\uFEFF/, "");
+  try {
+    return written === undefined ? undefined : JSON.parse(written);
+  } catch {
+    // The parser's message would quote the value, which may be a secret.
+    throw misuse(`${nameOf(source)} is not JSON; read it as text`);
+  }
+}
+
+/** Throws `bad_request` for what JSON cannot hold. */
+export function jsonTextOf(value: unknown): string {
+  try {
+    const written: string | undefined = JSON.stringify(value);
+    if (written !== undefined) return written;
+  } catch (error) {
+    throw misuse(`the value cannot be written as JSON: ${error}`);
+  }
+  throw misuse(`a value of the type ${typeof value} cannot be written as JSON`);
+}
+
+function bytesIn(source: MaybeWithValue): Uint8Array | undefined {
+  if (source === undefined || ArrayBuffer.isView(source)) return source;
+  if (typeof source !== "object" || source === null || "then" in source)
+    throw misuse(
+      "text and json take bytes, a record, a reply or an event; await a call before you pass its result",
+    );
+  return "value" in source ? source.value : source.record?.value;
+}
+
+function nameOf(source: MaybeWithValue): string {
+  const key = source !== undefined && "key" in source ? source.key : undefined;
+  return key instanceof Uint8Array ? `the value of ${new TextDecoder().decode(key)}` : "the value";
+}

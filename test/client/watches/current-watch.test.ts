@@ -1,0 +1,35 @@
+import t from "tap";
+import { text } from "../../../src/client/text.ts";
+import { awaitMoves } from "../../../src/lab/shards/recovery.ts";
+import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
+
+for (const isSharded of [false, true])
+  t.test(
+    `a watch with now reports what differs after a compaction${isSharded ? ", with shards" : ""}`,
+    async (t) => {
+      const { cluster, client, ended, leader } = virtualCluster(1);
+      if (isSharded) await ended(client.shards.spread("a/", 2)).then(() => awaitMoves(cluster));
+      for (const key of ["changed", "gone", "same"]) await ended(client.put(`a/${key}`, "1"));
+      const events = client.watch({ prefix: "a/", now: true })[Symbol.asyncIterator]();
+      const next = async (count: number) => {
+        const seen = [];
+        while (seen.length < count) {
+          const { value } = await ended(events.next());
+          if (value && value.kind !== "progress")
+            seen.push(`${text(value.key)}=${text(value)}${value.initial ? " initial" : ""}`);
+        }
+        return seen;
+      };
+      t.same(await next(3), ["a/changed=1 initial", "a/gone=1 initial", "a/same=1 initial"]);
+      for (const value of ["2", "3"]) await ended(client.put("a/changed", value));
+      await ended(client.delete("a/gone"));
+      for (const { writes, state } of leader().groups) writes.compactTo(state.machine.revision);
+      await ended(client.count({ prefix: "a/" }));
+      await cluster.runFor(2000);
+      t.same(await next(2), ["a/changed=3", "a/gone=undefined"]);
+      await ended(client.put("a/new", "4"));
+      t.same(await next(1), ["a/new=4"]);
+      await client[Symbol.asyncDispose]();
+      await t.rejects(ended(events.next()), /the client was closed/);
+    },
+  );
