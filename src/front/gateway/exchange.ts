@@ -180,6 +180,8 @@ export function send(
     case "text":
       return reply.type("text/plain; charset=utf-8").send(body.text);
     case "stream":
+      // Otherwise nginx holds the events back until its buffer is full.
+      reply.header("X-Accel-Buffering", "no");
       return reply.type(body.type).send(Readable.from(body.chunks, { objectMode: false }));
   }
 }
