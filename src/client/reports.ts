@@ -207,7 +207,7 @@ async function report<Content extends object>(
 
 function msOf(time: Date | undefined, name: string): number | undefined {
   if (time === undefined) return undefined;
-  if (time instanceof Date && time.getTime() >= 0) return time.getTime();
+  if (typeof time?.getTime === "function" && time.getTime() >= 0) return time.getTime();
   throw misuse(`${name} must be a valid Date, from 1970 on`);
 }
 

@@ -62,6 +62,8 @@ export class World implements Clock, Timers, Random {
   chunks: readonly Uint8Array[] = [];
   #slot = 1;
   timeMs = 1_000_000;
+  /** The time that only the wall clock has counted. */
+  sleptMs = 0;
   leader: FakeNode | undefined;
   /** Whether all members run 0.3.0, so that changes get a time and an author. */
   isUpgraded = false;
@@ -76,7 +78,7 @@ export class World implements Clock, Timers, Random {
   }
 
   wallMs(): number {
-    return this.#nowMs;
+    return this.#nowMs + this.sleptMs;
   }
 
   get revision(): number {

@@ -1,16 +1,16 @@
 import { copyBytes, EMPTY_BYTES, prefixEnd } from "../../core/base/bytes.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { Bytes, IntervalOptions } from "../options.ts";
-import { misuse } from "./misuse.ts";
+import { isBytes, misuse } from "./misuse.ts";
 
 const encoder = new TextEncoder();
 
 /** A lone surrogate cannot be encoded as UTF-8. */
 const HALF_CHARACTER = /\p{Cs}/u;
 
-/** Encodes text as UTF-8 and passes bytes through. Throws `bad_request` for any other type. */
+/** Encodes text as UTF-8 and copies bytes, which the caller may then reuse. Throws `bad_request` for any other type. */
 export function bytesOf(bytes: Bytes | undefined): Uint8Array {
-  if (bytes instanceof Uint8Array) return bytes;
+  if (isBytes(bytes)) return copyBytes(bytes);
   if (typeof bytes !== "string")
     throw misuse(`a key or value is ${kindOf(bytes)}; pass text or a Uint8Array`);
   if (HALF_CHARACTER.test(bytes))
@@ -28,8 +28,7 @@ export function intervalOf(options: IntervalOptions): KeyInterval {
   if (options.prefix !== undefined) {
     if (options.start !== undefined || options.end !== undefined)
       throw misuse("prefix cannot be combined with start or end");
-    // A copy: the `slice` of a Node buffer shares its memory, and the end must not be written into the start.
-    const prefix = copyBytes(bytesOf(options.prefix));
+    const prefix = bytesOf(options.prefix);
     return { start: prefix, end: prefixEnd(prefix) };
   }
   const start = options.start === undefined ? EMPTY_BYTES : bytesOf(options.start);

@@ -1,4 +1,5 @@
 import { unreachable } from "../../core/base/assert.ts";
+import { copyBytes } from "../../core/base/bytes.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { nearestName } from "../../core/base/text/nearest.ts";
 
@@ -63,6 +64,11 @@ function isSignal(value: unknown): boolean {
   return typeof value === "object" && value !== null && "aborted" in value && "addEventListener" in value;
 }
 
+/** Also true for an array from another realm, such as a test runner's sandbox. */
+export function isBytes(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && Reflect.get(value, Symbol.toStringTag) === "Uint8Array";
+}
+
 /** Throws `bad_request` unless `given` is an object other than an array. */
 export function objectOf(given: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof given === "object" && given !== null && !Array.isArray(given))
@@ -103,7 +109,7 @@ export function revisionOf({ revision }: { readonly revision?: number }): { read
 
 /** Throws `bad_request` unless the verifier is a Uint8Array. */
 export function verifierOf(verifier: Uint8Array): Uint8Array {
-  if (verifier instanceof Uint8Array) return verifier;
+  if (isBytes(verifier)) return copyBytes(verifier);
   throw misuse(`a verifier must be a Uint8Array; this is ${shown(verifier)}`);
 }
 

@@ -1,5 +1,5 @@
 import type { Change, Condition, Lifetime } from "../../core/kv/arguments/operation-parts.ts";
-import type { OperationOf } from "../../core/kv/command.ts";
+import type { Operation, OperationOf } from "../../core/kv/command.ts";
 import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
@@ -18,11 +18,18 @@ export type Modification =
 /** The default for omitted options. Its identity lets a put skip the work of reading them. */
 export const NO_OPTIONS = Object.freeze({});
 
+/** Borrows the value, because most puts are encoded at once. Any other needs `withOwnBytes`. */
 export function putOperation(key: Bytes, value: Bytes, options: PutOptions): OperationOf<"put"> {
   const previous = options.previous ?? false;
-  const put = { kind: "put", key: bytesOf(key), value: bytesOf(value), previous } as const;
+  const borrowed = value instanceof Uint8Array ? value : bytesOf(value);
+  const put = { kind: "put", key: bytesOf(key), value: borrowed, previous } as const;
   // Spreading takes a call into V8's runtime, even when there is nothing to spread.
   return options === NO_OPTIONS ? put : { ...put, ...conditionOf(options), ...lifetimeOf(options) };
+}
+
+/** The same operation, without memory that its caller may change. */
+export function withOwnBytes(operation: Operation): Operation {
+  return operation.kind === "put" ? { ...operation, value: bytesOf(operation.value) } : operation;
 }
 
 export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<"delete"> {

@@ -35,7 +35,7 @@ import type {
   UsageOptions,
   WriteOptions,
 } from "../options.ts";
-import { misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
+import { isBytes, misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 
 /** Options that every request takes. */
 export const REQUEST_NAMES: Names<RequestOptions> = {
@@ -207,7 +207,7 @@ export function refuseUnfitChangeOptions(options: ChangeOptions, kind: Operation
 
 function refuseNameless(name: Pick<ChosenIdentity, "client" | "sequence">, what: string): void {
   objectOf(name, what);
-  if (!(name.client instanceof Uint8Array) || name.client.length !== CLIENT_BYTES)
+  if (!isBytes(name.client) || name.client.length !== CLIENT_BYTES)
     throw misuse(`${what}.client is not a Uint8Array of ${CLIENT_BYTES} bytes`);
   if (wholeNumber(name.sequence, `${what}.sequence`) === 0) throw misuse(`${what}.sequence counts from 1`);
 }

@@ -11,6 +11,7 @@ import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import { objectOf } from "../arguments/misuse.ts";
+import { withOwnBytes } from "../arguments/operations.ts";
 import { refuseUnfitChangeOptions } from "../arguments/option-names.ts";
 import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
@@ -20,6 +21,7 @@ import {
   type AskOptions,
   type ExchangeContext,
   Get,
+  labelledChange,
   QuestionExchange,
   type ReplyTo,
   WriteExchange,
@@ -69,6 +71,7 @@ export class Caller {
     this.#exchangeDeps = {
       calls,
       writer,
+      clock: this.clock,
       principal: session.rights && senderOf(session.rights),
       reader: session.proxy && session.rights && senderOf(session.rights),
       source: session.proxy?.source?.slice(0, SOURCE_CHARACTERS_MAX),
@@ -122,20 +125,24 @@ export class Caller {
   #ask<Expected extends Reply>(exchange: QuestionExchange | Get): Promise<Expected> {
     const { rights, clock } = this.#session;
     const forbidden = rights && forbiddenRequest(rights, exchange.request(1, 1));
-    if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
+    if (forbidden !== undefined) return Promise.reject(exchange.label(new KvdError(forbidden)));
     return exchange.run(clock.nowMs()) as Promise<Expected>;
   }
 
   /** Throws for an invalid or forbidden operation. */
   #change(wanted: Operation, options: ChangeOptions): Promise<Result & Answered> {
-    const { rights, calls, clock } = this.#session;
+    const { rights, calls, clock, writer } = this.#session;
     refuseUnfitChangeOptions(options, wanted.kind);
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
-    if (refused !== undefined) throw new KvdError(verdictOnRepeat(refused, options));
+    if (refused !== undefined)
+      throw labelledChange(new KvdError(verdictOnRepeat(refused, options)), operation);
     const nowMs = clock.nowMs();
+    writer.countSleep(nowMs);
     const isTimeOld = calls.time.isKnown && calls.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
-    return isTimeOld ? this.#runWithNewTime(operation, options) : this.#run(operation, options, nowMs);
+    return isTimeOld
+      ? this.#runWithNewTime(withOwnBytes(operation), options)
+      : this.#run(operation, options, nowMs);
   }
 
   async #runWithNewTime(operation: Operation, options: ChangeOptions): Promise<Result & Answered> {
@@ -147,9 +154,10 @@ export class Caller {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
     const repeatableMs = this.#session.options.repeatableMs ?? repeatableMsOf(timeoutMs);
     const mutation = this.#session.writer.begin(operation, repeatableMs, options);
-    return new WriteExchange(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(
-      nowMs,
-    );
+    const target = this.#inGroup(executorOf(operation));
+    const answer = new WriteExchange(this.#exchangeDeps, target, options, mutation).run(nowMs);
+    if (mutation.command === undefined) mutation.operation = withOwnBytes(operation);
+    return answer;
   }
 
   #inGroup(target: Target): Target {

@@ -1,4 +1,7 @@
 import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
+import { KEY_BYTES_MAX } from "../../core/base/limits.ts";
+import type { Clock } from "../../core/base/seams.ts";
+import { escapedText } from "../../core/base/text/escaped-text.ts";
 import {
   ANSWER_KINDS,
   type AnswerTo,
@@ -8,7 +11,7 @@ import {
 } from "../../core/calls/question.ts";
 import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { Mutation, Writer } from "../../core/calls/writer.ts";
-import type { Operation, Result } from "../../core/kv/command.ts";
+import { keysOfOperation, type Operation, type Result } from "../../core/kv/command.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../../core/wire/request-messages.ts";
@@ -30,6 +33,7 @@ export interface AskOptions extends RequestOptions {
 export interface ExchangeContext {
   readonly calls: Calls;
   readonly writer: Writer;
+  readonly clock: Clock;
   /** The principal for which a restricted view writes. A node accepts this only from its own front. */
   readonly principal: string | undefined;
   /** For a client of a front: its principal, which the node counts reads for, and its address. */
@@ -79,6 +83,13 @@ abstract class Exchange<Answer> implements CallOptions {
     this.end(new KvdError(final));
   }
 
+  /** Adds the request's kind and key to its error, whose stack shows only the library. */
+  label(error: KvdError): KvdError {
+    const request = this.request(1, 1);
+    const key = "key" in request ? request.key : "start" in request ? request.start : undefined;
+    return labelled(error, request.kind, key);
+  }
+
   /** A write names its principal itself. */
   get reader(): string | undefined {
     return this.changes ? undefined : this.context.reader;
@@ -105,7 +116,7 @@ abstract class Exchange<Answer> implements CallOptions {
 
   protected end(outcome: Answer | KvdError): void {
     if (this.#onAbort !== undefined) this.#signal?.removeEventListener("abort", this.#onAbort);
-    if (outcome instanceof KvdError) this.#promise?.reject(outcome);
+    if (outcome instanceof KvdError) this.#promise?.reject(this.label(outcome));
     else this.#promise?.resolve(outcome);
   }
 
@@ -218,18 +229,34 @@ export class WriteExchange extends Exchange<Result & Answered> {
     this.end(answer);
   }
 
+  override label(error: KvdError): KvdError {
+    return labelledChange(error, this.operation);
+  }
+
   renewAfter(refusal: Failure): boolean {
     return this.context.writer.renewLostRead(this.#mutation, refusal);
   }
 
   override fail(final: Failure): void {
-    const { writer, refreshTime } = this.context;
-    if (writer.resetDeadline(this.#mutation, final)) return void refreshTime().then(() => this.start());
+    const { writer, refreshTime, clock } = this.context;
+    const isRenewed =
+      writer.resetDeadline(this.#mutation, final) ||
+      (clock.nowMs() < this.giveUpMs && writer.renewExpired(this.#mutation, final));
+    if (isRenewed) return void refreshTime().then(() => this.start());
     writer.finish(this.#mutation, final.outcome);
     // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
     if (final.code === "expired") void refreshTime();
     this.end(new KvdError(verdictOnRepeat(final, this.#named), writer.requestIdText(this.#mutation)));
   }
+}
+
+/** Adds the operation's kind and first key to its error. */
+export function labelledChange(error: KvdError, operation: Operation): KvdError {
+  return labelled(error, operation.kind, keysOfOperation(operation)[0]?.start);
+}
+
+function labelled(error: KvdError, operation: string, key: Uint8Array | undefined): KvdError {
+  return Object.assign(error, { operation }, key && { key: escapedText(key.subarray(0, KEY_BYTES_MAX)) });
 }
 
 function surprising(reply: Reply): KvdError {

@@ -163,6 +163,10 @@ export class KvdError extends Error {
   readonly failure: Failure;
   /** `CLIENT:SEQUENCE:DEADLINE`, with which a change can be repeated safely. Undefined for reads. */
   readonly requestId: string | undefined;
+  /** The kind of the request that failed, such as `put`. */
+  declare operation?: string;
+  /** Its key as text. If it has several keys or a range, this is the first key or the start. */
+  declare key?: string;
 
   constructor(failure: Failure, requestId?: string) {
     super(failure.message);

@@ -5,15 +5,15 @@
  */
 export class ClusterTime {
   #sampleMs = 0;
-  #sampledAtMs = -1;
+  #sampledAtMs = Number.NEGATIVE_INFINITY;
 
   get isKnown(): boolean {
-    return this.#sampledAtMs >= 0;
+    return Number.isFinite(this.#sampledAtMs);
   }
 
   /** The age of the last sample on the caller's monotonic clock; infinite without one. */
   ageMs(nowMs: number): number {
-    return this.isKnown ? nowMs - this.#sampledAtMs : Number.POSITIVE_INFINITY;
+    return nowMs - this.#sampledAtMs;
   }
 
   learn(timeMs: number, nowMs: number, fromLeader: boolean): void {
@@ -22,8 +22,13 @@ export class ClusterTime {
     this.#sampledAtMs = nowMs;
   }
 
+  /** Counts time that the monotonic clock has missed. */
+  skip(missedMs: number): void {
+    this.#sampledAtMs -= missedMs;
+  }
+
   forget(): void {
-    this.#sampledAtMs = -1;
+    this.#sampledAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Whole ms of cluster time; 0 while unknown. */

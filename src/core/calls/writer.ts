@@ -1,10 +1,11 @@
+import { assert } from "../base/assert.ts";
 import type { Failure, Outcome } from "../base/errors.ts";
 import { DEADLINE_AHEAD_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import { type Rights, senderName } from "../kv/access/rights.ts";
 import { isAudited, type Operation } from "../kv/command.ts";
 import { changedByChoice } from "../kv/operations/txn/txn-steps.ts";
-import { encodeCommand } from "../wire/commands/command-codec.ts";
+import { decodeCommand, encodeCommand } from "../wire/commands/command-codec.ts";
 import type { Request } from "../wire/request-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { ChosenIdentity, IdOptions, RequestId } from "./request-id.ts";
@@ -16,6 +17,9 @@ import { SequenceWindow } from "./sequence-window.ts";
  * outage. Every node that a client meets may do so once, also after the client has asked the leader.
  */
 export const DEADLINE_RESETS_MAX = 8;
+
+/** A smaller gain of the wall clock is drift or rounding. */
+const SLEEP_MS_MIN = 1_000;
 
 /** The default for a change with this time-out. It leaves a margin, because the estimate of cluster time may be ahead. */
 export function repeatableMsOf(timeoutMs: number): number {
@@ -35,7 +39,8 @@ export interface Proxying {
 
 /** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
 export interface Mutation {
-  readonly operation: Operation;
+  /** Once there is a `command`, the caller may have reused the memory of the value. */
+  operation: Operation;
   readonly repeatableMs: number;
   /** Undefined when the caller supplied the request id. */
   sequence: number | undefined;
@@ -51,12 +56,25 @@ export class Writer {
   readonly #time: ClusterTime;
   readonly #clock: Clock;
   readonly #window = new SequenceWindow();
+  /** How far the wall clock was ahead of the monotonic one at the last look. */
+  #wallLeadMs: number;
 
   /** `client` is 16 random bytes, never used by another. */
   constructor(client: Uint8Array, time: ClusterTime, clock: Clock) {
     this.#client = client;
     this.#time = time;
     this.#clock = clock;
+    this.#wallLeadMs = clock.wallMs() - clock.nowMs();
+  }
+
+  /**
+   * The monotonic clock stops while the machine sleeps, so the next deadline could lie in the past. The wall clock goes
+   * on. If it was only set forward, deadlines are later than needed until the next sample of cluster time.
+   */
+  countSleep(nowMs: number): void {
+    const leadMs = this.#clock.wallMs() - nowMs;
+    if (leadMs - this.#wallLeadMs >= SLEEP_MS_MIN) this.#time.skip(leadMs - this.#wallLeadMs);
+    this.#wallLeadMs = leadMs;
   }
 
   /** `repeatableMs` is ignored if the options supply the request id. */
@@ -89,8 +107,19 @@ export class Writer {
     const isFixed = mutation.sequence === undefined && mutation.chosen === undefined;
     if (isFixed || mutation.deadlineResets === DEADLINE_RESETS_MAX) return false;
     mutation.deadlineResets++;
-    mutation.id = undefined;
-    mutation.command = undefined;
+    forgetCommand(mutation);
+    return true;
+  }
+
+  /**
+   * Gives the next attempt a new id if the log says that this one has expired without effect, and returns whether it did.
+   * That happens after a pause that stopped both clocks.
+   */
+  renewExpired(mutation: Mutation, { code, outcome }: Failure): boolean {
+    if (code !== "expired" || outcome !== "not_applied") return false;
+    if (mutation.sequence === undefined || mutation.deadlineResets === DEADLINE_RESETS_MAX) return false;
+    mutation.deadlineResets++;
+    this.#renew(mutation, mutation.sequence);
     return true;
   }
 
@@ -102,10 +131,7 @@ export class Writer {
     const { operation, sequence } = mutation;
     if (refusal.code !== "result_too_large" || sequence === undefined) return false;
     if (operation.kind !== "txn" || changedByChoice(operation) > 0) return false;
-    this.#window.finish(sequence);
-    mutation.sequence = this.#window.next();
-    mutation.id = undefined;
-    mutation.command = undefined;
+    this.#renew(mutation, sequence);
     return true;
   }
 
@@ -124,6 +150,12 @@ export class Writer {
     return mutation.id === undefined ? undefined : formatRequestId(mutation.id);
   }
 
+  #renew(mutation: Mutation, sequence: number): void {
+    this.#window.finish(sequence);
+    mutation.sequence = this.#window.next();
+    forgetCommand(mutation);
+  }
+
   #encode(mutation: Mutation): Uint8Array {
     // An id from the caller belongs to another client, whose other requests this one cannot acknowledge.
     const acknowledged = mutation.sequence === undefined ? 0 : this.#window.acknowledged;
@@ -136,4 +168,13 @@ export class Writer {
     const { client, sequence, deadlineMs } = mutation.id;
     return encodeCommand({ client, sequence, acknowledged, deadlineMs }, mutation.operation);
   }
+}
+
+/** Lets the next attempt make a new command, from the bytes of the old one. */
+function forgetCommand(mutation: Mutation): void {
+  const sent = mutation.command === undefined ? mutation : decodeCommand(mutation.command);
+  assert(typeof sent !== "string", "a writer can read its own command");
+  mutation.operation = sent.operation;
+  mutation.id = undefined;
+  mutation.command = undefined;
 }

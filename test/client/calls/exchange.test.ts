@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import type { KvdError } from "../../../src/core/base/errors.ts";
@@ -121,4 +122,74 @@ t.test("a transaction that runs again waits longer each time, and ends at its ti
   });
   t.equal((await failed(client.txn({ do: [{ get: "large" }] }))).failure.code, "timeout");
   t.equal(commands.size, 4, "it waits for 2, 4 and 8 s, and then for the rest");
+});
+
+for (const [what, pausedMs, sleptMs] of [
+  ["a short sleep", 20_000, 20_000],
+  ["a night's sleep", 30_000_000, 30_000_000],
+  ["a pause that stopped both clocks", 20_000, 0],
+  ["a step of the wall clock", 0, 30_000_000],
+] as const)
+  t.test(`the first writes after ${what} are executed once`, async (t) => {
+    const { world } = threeNodes();
+    const client = world.client();
+    await world.resolve(client.put("k", "v"));
+    world.timeMs += pausedMs;
+    world.sleptMs += sleptMs;
+    await world.resolve(Promise.all([client.modify("n", INCR), client.modify("n", INCR)]));
+    t.equal(world.revision, 3);
+  });
+
+t.test("an expired write that may have been executed is not sent under a new id", async (t) => {
+  const { world, client, failed, everywhere } = scene();
+  everywhere(() => {
+    everywhere(() => undefined);
+    return refusal("expired", "unknown", "too late");
+  });
+  t.match((await failed(client.put("k", "v"))).failure, { code: "expired", outcome: "unknown" });
+  t.equal(world.revision, 0);
+});
+
+t.test("a call has the bytes that it was given, whenever it is encoded", async (t) => {
+  const { world } = threeNodes();
+  const client = world.client();
+  const moments = {
+    new: () => undefined,
+    linked: () => undefined,
+    idle: () => world.run(61_000),
+    expired: () => (world.timeMs += 20_000),
+  };
+  for (const [moment, prepare] of Object.entries(moments)) {
+    await prepare();
+    const [key, value] = [Buffer.from(moment), Buffer.alloc(2_000, 1)];
+    const calls = Promise.all([client.put(key, value), client.putAll([["other", value]])]);
+    for (const bytes of [key, value]) bytes.fill(2);
+    await world.resolve(calls);
+    for (const name of [Buffer.from(moment), Buffer.from("other")]) {
+      const read = world.client().get(name);
+      name.fill(2);
+      t.equal((await world.resolve(read)).record?.value[0], 1, moment);
+    }
+  }
+});
+
+t.test("bytes may come from another realm, but other arrays are refused", async (t) => {
+  const { world, client, failed } = scene();
+  const bytes = runInNewContext("new Uint8Array(16).fill(7)");
+  const identity = { client: bytes, sequence: 1, repeatableMs: 9_000 };
+  await world.resolve(client.put(bytes, bytes, { identity }));
+  t.equal((await world.resolve(client.get(bytes))).record?.value.join(), bytes.join());
+  t.equal((await failed(client.put("k", runInNewContext("new Uint16Array(1)")))).failure.code, "bad_request");
+});
+
+t.test("an error names the operation and the key", async (t) => {
+  const { client, failed, everywhere } = scene();
+  const named = (call: Promise<unknown>) => failed(call).then(({ operation, key }) => `${operation} ${key}`);
+  t.equal(await named(client.put("seat", "v", { ifRevision: 7 })), "put seat");
+  t.equal(await named(client.put("large", new Uint8Array(20_000_000))), "put large");
+  everywhere(() => "drop");
+  t.equal(await named(client.get("é")), "get é");
+  t.equal(await named(client.range({ prefix: "app/" })), "range app/");
+  t.equal(await named(client.txn({ do: [{ delete: "a" }] })), "txn a");
+  t.equal(await named(client.revokeLease(1)), "lease-revoke undefined");
 });
