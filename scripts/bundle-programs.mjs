@@ -30,6 +30,7 @@ const ENTRIES = [
   "front/process/console/kube-process",
   "system/io/password-worker",
   "system/processes/held-guard",
+  "tools/dev/test-server-keeper",
 ];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;

@@ -1,18 +1,33 @@
 // Writes the package `kvd-client` to build/client: the compiled files that `kvd/client` imports, and nothing else.
+// Also writes build/commonjs, with the entries of the full package for loaders that know no ES modules, such as Jest's.
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { build } from "rolldown";
 
 process.chdir(join(import.meta.dirname, "../build"));
 const ENTRY = "src/client/open";
+const TESTING = "src/tools/dev/test-server";
 const kvd = JSON.parse(readFileSync("../package.json", "utf8"));
 
 /** The entry and all that it imports, among the files that end in `extension`. */
-function reachable(extension) {
-  const files = new Set([ENTRY + extension]);
+function reachable(extension, entry = ENTRY) {
+  const files = new Set([entry + extension]);
   for (const file of files)
     for (const [, path] of readFileSync(file, "utf8").matchAll(/(?:from |import[ (])"(\.[^"]+)\.[jt]s"/g))
       files.add(join(dirname(file), path + extension));
   return [...files];
+}
+
+/** TypeScript takes the kind of a module from the nearest package.json, so the declarations are copied too. */
+async function writeCommonJs(entry) {
+  await build({
+    input: `./${entry}.js`,
+    platform: "node",
+    external: /^protobufjs/,
+    output: { file: `commonjs/${entry}.js`, format: "cjs", strict: true, comments: false },
+  });
+  for (const file of reachable(".d.ts", entry)) cpSync(file, join("commonjs", file));
+  writeFileSync("commonjs/package.json", '{ "type": "commonjs" }\n');
 }
 
 const manifest = {
@@ -22,15 +37,20 @@ const manifest = {
   license: kvd.license,
   type: "module",
   engines: kvd.engines,
-  exports: { ".": { types: `./${ENTRY}.d.ts`, default: `./${ENTRY}.js` } },
+  main: `./commonjs/${ENTRY}.js`,
+  types: `./commonjs/${ENTRY}.d.ts`,
+  exports: { ".": JSON.parse(JSON.stringify(kvd.exports["./client"]).replaceAll("./build/", "./")) },
   // The library also uses koffi and sodium-native if the program has them, but it needs no native code.
   dependencies: { protobufjs: kvd.dependencies.protobufjs },
 };
 
 const code = reachable(".js");
 const maps = code.map((file) => `${file}.map`).filter((file) => existsSync(file));
-rmSync("client", { recursive: true, force: true });
+for (const folder of ["client", "commonjs"]) rmSync(folder, { recursive: true, force: true });
 for (const file of [...code, ...maps, ...reachable(".d.ts")]) cpSync(file, join("client", file));
+await writeCommonJs(ENTRY);
+cpSync("commonjs", "client/commonjs", { recursive: true });
+await writeCommonJs(TESTING);
 cpSync("../LICENSE", "client/LICENSE");
 cpSync("../docs/CLIENT.md", "client/README.md");
 writeFileSync("client/package.json", `${JSON.stringify(manifest, undefined, 2)}\n`);

@@ -33,6 +33,7 @@ const PROGRAMS = {
     transfer: ["test/endurance/transfer-command.ts", "sends a large snapshot while both sides are killed"],
     reshard: ["test/endurance/reshard-command.ts", "moves a million keys between groups under load"],
     undo: ["test/endurance/undo-command.ts", "deletes a million keys, and times their diff and restore"],
+    applications: ["test/applications/command.ts", "runs the packed library under PM2, Jest, Bun and others"],
     mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
     seeds: ["test/lab/seeds-command.ts", "replaces the kept seeds that no longer reach their cases"],
     fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],

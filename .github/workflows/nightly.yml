@@ -42,6 +42,7 @@ jobs:
           - npm run check -- seeds
           - npm run check -- fuzz
           - npm run check -- engine
+          - npm run check -- applications
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5

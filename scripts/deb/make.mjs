@@ -74,7 +74,11 @@ function putPrograms() {
   fs.symlinkSync("launch", join(STAGE, "usr/lib/kvd/fill-code-cache"));
   const { name, version, type, exports } = PACKAGE;
   put("usr/lib/kvd/package.json", `${JSON.stringify({ name, version, type, exports }, undefined, 2)}\n`);
-  for (const [from, to] of Object.entries({ programs: "programs", "client/src": "src" }))
+  for (const [from, to] of Object.entries({
+    programs: "programs",
+    commonjs: "commonjs",
+    "client/src": "src",
+  }))
     fs.cpSync(join(ROOT, "build", from), join(STAGE, "usr/lib/kvd/build", to), {
       recursive: true,
       filter: (path) => !path.endsWith(".map"),

@@ -45,6 +45,8 @@ export interface Crypto {
    * key.
    */
   diffieHellman(own: KeyPair, publicKey: Uint8Array): Uint8Array | undefined;
+  /** Set where `aead` has only AES. A link then offers no other cipher. */
+  readonly lacksChaCha?: boolean;
   /** `key` has 32 bytes. */
   aead(cipher: Cipher, key: Uint8Array): Aead;
 }

@@ -479,7 +479,7 @@ export class Endpoint implements TransportService {
       sender,
       windowBytes: windowOffered(this.#options.receiveBufferBytes),
       datagramBytesMax: this.#options.datagramBytesMax ?? DATAGRAM_BYTES_MAX,
-      knowsChaCha: isSealed,
+      knowsChaCha: isSealed && !this.#services.crypto.lacksChaCha,
       messageBytesMax: this.#options.messageBytesMax,
       body,
     };

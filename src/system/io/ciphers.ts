@@ -1,10 +1,23 @@
 import { type CipherGCMTypes, createCipheriv, createDecipheriv } from "node:crypto";
 import { copyBytes } from "../../core/base/bytes.ts";
-import { type Aead, type Cipher, TAG_BYTES } from "../../core/base/seams.ts";
+import { type Aead, type Cipher, KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "../../core/base/seams.ts";
 import { sodiumIfBusy } from "./sodium.ts";
 
 /** Without a stated length, a tag cut to four bytes would pass. */
 const OPTIONS = { authTagLength: TAG_BYTES };
+
+let isChaChaKnown: boolean | undefined;
+
+/** Bun and Electron lack this cipher, and OpenSSL refuses it in FIPS mode. */
+export function hasChaCha(): boolean {
+  try {
+    const [key, nonce] = [new Uint8Array(KEY_BYTES), new Uint8Array(NONCE_BYTES)];
+    isChaChaKnown ??= Boolean(createCipheriv("chacha20-poly1305", key, nonce, OPTIONS));
+  } catch {
+    isChaChaKnown = false;
+  }
+  return isChaChaKnown;
+}
 
 /** A cipher from Node, which needs a new object and new memory for each packet. */
 export class NodeAead implements Aead {

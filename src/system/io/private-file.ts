@@ -21,7 +21,8 @@ export function readSavedText(path: string): SavedText {
   try {
     const file = openSync(path, "r");
     try {
-      const isPublic = (fstatSync(file).mode & READ_BY_OTHERS) !== 0;
+      // Windows has access lists, and reports the same mode for a private file as for a public one.
+      const isPublic = process.platform !== "win32" && (fstatSync(file).mode & READ_BY_OTHERS) !== 0;
       return { text: withoutInvisibleEnds(savedText(contentOf(file, path))), isPublic };
     } finally {
       closeSync(file);

@@ -1,4 +1,5 @@
 import { createRequire } from "node:module";
+import { IS_NODE } from "./runtime.ts";
 
 /** Loading takes about 20 ms, which a program that sends a few requests should not pay. */
 export const USES_BEFORE_SODIUM = 100;
@@ -25,7 +26,7 @@ let uses = 0;
  * same bytes from Node.
  */
 export function sodiumIfBusy(): Sodium | undefined {
-  if (uses <= USES_BEFORE_SODIUM && uses++ === USES_BEFORE_SODIUM) loaded = load();
+  if (uses <= USES_BEFORE_SODIUM && uses++ === USES_BEFORE_SODIUM && IS_NODE) loaded = load();
   return loaded;
 }
 

@@ -1,3 +1,5 @@
+// The tests of an application may fake the global one.
+import { performance } from "node:perf_hooks";
 import type { Clock } from "../../core/base/seams.ts";
 
 /** The machine's clocks. */

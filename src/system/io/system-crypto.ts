@@ -2,7 +2,7 @@ import { createHash, createHmac, hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { shortCrc32 } from "../../core/base/crc32.ts";
 import type { Aead, Cipher, Crypto, KeyPair } from "../../core/base/seams.ts";
-import { NodeAead, SodiumChaCha } from "./ciphers.ts";
+import { hasChaCha, NodeAead, SodiumChaCha } from "./ciphers.ts";
 import { publicKeyOf, sharedSecret } from "./x25519.ts";
 
 /** Up to this length V8 keeps an array inside its heap, and a native call would first move it out. */
@@ -10,6 +10,10 @@ const SHORT_BYTES_MAX = 64;
 
 /** Checksums, hashes and ciphers from native code. */
 export class SystemCrypto implements Crypto {
+  get lacksChaCha(): boolean {
+    return !hasChaCha();
+  }
+
   crc32(bytes: Uint8Array, seed = 0): number {
     return bytes.length <= SHORT_BYTES_MAX ? shortCrc32(bytes, seed) : crc32(bytes, seed);
   }

@@ -1,4 +1,4 @@
-import { lookup } from "node:dns";
+import { type LookupAddress, lookup } from "node:dns";
 import { isIP, SocketAddress } from "node:net";
 import type { Lookup } from "../../core/base/seams.ts";
 
@@ -23,11 +23,17 @@ export function systemLookup(families: Families): Lookup {
     const kind = isIP(host);
     if (kind !== 0) return done([kind === 6 ? usualForm(host) : host]);
     whenFree(() => {
-      lookup(host, { all: true, family }, (error, found) => {
+      const finish = (found: readonly LookupAddress[]): void => {
         running--;
         waiting.shift()?.();
-        done(error === null ? found.map(({ address }) => address) : []);
-      });
+        done(found.map(({ address }) => address));
+      };
+      try {
+        lookup(host, { all: true, family }, (error, found) => finish(error ? [] : found));
+      } catch {
+        // The runtime refuses the name, or may not use the resolver.
+        finish([]);
+      }
     });
   };
 }

@@ -1,4 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
+// The tests of an application may fake the global timers, but the cluster runs in real time.
+import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from "node:timers";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 
 /** The longest delay of a timer in Node. It runs a timer with a longer one at once. */

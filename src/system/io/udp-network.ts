@@ -1,9 +1,11 @@
 import { createSocket, type Socket } from "node:dgram";
 import { networkInterfaces } from "node:os";
+import { clearTimeout, setTimeout } from "node:timers";
 import { copyBytes } from "../../core/base/bytes.ts";
 import type { Address, DatagramHandler, Network, Probe } from "../../core/base/seams.ts";
 import { sharePort } from "./kernel/shared-port.ts";
 import { UdpOffload } from "./kernel/udp-offload.ts";
+import { IS_NODE } from "./runtime.ts";
 import type { Families } from "./system-lookup.ts";
 
 /** The size that is asked for. The system grants at most net.core.rmem_max, and does not say so. */
@@ -123,14 +125,15 @@ export class UdpNetwork implements Network {
   send(to: Address, datagram: Uint8Array): void {
     if (this.#state === "closed") return;
     const socket = this.#socketFor(to);
-    const isWaiting = socket.getSendQueueCount() > 0;
+    const isWaiting = hasQueue(socket);
     if (isWaiting && socket.getSendQueueSize() + datagram.length > SEND_QUEUE_BYTES_MAX) {
       this.#sendErrors++;
       return;
     }
     try {
       // A datagram that has to wait is kept by the socket, so give it no more memory than it needs.
-      const bytes = isWaiting ? copyBytes(datagram) : this.#copyOut(datagram);
+      // Other runtimes do not tell how long they keep it.
+      const bytes = isWaiting || !IS_NODE ? copyBytes(datagram) : this.#copyOut(datagram);
       socket.send(bytes, to.port, to.host, this.#onSent);
       this.#sentBytes += datagram.length;
     } catch {
@@ -138,7 +141,7 @@ export class UdpNetwork implements Network {
       this.#sendErrors++;
     }
     // The kernel did not take the datagram yet, so the socket will send it from this memory later.
-    if (!isWaiting && socket.getSendQueueCount() > 0) this.#outgoing = new Uint8Array(OUTGOING_BYTES);
+    if (!isWaiting && hasQueue(socket)) this.#outgoing = new Uint8Array(OUTGOING_BYTES);
   }
 
   onDatagram(handler: DatagramHandler): void {
@@ -151,8 +154,8 @@ export class UdpNetwork implements Network {
    * what the others send. Where none can be bound, this has no effect.
    */
   connectTo({ host, port, via }: Address, onRefused: () => void): () => void {
-    const socket =
-      this.#state === "open" && connected.size < CONNECTED_MAX ? this.#bindBeside(via) : undefined;
+    const mayBind = IS_NODE && this.#state === "open" && connected.size < CONNECTED_MAX;
+    const socket = mayBind ? this.#bindBeside(via) : undefined;
     if (socket === undefined) return () => undefined;
     const release = (): void => {
       connected.delete(socket);
@@ -161,7 +164,7 @@ export class UdpNetwork implements Network {
     connected.add(socket);
     this.#reserved.add(socket);
     socket.on("error", ({ code }: NodeJS.ErrnoException) => code === "ECONNREFUSED" && onRefused());
-    socket.connect(port, host, (error?: Error) => error && release());
+    attempt(() => socket.connect(port, host, (error?: Error) => error && release()), release);
     return release;
   }
 
@@ -236,8 +239,7 @@ export class UdpNetwork implements Network {
     if (this.#state === "closed") return;
     const socket = this.#socketFor(to);
     const offload = this.#offloadOf(socket);
-    if (socket.getSendQueueCount() === 0 && offload?.send(to, packets, packetBytes))
-      this.#sentBytes += packets.length;
+    if (!hasQueue(socket) && offload?.send(to, packets, packetBytes)) this.#sentBytes += packets.length;
     else
       for (let at = 0; at < packets.length; at += packetBytes)
         this.send(to, packets.subarray(at, at + packetBytes));
@@ -265,7 +267,7 @@ export class UdpNetwork implements Network {
   }
 
   readonly #onSent = (error: Error | null): void => {
-    if (error !== null) this.#sendErrors++;
+    if (error) this.#sendErrors++;
   };
 }
 
@@ -305,9 +307,10 @@ export const probeUdp: Probe = (to, datagrams, done) => {
   socket.on("error", finish);
   socket.on("message", (answer) => answers.push(answer) === datagrams.length && finish());
   socket.on("connect", () => {
-    for (const datagram of datagrams) socket.send(datagram, (error) => error && finish(error));
+    for (const datagram of datagrams)
+      attempt(() => socket.send(datagram, (error) => error && finish(error)), finish);
   });
-  socket.connect(to.port, to.host);
+  attempt(() => socket.connect(to.port, to.host), finish);
 };
 
 async function openNetwork(bind: Address, families: Families, options: UdpOptions): Promise<UdpNetwork> {
@@ -329,23 +332,39 @@ function ownAddresses(families: Families): readonly string[] {
     .slice(0, ADDRESSES_MAX);
 }
 
+function hasQueue(socket: Socket): boolean {
+  return IS_NODE && socket.getSendQueueCount() > 0;
+}
+
+/** A socket throws some errors and emits others. One that it throws in a timer or an event would end the process. */
+function attempt(action: () => void, onError?: (error: NodeJS.ErrnoException) => void): void {
+  try {
+    action();
+  } catch (error) {
+    onError?.(error as NodeJS.ErrnoException);
+  }
+}
+
 function familyOf(host: string): Families {
   return host.includes(":") ? "ipv6" : "ipv4";
 }
 
 function newSocket(families: Families, { reuseAddr = false } = {}): Socket {
   const isV6 = families !== "ipv4";
-  return createSocket({
+  const socket = createSocket({
     type: isV6 ? "udp6" : "udp4",
     ipv6Only: families === "ipv6",
     reuseAddr,
-    recvBufferSize: RECEIVE_BUFFER_BYTES,
-    sendBufferSize: SEND_BUFFER_BYTES,
     // Hosts are IP addresses already. The default would look each of them up again for every datagram.
     lookup: (host, _options, done) => {
       const isMapped = families === "both" && !host.includes(":");
       done(null, isMapped ? `${MAPPED}${host}` : host, isV6 ? 6 : 4);
     },
+  });
+  // Linux grants less than is asked for, but other systems refuse. The socket then keeps its default.
+  return socket.once("listening", () => {
+    attempt(() => socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES));
+    attempt(() => socket.setSendBufferSize(SEND_BUFFER_BYTES));
   });
 }
 
@@ -356,7 +375,8 @@ async function openSocket(bind: Address, families: Families): Promise<Socket> {
       socket.close();
       reject(new BindError(bind, error.code ?? "UNKNOWN", error));
     });
-    socket.bind(bind.port, bind.host, resolve);
+    // Without `exclusive`, the workers of node:cluster would share one socket, and get each other's answers.
+    socket.bind({ port: bind.port, address: bind.host, exclusive: true }, resolve);
   });
   socket.removeAllListeners("error");
   return socket;

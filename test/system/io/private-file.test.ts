@@ -39,3 +39,10 @@ t.test("a secret that every user can read is refused with the command that mends
   chmodSync(path, 0o640);
   t.equal(readPrivateFile(path), text, "a group may");
 });
+
+t.test("on Windows, the mode of a key file does not count", async (t) => {
+  writeFileSync(path, text);
+  chmodSync(path, 0o666);
+  t.intercept(process, "platform", { value: "win32" });
+  t.same(readKeyFile(path), token);
+});

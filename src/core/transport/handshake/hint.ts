@@ -39,7 +39,11 @@ export function isOfOtherCluster(detail: Uint8Array, clusterId: Uint8Array): boo
 export function hintText(detail: Uint8Array): string {
   switch (detail[0]) {
     case HINT.encryptedOnly:
-      return "accepts only encrypted links: a client passes its key with --key-file or KVD_KEY_FILE, or with --context next to -E; a node needs keys in its data directory";
+      return (
+        "accepts only encrypted links: " +
+        "a command passes its key with --key-file or KVD_KEY_FILE, or with --context next to -E; " +
+        "openClient takes the option keyFile; a node needs keys in its data directory"
+      );
     case HINT.plainOnly:
       return "accepts only plain links, because its data directory has no keys: connect without a key";
     case HINT.clusterKey:

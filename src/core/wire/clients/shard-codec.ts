@@ -1,4 +1,4 @@
-import type protobuf from "protobufjs/minimal.js";
+import type * as protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type GroupId, HOME_GROUP, type NodeId } from "../../base/ids.ts";
 import { encodeShape, listOf, struct, TEXT, WHOLE } from "../../base/shape.ts";

@@ -1,7 +1,9 @@
 import type { Socket } from "node:dgram";
+import { IS_NODE } from "../runtime.ts";
 
 /** Node has no public way to a socket's descriptor. The tests show whether this one holds in a new version. */
 export function descriptorOf(socket: Socket): number | undefined {
+  if (!IS_NODE) return undefined;
   const state = Object.getOwnPropertySymbols(socket).find(
     ({ description }) => description === "state symbol",
   );

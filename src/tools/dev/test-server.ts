@@ -1,0 +1,50 @@
+// The entry `kvd/testing`. A process that is killed cannot clean up, so a second one keeps the server, and removes it
+// when its input ends.
+/// <reference lib="esnext.disposable" preserve="true" />
+import { spawn } from "node:child_process";
+import type { Socket } from "node:net";
+import { join } from "node:path";
+import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
+import { IS_NODE } from "../../system/io/runtime.ts";
+
+const KEEPER = join(PACKAGE_ROOT, "build/programs/cli/test-server-keeper.js");
+
+/** An empty cluster of one node, on free ports of 127.0.0.1 and without encryption. */
+export interface TestServer extends AsyncDisposable {
+  /** `HOST:PORT`, for the option `endpoints` or for KVD_ENDPOINTS. */
+  readonly endpoints: string;
+  /** The address of its HTTP interface. */
+  readonly url: string;
+  /** Ends the server and deletes its data. Idempotent. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Starts a server, and resolves when it serves. The server does not keep this process alive, and ends with it at the
+ * latest.
+ */
+export async function startTestServer(): Promise<TestServer> {
+  // The options of a test runner, such as its loaders, are not meant for the server.
+  const env = { ...process.env, NODE_OPTIONS: "" };
+  // In its own process group, the keeper outlives a Ctrl-C.
+  const keeper = spawn(IS_NODE ? process.execPath : "node", [KEEPER], { env, detached: true });
+  const ended = new Promise((resolve) => keeper.once("exit", resolve));
+  const line = await new Promise<string>((resolve, reject) => {
+    const fail = (why: string): void => reject(new Error(`kvd's test server did not start: ${why}`));
+    let complaint = "";
+    keeper.once("error", ({ message }) => fail(`${message}; it needs Node on the PATH`));
+    keeper.once("close", (status, signal) => fail(complaint.trim() || `it ended with ${signal ?? status}`));
+    keeper.stderr.on("data", (text) => (complaint += text));
+    keeper.stdout.once("data", (text) => resolve(String(text)));
+  });
+  keeper.stdout.destroy();
+  keeper.stderr.destroy();
+  (keeper.stdin as Partial<Socket>).unref?.();
+  keeper.unref();
+  const stop = async (): Promise<void> => {
+    keeper.ref();
+    keeper.stdin.on("error", () => undefined).end();
+    await ended;
+  };
+  return { ...JSON.parse(line), stop, [Symbol.asyncDispose]: stop };
+}
