@@ -12,7 +12,7 @@ import { LINEARIZABLE } from "../core/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
-import { bytesOf } from "./arguments/key-bytes.ts";
+import { bytesOf, withOwnKeys } from "./arguments/key-bytes.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
@@ -504,7 +504,7 @@ export class Client {
   /** Prepares to put a key or range back as it was. Nothing changes until you iterate over the result's `apply`. */
   async restore(options: RestoreOptions): Promise<Restore> {
     refuseUnfit("option", options, PAST_NAMES.restore);
-    return Restore.of(this.#past, options);
+    return Restore.of(this.#past, withOwnKeys(options));
   }
 
   /** Checks that the given node, or any node, is alive. Needs no quorum. */

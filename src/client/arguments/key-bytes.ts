@@ -18,6 +18,12 @@ export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   return encoder.encode(bytes);
 }
 
+/** The options with copies of their keys, for a call that reads them again later. */
+export function withOwnKeys<Options extends object>(options: Options): Options {
+  const keys = Object.entries(options).filter(([, value]) => isBytes(value));
+  return { ...options, ...Object.fromEntries(keys.map(([name, key]) => [name, copyBytes(key)])) };
+}
+
 function kindOf(value: unknown): string {
   if (value === undefined || value === null) return `${value}`;
   return `of type ${typeof value}`;

@@ -79,7 +79,7 @@ export async function rangePage(caller: Caller, options: RangeOptions): Promise<
     }
   }
   const deadline = new Deadline({ ...options, timeoutMs: Math.ceil(endMs - clock.nowMs()) }, caller);
-  return merged(options, size, { caller, read, deadline }).finally(() => deadline.end());
+  return merged(options, interval, size, { caller, read, deadline }).finally(() => deadline.end());
 }
 
 /** Reads one page after another. */
@@ -99,8 +99,12 @@ export async function* rangePages(
   }
 }
 
-async function merged(options: RangeOptions, size: PageSize, how: Merging): Promise<RangePage> {
-  const { start: first, end } = intervalOf(options);
+async function merged(
+  options: RangeOptions,
+  { start: first, end }: KeyInterval,
+  size: PageSize,
+  how: Merging,
+): Promise<RangePage> {
   const limit = Math.min(size.limit, RANGE_PAGE_KEYS_MAX);
   const bytesMax = Math.min(size.bytesMax, RANGE_PAGE_BYTES_MAX);
   const bounds = new PageBuilder({ limit, bytesMax, keysOnly: false });

@@ -4,7 +4,7 @@ import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../core/base/limits.ts";
 import type { Question } from "../../core/calls/question.ts";
 import type { Folding, UsageCursor } from "../../core/kv/history/usage.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
-import { bytesOf, intervalOf } from "../arguments/key-bytes.ts";
+import { bytesOf, intervalOf, withOwnKeys } from "../arguments/key-bytes.ts";
 import { misuse, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
@@ -35,9 +35,10 @@ export async function measureUsage(caller: Caller, options: UsageOptions): Promi
   const folding = foldingOf(prefix, options);
   const { limit = LIMIT } = options;
   if (limit > USAGE_LIMIT_MAX) throw misuse(`limit is ${limit}; expected ${USAGE_LIMIT_MAX} at most`);
+  const own = withOwnKeys(options);
   return throughMoves(caller, options, () => {
     const tree = new UsageTree(prefix, folding.separator, BRANCHES_MAX);
-    return readLargest({ caller, options, folding, tree }, limit);
+    return readLargest({ caller, options: own, folding, tree }, limit);
   });
 }
 

@@ -193,3 +193,14 @@ t.test("an error names the operation and the key", async (t) => {
   t.equal(await named(client.txn({ do: [{ delete: "a" }] })), "txn a");
   t.equal(await named(client.revokeLease(1)), "lease-revoke undefined");
 });
+
+t.test("a restore keeps the prefix that it was given", async (t) => {
+  const { world } = threeNodes();
+  world.isUpgraded = true;
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  const prefix = Buffer.from("a");
+  const restore = await world.resolve(client.restore({ prefix, from: () => client.scan() }));
+  prefix.fill("b");
+  t.equal((await world.resolve(restore.plan().next())).done, true, "nothing differs");
+});
