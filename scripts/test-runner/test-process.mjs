@@ -59,6 +59,8 @@ export class TestProcess {
     const env = { TAP_TIMEOUT: String(SILENT_SECONDS_MAX), ...process.env, TMPDIR: this.#scratch };
     // Node reads these certificates at every start, which takes a tenth of a second, and no test needs them.
     delete env.NODE_EXTRA_CA_CERTS;
+    // Under nohup, this would make the programs ignore the hang-ups that tests send.
+    delete env._;
     const child = fork(new URL("host.mjs", import.meta.url), {
       env,
       execArgv: [...process.execArgv, ...ENGINE_FLAGS],

@@ -1,4 +1,4 @@
-import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
+import { setSignalDefaults } from "../system/processes/signals.ts";
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";
@@ -96,7 +96,7 @@ function hideCurveWarning(): void {
 
 /** The entry point of bin/kvadm. */
 export async function main(): Promise<void> {
-  obeySignalsAsFirstProcess();
+  setSignalDefaults();
   hideCurveWarning();
   process.exitCode = await runProgram(KVADM, process.argv.slice(2), processTerminal(KVADM.name));
 }

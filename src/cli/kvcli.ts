@@ -1,4 +1,4 @@
-import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
+import { setSignalDefaults } from "../system/processes/signals.ts";
 import { benchCommand } from "./kvcli/verbs/bench.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
@@ -58,6 +58,6 @@ export const KVCLI: Program = {
 
 /** The entry point of bin/kvcli. */
 export async function main(): Promise<void> {
-  obeySignalsAsFirstProcess();
+  setSignalDefaults();
   process.exitCode = await runProgram(KVCLI, process.argv.slice(2), processTerminal(KVCLI.name));
 }

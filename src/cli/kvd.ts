@@ -1,5 +1,5 @@
 import { usageError } from "../core/base/program-error.ts";
-import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
+import { setSignalDefaults } from "../system/processes/signals.ts";
 import { initCommand } from "./kvd/init.ts";
 import { moveCommand } from "./kvd/move.ts";
 import { nodeKeyCommand } from "./kvd/node-key.ts";
@@ -42,8 +42,10 @@ export const KVD: Program = {
 
 /** The entry point of bin/kvd. */
 export async function main(): Promise<void> {
-  obeySignalsAsFirstProcess();
-  const status = await runProgram(KVD, process.argv.slice(2), processTerminal(KVD.name));
+  setSignalDefaults();
+  // A stalled reader of the log must not stall the node.
+  const terminal = processTerminal(KVD.name, { mayBlock: false });
+  const status = await runProgram(KVD, process.argv.slice(2), terminal);
   // A start that failed half-way may have left a lock or a socket open; neither must hold up the exit.
   if (status === EXIT_CODES.done) process.exitCode = status;
   else process.exit(status);

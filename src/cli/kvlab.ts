@@ -1,5 +1,5 @@
 import { setFlagsFromString } from "node:v8";
-import { obeySignalsAsFirstProcess } from "../system/processes/signals.ts";
+import { setSignalDefaults } from "../system/processes/signals.ts";
 import { labBlameCommand } from "./kvlab/verbs/blame.ts";
 import { labChiCommand } from "./kvlab/verbs/chi.ts";
 import { labExploreCommand } from "./kvlab/verbs/explore.ts";
@@ -40,7 +40,7 @@ export const KVLAB: Program = {
 
 /** The entry point of bin/kvlab. */
 export async function main(): Promise<void> {
-  obeySignalsAsFirstProcess();
+  setSignalDefaults();
   // These apply to threads started later. Most objects of a simulation die young, so a large young generation saves a
   // few per cent.
   setFlagsFromString("--max-semi-space-size=32");

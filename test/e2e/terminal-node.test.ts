@@ -1,4 +1,6 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { runProgram } from "./programs.ts";
@@ -36,6 +38,33 @@ t.test(
       }
       t.match(await run("kvcli", "get", "a"), { status: 0 });
       terminal.kill();
+      await whenGone(pid);
+    });
+  },
+);
+
+t.test(
+  "a node under nohup outlasts its terminal",
+  { timeout: 120_000, skip: noPseudoTerminalReason() ?? false },
+  async (t) => {
+    await withDirectory(async (folder) => {
+      const [port] = await freePorts(1);
+      const [data, log] = [join(folder, "node"), join(folder, "log")];
+      const logged = async (word: string): Promise<string> => {
+        while (!readFileSync(log, "utf8").includes(word)) await sleep(20);
+        return readFileSync(log, "utf8");
+      };
+      await runProgram("kvd", ["init", "--single", "--listen", `127.0.0.1:${port}`, "--data-dir", data]);
+      const start = `nohup node bin/kvd start --data-dir ${data} --security plain --http-listen off`;
+      const terminal = new PseudoTerminal(
+        ["sh", "-c", `: >${log}; ${start} >${log} 2>&1 & echo pid $!; wait`],
+        {},
+      );
+      const pid = Number(/pid (\d+)/.exec(await terminal.until(/pid \d+\s/))?.[1]);
+      await logged("started");
+      terminal.kill();
+      t.match(await logged("SIGHUP"), /signal_ignored.*SIGHUP/);
+      process.kill(pid);
       await whenGone(pid);
     });
   },

@@ -1,4 +1,5 @@
 import { closeSync, openSync } from "node:fs";
+import { isatty } from "node:tty";
 import { onSignals } from "../../system/processes/signals.ts";
 import type { Log } from "../runtime/log.ts";
 
@@ -20,7 +21,8 @@ export function stopSignal(): Promise<NodeJS.Signals> {
  */
 export function ignoreRotation(log: Log): Promise<NodeJS.Signals> {
   onSignals(["SIGUSR1", "SIGUSR2"], (signal) => log("info", "signal_ignored", { signal }));
-  const hadTerminal = hasTerminal();
+  // `nohup` takes all three streams off the terminal.
+  const hadTerminal = hasTerminal() && [0, 1, 2].some(isatty);
   return new Promise((resolve) => {
     process.on("SIGHUP", (signal) => {
       if (hadTerminal && !hasTerminal()) resolve(signal);

@@ -4,8 +4,9 @@ import { localError } from "../../core/base/program-error.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { SystemTimers } from "../io/system-timers.ts";
 import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";
-import { MARKS_VARIABLE } from "./held-processes.ts";
-import { type EndSignals, type ShellStatus, statusOf } from "./signals.ts";
+import { MARKS_VARIABLE, signalPid } from "./held-processes.ts";
+import { inheritingNohup } from "./nohup.ts";
+import { type EndSignals, onSignals, SERVICE_SIGNALS, type ShellStatus, statusOf } from "./signals.ts";
 
 /** The longest interval between checks of the lease's remaining time. */
 const LOOK_MS_MAX = 1_000;
@@ -74,7 +75,12 @@ async function runGuarded(command: HeldCommand, { guard, mark, tell }: Guard): P
   try {
     const child = started(command, mark);
     if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
-    const status = await ended(child, command.words[0] ?? "");
+    // Only the command gets these, because they would kill its workers.
+    const stopForwarding = onSignals(
+      SERVICE_SIGNALS,
+      (name) => child.pid !== undefined && signalPid(child.pid, name),
+    );
+    const status = await ended(child, command.words[0] ?? "").finally(stopForwarding);
     if (command.leavesRunning && !command.lost.aborted && command.interruption.status === undefined) {
       guard.kill("SIGKILL");
       return { status, isOverdue: false, leftovers: [] };
@@ -96,7 +102,7 @@ function started({ words, environment }: HeldCommand, mark: string): ChildProces
   const [program = "", ...args] = words;
   const marks = [environment[MARKS_VARIABLE], mark].filter((each) => each !== undefined).join(" ");
   const env = { ...environment, [MARKS_VARIABLE]: marks };
-  return spawn(program, args, { stdio: "inherit", env });
+  return spawn(...inheritingNohup(program, args), { stdio: "inherit", env });
 }
 
 /** Sends the guard the lease's deadline, now and after each extension, until the returned function is called. */

@@ -2,7 +2,7 @@ import type { Timer } from "../../core/base/seams.ts";
 import { bootMs } from "../io/system-clock.ts";
 import { pause, SystemTimers } from "../io/system-timers.ts";
 import { HeldProcesses, signalPid } from "./held-processes.ts";
-import { END_SIGNALS, onSignals } from "./signals.ts";
+import { END_SIGNALS, onSignals, SERVICE_SIGNALS } from "./signals.ts";
 
 /** A message from `kvcli` to its guard. */
 export type GuardOrder =
@@ -129,7 +129,7 @@ class HeldGuard {
 
 const guard = new HeldGuard(process.argv[2] ?? "");
 // These signals are meant for the command, which the guard must outlive.
-onSignals(END_SIGNALS, () => undefined);
+onSignals([...END_SIGNALS, ...SERVICE_SIGNALS], () => undefined);
 process.on("message", (order: GuardOrder) => guard.take(order));
 // A command that is just starting shows its mark only a moment later.
 process.on("disconnect", () => void pause(LOOK_MS).then(() => guard.end()));

@@ -1,13 +1,21 @@
 import { constants } from "node:os";
+import { IS_UNDER_NOHUP } from "./nohup.ts";
 
 declare const brand: unique symbol;
 /** How a process has ended, as a shell reports it. */
 export type ShellStatus = number & { readonly [brand]: "ShellStatus" };
 
-/** The signals that ask a process to exit. A terminal sends SIGHUP when it is closed. */
-export const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+export type EndSignal = "SIGINT" | "SIGTERM" | "SIGHUP";
 
-export type EndSignal = (typeof END_SIGNALS)[number];
+/** The signals that ask a process to exit. A terminal sends SIGHUP when it is closed. */
+export const END_SIGNALS: readonly EndSignal[] = IS_UNDER_NOHUP
+  ? ["SIGINT", "SIGTERM"]
+  : ["SIGINT", "SIGTERM", "SIGHUP"];
+
+/** The signals to which a service gives a meaning of its own, such as a reload. */
+export const SERVICE_SIGNALS: readonly NodeJS.Signals[] = IS_UNDER_NOHUP
+  ? ["SIGUSR1", "SIGUSR2", "SIGHUP"]
+  : ["SIGUSR1", "SIGUSR2"];
 
 /** Handles the signals in place of their default action, until the returned function is called. */
 export function onSignals<Name extends NodeJS.Signals>(
@@ -59,11 +67,17 @@ export class EndSignals {
   }
 }
 
+/** Every program calls this first. Node would answer SIGUSR1 with a debugger, which every user of the machine can reach. */
+export function setSignalDefaults(): void {
+  onSignals(IS_UNDER_NOHUP ? ["SIGUSR1", "SIGHUP"] : ["SIGUSR1"], () => undefined);
+  obeySignalsAsFirstProcess();
+}
+
 /**
  * Lets signals end this process even if it has pid 1, as in a container. The kernel withholds unhandled signals
  * from that process, so Ctrl-C would do nothing and every stop would have to be forced.
  */
-export function obeySignalsAsFirstProcess(): void {
+function obeySignalsAsFirstProcess(): void {
   if (process.pid !== 1) return;
   // The prompt emits SIGINT without a name to cancel a command; that is not a real signal.
   onSignals([...END_SIGNALS, "SIGQUIT"], (name?: NodeJS.Signals) => {

@@ -1,9 +1,10 @@
+import { once } from "node:events";
 import type { Client } from "../../../client/client.ts";
 import type { Lock } from "../../../client/locks/lock.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
-import { EndSignals } from "../../../system/processes/signals.ts";
+import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -27,6 +28,8 @@ export async function holdDuring(
   acquire: (client: Client, signal: AbortSignal) => Promise<HeldLock>,
 ): Promise<ExitCode> {
   const interruption = new EndSignals();
+  // A reload that is sent to every instance of a service must not kill those that wait.
+  const stopIgnoring = onSignals(words.length === 0 ? [] : SERVICE_SIGNALS, () => undefined);
   try {
     return await withClient(run, async (client) =>
       hold(run, await acquire(client, interruption.signal), words, interruption),
@@ -36,6 +39,7 @@ export async function holdDuring(
     throw error;
   } finally {
     interruption.release();
+    stopIgnoring();
   }
 }
 
@@ -51,7 +55,7 @@ async function hold(
   let isOverdue = false;
   try {
     if (words.length === 0) {
-      await run.terminal.whenInputEnds(AbortSignal.any([lost, interruption.signal]));
+      await holdWithoutCommand(run, held, AbortSignal.any([lost, interruption.signal]));
     } else {
       const environment = {
         ...run.terminal.environment,
@@ -73,6 +77,23 @@ async function hold(
   const why =
     lost.reason instanceof Error ? `: ${lost.reason.message}` : ": its lease was not confirmed in time";
   throw new ProgramError(`${held.title} was lost${why}`, { reason: "lost", code: "lost" });
+}
+
+async function holdWithoutCommand(
+  { args, terminal }: Run,
+  { title }: HeldLock,
+  end: AbortSignal,
+): Promise<void> {
+  if (args.flag("until-signal")) {
+    if (!end.aborted) await once(end, "abort");
+    return;
+  }
+  if (terminal.isInputNull?.())
+    terminal.err(
+      `kvcli: ${title} is released at once, because the input is empty, as in a background job. ` +
+        "Hold it with --until-signal, or name a command after --\n",
+    );
+  await terminal.whenInputEnds(end);
 }
 
 function tellLeftovers(run: Run, { title }: HeldLock, leftovers: readonly string[]): void {

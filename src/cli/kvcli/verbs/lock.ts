@@ -19,6 +19,10 @@ import { warnOfOutage } from "./watch.ts";
 
 const HOLD_OPTIONS: Readonly<Record<string, Options>> = {
   ttl: { type: "string", describe: "release it after the holder has been silent for this long [15s]" },
+  "until-signal": {
+    type: "boolean",
+    describe: "without a command: hold it until a signal comes, even if the input ends",
+  },
   "leave-running": {
     type: "boolean",
     describe: "release it when the command exits, and leave the command's children running",
@@ -52,6 +56,7 @@ export const lockCommand: Command = {
       "--fence makes the cluster refuse the write once the lock is lost",
     ],
     ["$0 lock backup", "prints the fencing token, and holds the lock until Ctrl-D or Ctrl-C"],
+    ["$0 lock backup --until-signal >token &", "hold it in the background; kill $! releases it"],
     ["$0 lock backup --show", "show the holder and the number of waiters"],
   ],
   run: lock,
@@ -162,7 +167,7 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
       "a kvcli prompt or script cannot hold a leadership: run kvcli elect NAME VALUE -- COMMAND from your shell",
     );
   const words = heldWordsOf(run.args);
-  if (text === "-" && words.length === 0)
+  if (text === "-" && words.length === 0 && !run.args.flag("until-signal"))
     throw usageError(
       "reading the value from stdin would end the leadership at once: name a command after --",
     );
@@ -232,6 +237,8 @@ function lockNameOf(args: Arguments): string {
 /** The command after `--`. Its words must be valid UTF-8 to be passed on unchanged. */
 function heldWordsOf(args: Arguments): readonly string[] {
   const words = args.texts("command");
+  if (words.length > 0 && args.flag("until-signal"))
+    throw usageError("--until-signal and a command exclude each other");
   for (const word of words) refuseReplaced(word, "such an argument cannot be passed on");
   return words;
 }

@@ -1,29 +1,29 @@
-import { spawn } from "node:child_process";
 import type { Stats } from "node:fs";
 import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
 import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
-import type { PutChange, WatchEvent } from "../../../client/replies.ts";
+import type { WatchEvent } from "../../../client/replies.ts";
 import type { CurrentWatch } from "../../../client/watches/current-watch.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import type { Terminal } from "../../shared/terminal/terminal.ts";
+import { bursts } from "../data/bursts.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
+import { type CommandInput, endText, runForChange } from "./watch-command.ts";
 
 /** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
 export const watchCommand: Command = {
@@ -48,6 +48,10 @@ export const watchCommand: Command = {
       describe: "keep this file in sync with the value; a delete leaves the file unchanged",
     },
     exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
+    debounce: {
+      type: "string",
+      describe: "run the command once for a burst of changes, after a pause of this length",
+    },
     ...DECODE_OPTIONS,
   },
   examples: [
@@ -65,6 +69,7 @@ export const watchCommand: Command = {
       `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
       "the value on stdin; KVD_EVENT is put or delete",
     ],
+    ["$0 watch --prefix app/ --debounce 200ms --exec ./reload", "one reload for a burst of changes"],
     ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "variables describe the change"],
   ],
   run: watch,
@@ -74,11 +79,12 @@ async function watch(run: Run): Promise<ExitCode> {
   if ((await decoderOf(run)) && (run.args.has("exec") || run.args.has("write")))
     throw usageError("--decode cannot be used with --exec or --write, which pass on the stored bytes");
   const options = watchOptionsOf(run);
+  const quietMs = debounceOf(run.args);
   const until = (signal: AbortSignal): Promise<void> =>
     withClient(run, async (client) => {
       await tellRevisionAt(run, client, options);
       void warnOfFutureStart(run, client, { options, signal });
-      await follow(run, client.watch({ ...options, signal, now: beginsNow(run.args) }), signal);
+      await follow(run, client.watch({ ...options, signal, now: beginsNow(run.args) }), signal, quietMs);
     });
   if (run.session !== undefined) {
     await until(run.session.interrupt);
@@ -162,7 +168,35 @@ function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined)
   return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
 }
 
-async function follow(run: Run, watch: Watch | CurrentWatch, signal: AbortSignal): Promise<void> {
+async function follow(
+  run: Run,
+  watch: Watch | CurrentWatch,
+  signal: AbortSignal,
+  quietMs?: number,
+): Promise<void> {
+  const reports = reportsOf(run, watch, signal);
+  try {
+    for await (const report of quietMs === undefined ? reports : bursts(reports, quietMs, merged))
+      if (!signal.aborted) await reportChange(run, report, signal);
+  } finally {
+    watch.close();
+    await reports.return(undefined);
+  }
+}
+
+function debounceOf(args: Arguments): number | undefined {
+  const text = args.optionalText("debounce");
+  if (text === undefined) return undefined;
+  if (!args.has("exec")) throw usageError("--debounce requires --exec");
+  if (args.flag("progress")) throw usageError("--debounce and --progress exclude each other");
+  return parseDuration(text, "--debounce");
+}
+
+async function* reportsOf(
+  run: Run,
+  watch: Watch | CurrentWatch,
+  signal: AbortSignal,
+): AsyncGenerator<Report> {
   // With the current keys, the time begins after them, at the first event of progress.
   let timer = beginsNow(run.args) ? undefined : closeInTime(watch, namedTimeoutOf(run));
   let before = await watch.started.then(
@@ -172,9 +206,10 @@ async function follow(run: Run, watch: Watch | CurrentWatch, signal: AbortSignal
   try {
     for await (const event of watch) {
       const { cursor } = watch;
+      const value = event.kind === "put" ? event.record.value : undefined;
       if (event.kind === "progress") timer ??= closeInTime(watch, namedTimeoutOf(run));
       if (event.kind !== "progress" || run.args.flag("progress"))
-        await reportChange(run, event, { signal, cursor, before });
+        yield { event, value, from: event.revision, cursor, before };
       before = cursor;
       if (event.kind !== "progress" && event.endsRevision && !event.initial && run.args.flag("once")) return;
     }
@@ -188,99 +223,50 @@ async function follow(run: Run, watch: Watch | CurrentWatch, signal: AbortSignal
   });
 }
 
-interface Reporting {
-  readonly signal: AbortSignal;
-  /** The cursors after and before the event, if the watch has any. */
-  readonly cursor?: string | undefined;
-  readonly before?: string | undefined;
+/** An event, or the last one of a burst. */
+interface Report {
+  readonly event: WatchEvent;
+  /** The value of the last put, if there was one. */
+  readonly value: Uint8Array | undefined;
+  /** The lowest revision that it covers. */
+  readonly from: number;
+  /** The cursors after and before it, if the watch has any. */
+  readonly cursor: string | undefined;
+  readonly before: string | undefined;
 }
 
-async function reportChange(run: Run, event: WatchEvent, telling: Reporting): Promise<void> {
+function merged({ value, from, before }: Report, later: Report): Report {
+  return { ...later, value: later.value ?? value, from: Math.min(from, later.from), before };
+}
+
+async function reportChange(run: Run, report: Report, signal: AbortSignal): Promise<void> {
+  const { event, value, cursor } = report;
   const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
-  if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
+  if (file !== undefined && value !== undefined) await replaceFile(file, value);
   const decoder = await decoderOf(run);
   if (decoder && event.kind !== "progress")
-    printResult(run, decoder.decodedChange(run, event, event.previous, telling.cursor));
+    printResult(run, decoder.decodedChange(run, event, event.previous, cursor));
   else if (command === undefined || event.kind === "progress")
-    printResult(run, eventResult(run, event, telling.cursor));
-  else await execute(run, command, { ...telling, change: event });
+    printResult(run, eventResult(run, event, cursor));
+  else await execute(run, command, { ...report, signal, change: event });
   // A slow reader slows the watch down instead of filling memory.
   await run.terminal.flushed();
 }
 
-interface Reported extends Reporting {
+interface Reported extends Report {
   readonly change: CommandInput;
+  readonly signal: AbortSignal;
 }
 
-async function execute(run: Run, command: string, { change, signal, before }: Reported): Promise<void> {
+async function execute(run: Run, command: string, { change, signal, from, before }: Reported): Promise<void> {
   const end = await runForChange(command, change, run.terminal);
   // A command ended by Ctrl-C has not failed.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
-  const resume = before === undefined ? `--from ${change.revision}` : `--cursor ${before}`;
+  const resume = before === undefined ? `--from ${from}` : `--cursor ${before}`;
   const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
   const details = { revision: change.revision };
   throw new ProgramError(message, { reason: "local", code: "command_failed", details });
-}
-
-function endText(end: CommandEnd): string {
-  switch (end.kind) {
-    case "status":
-      return `ended with status ${end.status}`;
-    case "signal":
-      return `was ended by ${end.signal}`;
-    case "failed":
-      return `could not be run (${end.message})`;
-  }
-}
-
-type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
-
-/** How a command ended: with a status, or by a signal. */
-type CommandEnd =
-  | { readonly kind: "status"; readonly status: number }
-  | { readonly kind: "signal"; readonly signal: string }
-  /** It could not be started. */
-  | { readonly kind: "failed"; readonly message: string };
-
-/**
- * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
- * on stdin, which is empty for a delete.
- */
-function runForChange(command: string, change: CommandInput, terminal: Terminal): Promise<CommandEnd> {
-  const env = { ...terminal.environment, ...changeVariables(change) };
-  const child = spawn("/bin/sh", ["-c", command], { env, stdio: ["pipe", "pipe", "pipe"] });
-  child.stdout.on("data", (data: Uint8Array) => terminal.out(data));
-  child.stderr.on("data", (data: Uint8Array) => terminal.err(Buffer.from(data).toString()));
-  // The command does not have to read its input.
-  child.stdin.on("error", () => undefined);
-  child.stdin.end(change.kind === "put" ? change.record.value : undefined);
-  return new Promise((resolve) => {
-    child.on("error", (error) => resolve({ kind: "failed", message: error.message }));
-    child.on("close", (status, signal) => {
-      if (status !== null) resolve({ kind: "status", status });
-      else resolve({ kind: "signal", signal: signal ?? "unknown" });
-    });
-  });
-}
-
-/** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
-function changeVariables(change: CommandInput): Readonly<Record<string, string | undefined>> {
-  const key = textOf(change.key);
-  return {
-    KVD_EVENT: change.kind,
-    KVD_REVISION: `${change.revision}`,
-    KVD_KEY: key === undefined || key.includes("\0") ? undefined : key,
-    KVD_KEY_B64: Buffer.from(change.key).toString("base64"),
-    ...(change.kind === "put" ? putVariables(change) : { KVD_VERSION: undefined, KVD_LEASE: undefined }),
-  };
-}
-
-function putVariables({ record }: PutChange): Readonly<Record<string, string | undefined>> {
-  return {
-    KVD_VERSION: `${record.version}`,
-    KVD_LEASE: record.leaseId === 0 ? undefined : `${record.leaseId}`,
-  };
 }
 
 /** The usual mode of a new file, before the umask. */
@@ -310,6 +296,10 @@ async function replaceFile(path: string, content: Uint8Array): Promise<void> {
     } finally {
       await rm(part, { force: true });
     }
+  }).catch((error: Error) => {
+    if ((error.cause as NodeJS.ErrnoException).code !== "EBUSY") throw error;
+    const why = "it is a mount point, which cannot be replaced atomically; mount its directory instead";
+    throw localError("file", `cannot write '${path}': ${why}`, error.cause);
   });
 }
 

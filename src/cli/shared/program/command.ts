@@ -91,6 +91,8 @@ export interface Command {
   readonly options?: Readonly<Record<string, Options>>;
   readonly examples?: readonly (readonly [command: string, meaning: string])[];
   readonly commands?: readonly Command[];
+  /** Set if a shell runs the output. The shell does not see the exit status, so a failure prints a command that fails. */
+  readonly isSourced?: boolean;
   /** Returns the result to print, or only an exit status if the verb prints as it goes. */
   readonly run?: (run: Run) => Promise<Result | ExitCode>;
 }

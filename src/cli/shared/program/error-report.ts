@@ -6,7 +6,7 @@ import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
-import type { Command, CommandTree } from "./command.ts";
+import { type Command, type CommandTree, calledBy } from "./command.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { hintedMessage } from "./hints.ts";
 import { forErrorScreen } from "./output.ts";
@@ -51,6 +51,7 @@ export function reportError(program: CommandTree, error: unknown, { argv, termin
   } else {
     for (const line of printable(explained.message).split("\n"))
       terminal.err(forErrorScreen(terminal, `${program.name}: ${line}\n`));
+    if (!terminal.isOutputTty && calledBy(program, argv).at(-1)?.command.isSourced) terminal.out("false\n");
   }
   return explained.exitCode;
 }

@@ -25,13 +25,17 @@ export async function* inputPieces(): AsyncGenerator<Uint8Array, void, undefined
   }
 }
 
+export function isInputNull(): boolean {
+  const { rdev } = fstatSync(STDIN);
+  return rdev !== 0 && rdev === statSync("/dev/null").rdev;
+}
+
 /**
  * Node replaces a closed descriptor with the null device, opened read-write. A shell's `< /dev/null` opens it
  * read-only, and means an intentionally empty input.
  */
 function isClosed(): boolean {
-  const { rdev } = fstatSync(STDIN);
-  if (rdev === 0 || rdev !== statSync("/dev/null").rdev) return false;
+  if (!isInputNull()) return false;
   try {
     writeSync(STDIN, "");
     return true;

@@ -2,7 +2,8 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
 import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
-import { inputPieces } from "./standard-input.ts";
+import { shareOutput } from "./shared-output.ts";
+import { inputPieces, isInputNull } from "./standard-input.ts";
 
 /** Names of control keys and escape sequences. */
 const NAMED: Readonly<Record<string, string>> = {
@@ -42,6 +43,8 @@ export interface Terminal {
   flushed(): Promise<void>;
   /** Standard input, in chunks as they arrive. */
   input(): AsyncIterable<Uint8Array>;
+  /** Whether stdin is /dev/null, which a script gives to its background jobs. */
+  isInputNull?(): boolean;
   /** Discards stdin until it ends or `signal` aborts. It cannot be read afterwards. */
   whenInputEnds(signal: AbortSignal): Promise<void>;
   /** Whether this is the interactive prompt, which shows values as they would be typed. */
@@ -90,10 +93,10 @@ function whenInputEnds(signal: AbortSignal): Promise<void> {
  * The terminal of this process. A closed pipe on stdout (`| head`) ends the program quietly; any other stdout error
  * ends it with status 9 and a message. Errors on stderr are ignored, so that a node keeps serving without its log.
  */
-export function processTerminal(program: string): Terminal {
+export function processTerminal(program: string, { mayBlock = true } = {}): Terminal {
   let onOutputLost = (status: ExitCode): void => process.exit(status);
   let isOutputLost = false;
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  shareOutput("stdout", mayBlock, (error) => {
     // Report only the first failure: every later write fails too.
     if (isOutputLost) return;
     isOutputLost = true;
@@ -101,12 +104,12 @@ export function processTerminal(program: string): Terminal {
     process.stderr.write(`${program}: cannot write to standard output: ${error.code ?? error.message}\n`);
     onOutputLost(EXIT_CODES.local);
   });
-  process.stderr.on("error", () => undefined);
+  shareOutput("stderr", mayBlock, () => undefined);
   return {
     environment: process.env,
     isInputTty: isatty(0),
-    isOutputTty: process.stdout.isTTY === true,
-    isErrorTty: process.stderr.isTTY === true,
+    isOutputTty: isatty(1),
+    isErrorTty: isatty(2),
     outputColumns: () => Math.max(1, process.stdout.columns || Number(process.env["COLUMNS"]) || COLUMNS),
     outputRows: () => Math.max(1, process.stdout.rows || ROWS),
     typedKeys,
@@ -119,9 +122,10 @@ export function processTerminal(program: string): Terminal {
       if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
     },
     input: inputPieces,
+    isInputNull,
     whenInputEnds,
     isShell: false,
-    isInteractive: isatty(0) && process.stderr.isTTY === true,
+    isInteractive: isatty(0) && isatty(2),
     ask: (question) => {
       const lines = createInterface({ input: process.stdin, output: process.stderr });
       return new Promise((resolve) => {

@@ -27,6 +27,8 @@ async function answer({ address, key, viewer, request }: KubeTask, signal: Abort
   }
 }
 
+// Node would open its debugger.
+process.on("SIGUSR1", () => undefined);
 const stop = new AbortController();
 process.once("disconnect", () => stop.abort());
 process.once("message", async (task: KubeTask) => {

@@ -122,6 +122,6 @@ t.test("invalid arguments give a usage error", async (t) => {
     ["elect", "office", "-"],
   ];
   for (const argv of bad) t.match(await kvcli(...argv), { status: 2 }, argv.join(" "));
-  t.match(lockCommand.examples?.length, 5);
+  t.match(lockCommand.examples?.length, 6);
   t.match(electCommand.examples?.length, 4);
 });

@@ -9,6 +9,7 @@ import { parseDuration } from "../../../../system/text/duration.ts";
 import { Chaos, type ChaosReport } from "../../../../tools/dev/chaos.ts";
 import { DEFAULT_DEV_DIR, DevCluster, type DevNode, type DevOptions } from "../../../../tools/dev/cluster.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { quoteWord } from "../../../shared/program/error-report.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
@@ -58,6 +59,7 @@ export const devCommand: Command = {
         ['eval "$($0 dev up --etcd)"', "point etcdctl at it too"],
         ["$0 dev up --dir /tmp/five -n 5", "start a second cluster"],
       ],
+      isSourced: true,
       run: up,
     },
     {
@@ -166,8 +168,8 @@ async function up(run: Run): Promise<Result> {
     text: [
       `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`,
       `export KVD_URL=${cluster.urls()[0]}\n`,
-      cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${cluster.keyFile}\n`,
-      ...etcdctlVariables(cluster).map((variable) => `export ${variable}\n`),
+      cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${quoteWord(cluster.keyFile)}\n`,
+      ...etcdctlVariables(cluster).map((variable) => `export ${quoteWord(variable)}\n`),
       { note: `# the console: ${cluster.urls()[0]}/\n` },
     ],
   };

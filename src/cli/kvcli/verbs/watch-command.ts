@@ -1,0 +1,91 @@
+import { spawn } from "node:child_process";
+import type { Readable } from "node:stream";
+import type { PutChange, WatchEvent } from "../../../client/replies.ts";
+import type { Timer } from "../../../core/base/seams.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
+import { inheritingNohup } from "../../../system/processes/nohup.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
+import type { Terminal } from "../../shared/terminal/terminal.ts";
+
+/** If the output is still open this long after the command's exit, a program in the background has it. */
+const CLOSE_MS = 100;
+
+export function endText(end: CommandEnd): string {
+  switch (end.kind) {
+    case "status":
+      return `ended with status ${end.status}`;
+    case "signal":
+      return `was ended by ${end.signal}`;
+    case "failed":
+      return `could not be run (${end.message})`;
+  }
+}
+
+export type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
+
+/** How a command ended: with a status, or by a signal. */
+type CommandEnd =
+  | { readonly kind: "status"; readonly status: number }
+  | { readonly kind: "signal"; readonly signal: string }
+  /** It could not be started. */
+  | { readonly kind: "failed"; readonly message: string };
+
+/**
+ * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
+ * on stdin, which is empty for a delete.
+ */
+export function runForChange(command: string, change: CommandInput, terminal: Terminal): Promise<CommandEnd> {
+  const env = { ...terminal.environment, ...changeVariables(change) };
+  const child = spawn(...inheritingNohup("/bin/sh", ["-c", command]), {
+    env,
+    stdio: ["pipe", "pipe", "pipe"],
+  });
+  child.stdout.on("data", (data: Uint8Array) => terminal.out(data));
+  child.stderr.on("data", (data: Uint8Array) => terminal.err(Buffer.from(data).toString()));
+  // The command does not have to read its input.
+  child.stdin.on("error", () => undefined);
+  child.stdin.end(change.kind === "put" ? change.record.value : undefined);
+  return new Promise((resolve) => {
+    child.on("error", (error) => resolve({ kind: "failed", message: error.message }));
+    let timer: Timer | undefined;
+    child.on("exit", () => {
+      timer = new SystemTimers().after(CLOSE_MS, () => {
+        handOver(child.stdout, 1);
+        handOver(child.stderr, 2);
+      });
+    });
+    child.on("close", (status, signal) => {
+      timer?.cancel();
+      if (status !== null) resolve({ kind: "status", status });
+      else resolve({ kind: "signal", signal: signal ?? "unknown" });
+    });
+  });
+}
+
+/** Lets `cat` copy the rest of an output. Without a reader, its writer would die of SIGPIPE once kvcli has ended. */
+function handOver(output: Readable, descriptor: number): void {
+  if (output.destroyed) return;
+  spawn("cat", { stdio: [output, descriptor, "ignore"], detached: true })
+    .on("error", () => undefined)
+    .unref();
+  output.destroy();
+}
+
+/** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
+function changeVariables(change: CommandInput): Readonly<Record<string, string | undefined>> {
+  const key = textOf(change.key);
+  return {
+    KVD_EVENT: change.kind,
+    KVD_REVISION: `${change.revision}`,
+    KVD_KEY: key === undefined || key.includes("\0") ? undefined : key,
+    KVD_KEY_B64: Buffer.from(change.key).toString("base64"),
+    ...(change.kind === "put" ? putVariables(change) : { KVD_VERSION: undefined, KVD_LEASE: undefined }),
+  };
+}
+
+function putVariables({ record }: PutChange): Readonly<Record<string, string | undefined>> {
+  return {
+    KVD_VERSION: `${record.version}`,
+    KVD_LEASE: record.leaseId === 0 ? undefined : `${record.leaseId}`,
+  };
+}

@@ -1,0 +1,21 @@
+import { existsSync } from "node:fs";
+import { basename, delimiter, join } from "node:path";
+
+/**
+ * Node forgets at its start which signals were ignored, and so undoes `nohup`. But bash and zsh name the program that
+ * they have started in this variable.
+ */
+const STARTER = process.env["_"] ?? "";
+
+export const IS_UNDER_NOHUP = basename(STARTER) === "nohup";
+
+/** The program and arguments that run a command, under `nohup` if this process is. Node resets a child's signals too. */
+export function inheritingNohup(program: string, args: readonly string[]): [string, readonly string[]] {
+  // A missing program should fail to start, and not look like one that has exited with 127.
+  return IS_UNDER_NOHUP && exists(program) ? [STARTER, [program, ...args]] : [program, args];
+}
+
+function exists(program: string): boolean {
+  const folders = program.includes("/") ? [""] : (process.env["PATH"] ?? "").split(delimiter);
+  return folders.some((folder) => existsSync(join(folder, program)));
+}

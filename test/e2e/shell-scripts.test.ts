@@ -1,0 +1,169 @@
+import { spawn, spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import t from "tap";
+import { present } from "../../src/core/base/assert.ts";
+import { signalPid } from "../../src/system/processes/held-processes.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
+import { endOf } from "./programs.ts";
+import { sharedCluster } from "./shared-cluster.ts";
+import { withDirectory } from "./with-cluster.ts";
+
+const PRELUDE = `
+await() { until grep -qs "$1" "$2"; do sleep 0.02; done; }
+program() { printf '#!/bin/bash\n%s\n' "$2" >"$1"; chmod +x "$1"; }
+`;
+
+/** Declares a test that runs a bash script in an empty directory, and compares what it prints. */
+function script(title: string, text: string, stdout: string, skip: string | false = false): void {
+  t.test(title, { timeout: 90_000, skip }, async (t) => {
+    const KVD_ENDPOINTS = (await sharedCluster(1)).endpoints().join(",");
+    const PATH = [join(REPOSITORY, "bin"), dirname(process.execPath), process.env["PATH"]].join(":");
+    await withDirectory(async (cwd) => {
+      const env = { PATH, KVD_ENDPOINTS, TMPDIR: cwd };
+      const shell = spawn("bash", ["-c", PRELUDE + text], {
+        cwd,
+        env,
+        detached: true,
+        timeout: 60_000,
+        stdio: ["ignore", "pipe", "pipe"],
+      });
+      shell.on("exit", () => signalPid(-present(shell.pid, "it has run"), "SIGKILL"));
+      const ended = await endOf(shell);
+      t.same([ended.status, ended.stdout], [0, stdout], { stderr: ended.stderr });
+    });
+  });
+}
+
+const manual = readFileSync(join(REPOSITORY, "docs/KVCLI.md"), "utf8");
+const [configuration, worker, register, discover, cron, unitTest] = [
+  ...manual.matchAll(/```sh\n(.*?)\n```/gs),
+].map(([, recipe]) => recipe);
+
+script(
+  "recipe: the program reloads each configuration",
+  `program reload 'cat app.cfg >>seen'
+  kvcli put app/cfg one -q
+  ${configuration} &
+  await one seen; kvcli put app/cfg two -q; await two seen; cat seen`,
+  "onetwo",
+);
+
+script(
+  "recipe: the second worker starts when the first has ended",
+  `program worker 'echo $WHO >>seen; exec sleep 60'
+  WHO=first ${worker} & first=$!
+  await first seen
+  WHO=second ${worker} &
+  until kvcli lock worker --show | grep -q waiters=1; do :; done
+  kill -USR2 $! # A waiter outlasts a reload.
+  echo killed >>seen; kill $first; await second seen; cat seen`,
+  "first\nkilled\nsecond\n",
+);
+
+script(
+  "recipe: the registry lists its instances",
+  `program healthy true
+  for ADDRESS in a:80 b:80; do
+    ${register} &
+    until kvcli get services/web/$ADDRESS -q; do :; done
+  done
+  ${discover}`,
+  "a:80\nb:80\n",
+);
+
+script(
+  "recipe: one host runs the cron job",
+  `program report 'echo ran'; date() { echo today; }
+  ${cron} & ${cron}; wait; ${cron}`,
+  "ran\n",
+);
+
+script(
+  "recipe: a unit test has its own server, and leaves nothing",
+  `(${unitTest}) >&2; echo $?; kvcli count visits -o value; ls`,
+  "0\n0\n",
+);
+
+script(
+  "a script stops if dev up fails",
+  `touch file
+  for flags in "-d file/c" --no-such-flag; do (set -e; source <(kvadm dev up $flags); echo went on); echo $?; done`,
+  "1\n1\n",
+);
+
+script(
+  "dev up quotes its paths",
+  `source <(kvadm dev up -n 1 --encrypted --etcd -d "it's here"); kvadm dev down -d "it's here"
+  test -f "$KVD_KEY_FILE" -a -f "$ETCDCTL_CACERT"`,
+  "",
+);
+
+script(
+  "a shared pipe or socket stays blocking",
+  `kvcli put k v -q
+  check() {
+    rm -f ready; kvcli watch k --now --exec 'echo out; echo err >&2; echo $KVD_VERSION >ready' 2>&1 &
+    await . ready; await $(kvcli put k v | sed 's/.*version=//') ready
+    me=$BASHPID; echo $(( $(sed -n 's/^flags://p' /proc/$me/fdinfo/1) & 04000 )) >>modes; kill $!; wait
+  }
+  check | cat >&2; check >&2; cat modes`,
+  "0\n0\n",
+);
+
+script(
+  "a daemon that --exec starts does not hold up the watch, and can write after its end",
+  `kvcli put k one -q
+  program daemon 'until [ -f go ]; do sleep 0.02; done; echo alive'
+  kvcli watch k --write file --once --exec './daemon &' >log &
+  await one file; kvcli put k two -q; wait $!; cat file; touch go; await alive log`,
+  "two",
+);
+
+script(
+  "--debounce runs the command once for a burst, and resumes at its beginning",
+  `first=$(kvcli put a 0 -o value); kvcli mput b=1 c=2 -q
+  kvcli watch --prefix '' --from $first --debounce 500ms --exec 'echo $KVD_KEY; false' 2>err
+  grep -c "resume with --from $first$" err
+  kvcli watch --prefix '' --from $((first + 1)) --once --debounce 100ms --exec cat`,
+  "c\n1\n2",
+);
+
+script(
+  "a lock without input warns, or holds until a signal",
+  `kvcli lock job 2>&1 | grep -o -e --until-signal
+  kvcli lock job --until-signal >token &
+  await . token; kvcli lock job --wait 0 -- true; echo $?
+  kill $!; wait $!; echo $?; kvcli lock job --show; echo $?`,
+  "--until-signal\n1\n143\n1\n",
+);
+
+script(
+  "USR1 and USR2 reach the locked command alone, and open no debugger",
+  `program service 'trap "echo one" USR1; trap "echo two" USR2
+    (until [ -f go ]; do sleep 0.02; done; echo finished) & echo up; until wait; do :; done'
+  kvcli lock job -- ./service >log 2>&1 &
+  await up log; kill -USR1 $!; await one log; kill -USR2 $!; await two log; touch go; wait $!; cat log
+  kvcli put k first -q; kvcli watch k --now --once 2>&1 >log &
+  await first log; kill -USR1 $!; kvcli put k second -q; wait $!`,
+  "up\none\ntwo\nfinished\n",
+);
+
+script(
+  "under nohup, a locked job and a watch outlast a hang-up",
+  `program job 'echo up >ready; until [ -f go ]; do sleep 0.02; done; echo finished'
+  revision=$(kvcli put k v -o value); set -m
+  for verb in "lock job --" "watch k --from $revision --once --exec"; do
+    rm -f ready go; nohup kvcli $verb ./job &
+    await up ready; kill -HUP -- -$!; touch go; wait $!; echo $?
+  done`,
+  "finished\n0\nfinished\n0\n",
+);
+
+script(
+  "--write names a bind mount as the cause",
+  `kvcli put k v -q; touch a b
+  unshare -rm sh -c 'mount --bind a b; kvcli watch k --write b' 2>&1 | grep -o 'mount point'; ls`,
+  "mount point\na\nb\n",
+  spawnSync("unshare", ["-rm", "true"]).status !== 0 && "it needs a mount namespace",
+);
