@@ -11,6 +11,8 @@ const { crc32 } = require("node:zlib");
 const FOLDER = join(__dirname, "..", "build", "code-cache");
 /** An entry is a checksum followed by the bytecode. */
 const CHECKSUM_BYTES = 4;
+/** A run calls so few functions of these files that compiling them is faster than loading the bytecode of all. */
+const SPARSELY_USED = /^wire-schema-/;
 
 /** Compiles a CommonJS file to its module function. A missing, stale or damaged cache only costs time. */
 exports.compile = (filename) => {
@@ -25,7 +27,7 @@ exports.compile = (filename) => {
   const cachedData = read(entry, checksum);
   if (cachedData !== undefined || !mayWrite())
     return new Script(source, { filename, cachedData }).runInThisContext();
-  const script = compileEagerly(source, filename);
+  const script = SPARSELY_USED.test(basename(filename)) ? new Script(source, { filename }) : compileEagerly(source, filename);
   write(entry, script.createCachedData(), checksum);
   return script.runInThisContext();
 };

@@ -4,7 +4,7 @@ const { compile } = require("./code-cache.js");
 
 const modules = new Map();
 /** Parts of Node that most runs import and never use. Together they take a twentieth of a short run to load. */
-const RARELY_USED = /^node:(?:child_process|dns|dns\/promises|fs\/promises|readline)$/;
+const RARELY_USED = /^node:(?:child_process|dns|dns\/promises|fs\/promises|module|os|readline)$/;
 
 /** Like `require`, but loads a rarely used module only when something looks into it. */
 function requireOutside(name) {

@@ -11,7 +11,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { join, parse, relative } from "node:path";
+import { basename, join, parse, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 
@@ -20,8 +20,7 @@ const TARGET = join(ROOT, "build/programs/cli");
 const CACHE = join(ROOT, "build/code-cache");
 const ENTRIES = [
   "cli/kvd",
-  "cli/kvcli",
-  "cli/kvadm",
+  "cli/kvadm-main",
   "cli/kvlab",
   "cli/kvlab/seed-worker",
   "node/daemon/census-worker",
@@ -78,26 +77,45 @@ function place(path, content) {
   renameSync(`${path}.new`, path);
 }
 
-const bundle = await rolldown({
-  input: ENTRIES.map((name) => join(ROOT, "build/src", `${name}.js`)),
-  platform: "node",
-  external: Object.keys(PROTOBUF),
-  resolve: { symlinks: false },
-  // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
-  checks: { emptyImportMeta: false },
-  plugins: [lazyStringWidth],
-});
-const { output } = await bundle.generate({
-  format: "cjs",
-  strict: true,
-  paths: PROTOBUF,
-  // One character beyond Latin-1 would double the size of the source in memory.
-  charset: "ascii",
-  dynamicImportInCjs: false,
-  comments: { legal: true, annotation: false, jsdoc: false },
-  chunkFileNames: "[name]-[hash].js",
-});
-await bundle.close();
+async function chunksOf(entries, options = {}) {
+  const bundle = await rolldown({
+    input: Object.fromEntries(
+      entries.map((name) => [basename(name, "-main"), join(ROOT, "build/src", `${name}.js`)]),
+    ),
+    platform: "node",
+    external: Object.keys(PROTOBUF),
+    resolve: { symlinks: false },
+    // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
+    checks: { emptyImportMeta: false },
+    plugins: [lazyStringWidth],
+  });
+  const { output } = await bundle.generate({
+    format: "cjs",
+    strict: true,
+    paths: PROTOBUF,
+    // One character beyond Latin-1 would double the size of the source in memory.
+    charset: "ascii",
+    dynamicImportInCjs: false,
+    comments: { legal: true, annotation: false, jsdoc: false },
+    chunkFileNames: "[name]-[hash].js",
+    ...options,
+  });
+  await bundle.close();
+  return output;
+}
+
+/** Scripts start kvcli in loops. Parts that it shared with the other programs would be many, and hold their code too. */
+const FAST_START = {
+  codeSplitting: {
+    groups: [
+      // bin/code-cache.js knows this name.
+      { name: "wire-schema", test: /wire.schema\.generated/, priority: 1 },
+      { name: "kvcli-start", tags: ["$initial"] },
+    ],
+  },
+  minify: true,
+};
+const output = [...(await chunksOf(ENTRIES)), ...(await chunksOf(["cli/kvcli-main"], FAST_START))];
 
 mkdirSync(TARGET, { recursive: true });
 place(join(TARGET, "../package.json"), '{ "type": "commonjs" }\n');

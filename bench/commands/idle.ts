@@ -14,12 +14,19 @@ import { startApiServer } from "../systems/api-server.ts";
 import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
-import { type Kvd, prepareKvd, startKvd } from "../systems/kvd.ts";
+import { prepareKvd, startKvd } from "../systems/kvd.ts";
 import { enterNetwork } from "../systems/network.ts";
 import { isInstalled, outputOf } from "../systems/processes.ts";
 
-const PARTS = ["nodes", "kubernetes"] as const;
+const PARTS = ["nodes", "commands", "kubernetes"] as const;
 const MTU = 1500;
+
+/** The least that any client in Node has to do. Its argument is the port of an echo. */
+const BARE_CLIENT = `
+require("node:crypto").generateKeyPairSync("x25519");
+const socket = require("node:dgram").createSocket("udp4");
+socket.on("message", (answer) => process.stdout.write(answer, () => socket.close()));
+socket.send("value", Number(process.argv[1]), "127.0.0.1");`;
 
 interface Plan {
   readonly checkout: string;
@@ -40,7 +47,8 @@ await runCommand(async () => {
     .option("of", { type: "string", describe: "a commit or built checkout to measure instead of this one" })
     .option("only", {
       type: "string",
-      describe: "nodes (without clients), or kubernetes (under an idle kube-apiserver, beside etcd)",
+      describe:
+        "nodes (without clients), commands (kvcli and kvadm), or kubernetes (under an idle kube-apiserver, beside etcd)",
     })
     .example("$0 --only kubernetes --seconds 60", "a quiet site of Kubernetes, for a minute")
     .example("$0 --of HEAD~1", "the figures of the previous commit")
@@ -59,10 +67,11 @@ await runCommand(async () => {
   const report = new Report("kvd when idle", options);
   const plan = { checkout, seconds, settle, runs };
   if (parts.has("nodes")) await measureNodes(report, plan);
+  if (parts.has("commands")) await measureCommands(report, plan);
   if (parts.has("kubernetes")) await measureKubernetes(report, plan);
 });
 
-async function measureNodes(report: Report, { checkout, seconds, settle, runs }: Plan): Promise<void> {
+async function measureNodes(report: Report, { checkout, seconds, settle }: Plan): Promise<void> {
   const cluster = await startKvd({ checkout });
   const { client } = cluster.system;
   await client.put("key", "value");
@@ -89,11 +98,6 @@ async function measureNodes(report: Report, { checkout, seconds, settle, runs }:
     ]),
   });
   echo.stop();
-  report.add({
-    title: "Time from start to exit",
-    columns: { command: "command", medianMs: "median ms", bestMs: "best ms", worstMs: "worst ms" },
-    rows: await commandRows(cluster.system, checkout, runs),
-  });
   await cluster.remove();
 }
 
@@ -163,7 +167,7 @@ async function startEcho() {
     socket.close();
     echo.kill();
   };
-  return { pid: echo.pid as number, stop };
+  return { pid: echo.pid as number, port, stop };
 }
 
 async function idleRow(role: string, pid: number, seconds: number) {
@@ -179,32 +183,47 @@ async function idleRow(role: string, pid: number, seconds: number) {
   };
 }
 
-async function commandRows({ endpoints, keyFile }: Kvd, checkout: string, runs: number) {
-  const access = [
-    "--endpoints",
-    endpoints.join(","),
-    ...(keyFile === undefined ? [] : ["--key-file", keyFile]),
-  ];
-  const commands = [
-    {
-      command: "kvcli get",
-      args: [join(checkout, "bin/kvcli"), "get", "key", ...access],
-      ms: [] as number[],
-    },
-    { command: "node -e 0", args: ["-e", "0"], ms: [] as number[] },
-  ];
+async function measureCommands(report: Report, { checkout, runs }: Plan): Promise<void> {
+  const cluster = await startKvd({ checkout });
+  const { client, endpoints, keyFile } = cluster.system;
+  client.close();
+  const echo = await startEcho();
+  // Extra certificates would slow every start of Node, and so flatter the ratio.
+  const env = { KVD_ENDPOINTS: endpoints.join(","), KVD_KEY_FILE: keyFile, NODE_EXTRA_CA_CERTS: undefined };
+  const floor = {
+    command: "floor: a key pair and one datagram",
+    args: ["-e", BARE_CLIENT, `${echo.port}`],
+    ms: [] as number[],
+  };
+  const commands = ["kvcli set key value", "kvcli get key", "kvadm status"].map((command) => {
+    const [program = "", ...words] = command.split(" ");
+    return { command, args: [join(checkout, "bin", program), ...words], ms: [] as number[] };
+  });
   // Run 0 fills the caches.
   for (let run = 0; run <= runs; run++) {
-    for (const { args, ms } of commands) {
+    for (const { args, ms } of [floor, ...commands]) {
       const startMs = performance.now();
-      await outputOf([process.execPath, ...args]);
+      await outputOf([process.execPath, ...args], { env });
       if (run > 0) ms.push(performance.now() - startMs);
     }
   }
-  return commands.map(({ command, ms }) => ({
-    command,
-    medianMs: median(ms),
-    bestMs: Math.min(...ms),
-    worstMs: Math.max(...ms),
-  }));
+  echo.stop();
+  report.add({
+    title: "Time from start to exit",
+    columns: {
+      command: "command",
+      medianMs: "median ms",
+      ratio: "to the floor",
+      bestMs: "best ms",
+      worstMs: "worst ms",
+    },
+    rows: [floor, ...commands].map(({ command, ms }) => ({
+      command,
+      medianMs: median(ms),
+      ratio: median(ms) / median(floor.ms),
+      bestMs: Math.min(...ms),
+      worstMs: Math.max(...ms),
+    })),
+  });
+  await cluster.remove();
 }

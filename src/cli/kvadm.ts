@@ -1,4 +1,3 @@
-import { setSignalDefaults } from "../system/processes/signals.ts";
 import { certCommand } from "./kvadm/verbs/access/cert.ts";
 import { contextCommand } from "./kvadm/verbs/access/context.ts";
 import { keyCommand } from "./kvadm/verbs/access/key.ts";
@@ -34,9 +33,7 @@ import { topCommand } from "./kvadm/verbs/state/top.ts";
 import { devCommand } from "./kvadm/verbs/trial/dev.ts";
 import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
-import { runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
-import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
   "Everyday use": [statusCommand, leaderCommand, failoverCommand, compactCommand, doctorCommand],
@@ -85,18 +82,3 @@ export const KVADM: Program = {
   ],
   exitTable: CLIENT_EXIT_TABLE,
 };
-
-/** Some releases of Node 20 call the curve of encrypted backups experimental, in every run. An operator cannot act on that. */
-function hideCurveWarning(): void {
-  const printers = process.listeners("warning");
-  process.removeAllListeners("warning").on("warning", (warning) => {
-    if (!warning.message.includes("X25519")) for (const print of printers) print(warning);
-  });
-}
-
-/** The entry point of bin/kvadm. */
-export async function main(): Promise<void> {
-  setSignalDefaults();
-  hideCurveWarning();
-  process.exitCode = await runProgram(KVADM, process.argv.slice(2), processTerminal(KVADM.name));
-}

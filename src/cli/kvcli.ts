@@ -1,4 +1,3 @@
-import { setSignalDefaults } from "../system/processes/signals.ts";
 import { benchCommand } from "./kvcli/verbs/bench.ts";
 import { delCommand } from "./kvcli/verbs/del.ts";
 import { diffCommand } from "./kvcli/verbs/diff.ts";
@@ -24,9 +23,7 @@ import { assertCommand, waitCommand } from "./kvcli/verbs/wait.ts";
 import { watchCommand } from "./kvcli/verbs/watch.ts";
 import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
-import { runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
-import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
   "Everyday use": [getCommand, putCommand, delCommand, lsCommand, watchCommand, benchCommand],
@@ -55,9 +52,3 @@ export const KVCLI: Program = {
   bare: (run) => runShell(KVCLI, run),
   bareOptions: SHELL_OPTIONS,
 };
-
-/** The entry point of bin/kvcli. */
-export async function main(): Promise<void> {
-  setSignalDefaults();
-  process.exitCode = await runProgram(KVCLI, process.argv.slice(2), processTerminal(KVCLI.name));
-}

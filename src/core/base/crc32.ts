@@ -37,11 +37,19 @@ function times(table: Int32Array, remainder: number): number {
 }
 
 function squared(table: Int32Array): Int32Array {
-  return table.map((product) => times(table, product));
+  return tableOf((remainder) => times(table, times(table, remainder)));
 }
 
+/** Multiplies only single bits, and adds up the other products, because every start of a program waits for this. */
 function tableOf(multiply: (remainder: number) => number): Int32Array {
-  return new Int32Array(1024).map((_, index) => multiply((index & 0xff) << (8 * (index >>> 8))));
+  const table = new Int32Array(1024);
+  for (let bit = 0; bit < 32; bit++) {
+    const product = multiply(1 << bit);
+    const start = 256 * (bit >>> 3);
+    const known = 1 << (bit & 7);
+    for (let at = start; at < start + known; at++) table[at + known] = product ^ (table[at] as number);
+  }
+  return table;
 }
 
 function afterZeroByte(remainder: number): number {

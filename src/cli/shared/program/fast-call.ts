@@ -12,18 +12,18 @@ export interface Call {
 
 const SIMPLE_PROPERTIES = ["type", "describe", "alias", "choices"];
 /** yargs gives these words a meaning of their own. */
-const SPECIAL_WORD = /^(?:[-"']|(?:help|true|false|)$)/;
+const SPECIAL_WORD = /^(?:[-"']|(?:help|)$)/;
 
 /**
- * Reads the commonest command lines: a verb, its arguments, and options as `--name value` or `--flag`. These lines skip
- * yargs, which takes longer for a line of a script than the cluster takes for its put. Returns undefined for every other line, valid or not.
+ * Reads the commonest command lines: a verb, its arguments, and options as `--name value`, `--name=value` or `--flag`.
+ * These lines skip yargs, which takes longer for a line of a script than the cluster takes for its put. Returns undefined for every other line, valid or not.
  */
 export function fastCall(
   commands: readonly Command[],
   global: Declared,
   words: readonly string[],
 ): Call | undefined {
-  const [verb = "", ...rest] = words;
+  const [verb = "", ...rest] = withVerbFirst(global, words);
   const command = commandOf(commands, verb);
   if (command?.run === undefined || command.commands !== undefined) return undefined;
   const options = { ...global, ...command.options };
@@ -32,17 +32,37 @@ export function fastCall(
   const positionals = command.usage.split(" ").slice(1);
   if (positionals.some((positional) => positional.includes(".."))) return undefined;
   const values: Values = {};
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+  const split = rest.flatMap((word) => splitOption(options, word));
+  for (let word = split.shift(); word !== undefined; word = split.shift()) {
     const isOption = word.startsWith("-");
     const name = (isOption ? optionName(options, word) : positionals.shift()?.slice(1, -1)) ?? "";
     const declared = (isOption ? options : command.positionals)?.[name];
     if (declared === undefined || name in values) return undefined;
-    values[name] = declared.type === "boolean" || literalText(declared, isOption ? rest.shift() : word);
+    if (declared.type === "boolean" && /^(?:true|false)$/.test(split[0] ?? "")) return undefined;
+    values[name] = declared.type === "boolean" || literalText(declared, isOption ? split.shift() : word);
     if (values[name] === undefined) return undefined;
   }
   return positionals.some((positional) => positional.startsWith("<"))
     ? undefined
     : { run: command.run, values };
+}
+
+/** Moves the verb before the global options with values that precede it. */
+function withVerbFirst(global: Declared, words: readonly string[]): readonly string[] {
+  for (let at = 0; ; ) {
+    const [word = "", value] = splitOption(global, words[at] ?? "");
+    if (!takesText(global, word)) return [word, ...words.slice(0, at), ...words.slice(at + 1)];
+    at += value === undefined ? 2 : 1;
+  }
+}
+
+function splitOption(options: Declared, word: string): readonly string[] {
+  const [, name = "", value = ""] = /^(--[^=]+)=(.*)$/s.exec(word) ?? [];
+  return takesText(options, name) ? [name, value] : [word];
+}
+
+function takesText(options: Declared, word: string): boolean {
+  return word.startsWith("-") && options[optionName(options, word) ?? ""]?.type === "string";
 }
 
 function isSimple(declared: Options | PositionalOptions): boolean {

@@ -65,6 +65,21 @@ export async function runProgram(
   }
 }
 
+/** Like `runProgram`, for a part of a program's verbs. Returns undefined if the line needs another verb, or the full parser. */
+export function runIfSimple(
+  part: CommandTree,
+  argv: readonly string[],
+  terminal: Terminal,
+): Promise<ExitCode> | undefined {
+  const shielded = new ShieldedWords(argv, new Set());
+  const call = fastCall(part.commands, part.options, withLowercaseVerbs(part, shielded.words));
+  if (call === undefined) return undefined;
+  const args = new Arguments(call.values, (word) => shielded.reveal(word));
+  return runVerb(call.run, { args, argv, terminal }).catch((error) =>
+    reportError(part, error, { argv, terminal }),
+  );
+}
+
 interface Surroundings extends Omit<Run, "args" | "argv"> {
   /** Indexes of words that are positional arguments, whatever they look like. */
   readonly literal?: ReadonlySet<number>;
@@ -124,7 +139,7 @@ function withHeadings({ name, tasks, commands }: Program, help: string): string 
 }
 
 /** Lowercases the names of commands, so that GET works too. */
-function withLowercaseVerbs(program: Program, words: readonly string[]): readonly string[] {
+function withLowercaseVerbs(program: CommandTree, words: readonly string[]): readonly string[] {
   const called = calledBy(program, words);
   return words.map((word, index) => (called.some(({ at }) => at === index) ? word.toLowerCase() : word));
 }

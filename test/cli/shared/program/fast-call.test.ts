@@ -25,6 +25,11 @@ const WORDS = [
   "JSON",
   "é\n",
   "--no",
+  "false",
+  "--timeout=1s",
+  "--timeout=a=b",
+  "--timeout=",
+  "--quiet=a",
 ];
 
 /** The arguments as yargs reads them; undefined if it does not run the verb. */
@@ -57,6 +62,7 @@ t.test("whatever is read without yargs is read as yargs reads it", async (t) => 
     const options = { ...program.options, ...command.options };
     const flags = Object.entries(options).flatMap(([name, { alias }]) => [`--${name}`, `-${alias ?? name}`]);
     const words = [
+      ...pick([[], [], [pick(WORDS)], [pick(flags), pick(WORDS)]]),
       nameOf(command),
       ...Array.from({ length: 1 + random.below(5) }, () => pick(pick([WORDS, flags]))),
     ];

@@ -1,0 +1,29 @@
+import { setSignalDefaults } from "../system/processes/signals.ts";
+import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/state/status.ts";
+import { runIfSimple, runProgram } from "./shared/program/program.ts";
+import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
+import { processTerminal } from "./shared/terminal/terminal.ts";
+
+/** Scripts call these verbs in loops, so they run without loading the others. */
+const COMMON = {
+  name: "kvadm",
+  commands: [statusCommand, leaderCommand, isLeaderCommand],
+  options: GLOBAL_OPTIONS,
+};
+
+/** Some releases of Node 20 call the curve of encrypted backups experimental, in every run. An operator cannot act on that. */
+function hideCurveWarning(): void {
+  const printers = process.listeners("warning");
+  process.removeAllListeners("warning").on("warning", (warning) => {
+    if (!warning.message.includes("X25519")) for (const print of printers) print(warning);
+  });
+}
+
+/** The entry point of bin/kvadm. */
+export async function main(): Promise<void> {
+  setSignalDefaults();
+  hideCurveWarning();
+  const [argv, terminal] = [process.argv.slice(2), processTerminal(COMMON.name)];
+  process.exitCode = await (runIfSimple(COMMON, argv, terminal) ??
+    runProgram((await import("./kvadm.ts")).KVADM, argv, terminal));
+}

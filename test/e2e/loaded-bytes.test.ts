@@ -1,0 +1,40 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { runProgram } from "./programs.ts";
+import { sharedCluster } from "./shared-cluster.ts";
+import { withDirectory } from "./with-cluster.ts";
+
+/** Preloaded to print the bytes of source that a program reads. A native module fails to load. */
+const SPY = `
+const fs = require("node:fs");
+const { readFileSync } = fs;
+let bytes = 0;
+fs.readFileSync = (path, options) => {
+  if (/[.]c?js$/.test(path)) bytes += fs.statSync(path).size;
+  return readFileSync(path, options);
+};
+process.dlopen = () => process.exit(99);
+process.on("exit", () => console.error(bytes));`;
+
+t.test("the common verbs load little source, and no native module", async (t) => {
+  const KVD_ENDPOINTS = (await sharedCluster(1)).endpoints().join(",");
+  await withDirectory(async (folder) => {
+    const spy = join(folder, "spy.cjs");
+    writeFileSync(spy, SPY);
+    const environment = { KVD_ENDPOINTS, NODE_OPTIONS: `-r "${spy}"` };
+    for (const [program, line, bytesMax] of [
+      ["kvcli", "set k true", 900_000],
+      ["kvcli", "get k", 900_000],
+      ["kvcli", "--timeout=20s -o json GET k", 900_000],
+      ["kvadm", "status", 1_700_000],
+    ] as const) {
+      const { status, stderr } = await runProgram(program, line.split(" "), { environment });
+      t.equal(status, 0);
+      t.ok(
+        Number(stderr) > bytesMax / 2 && Number(stderr) <= bytesMax,
+        `${line} loads ${stderr.trim()} bytes`,
+      );
+    }
+  });
+});
