@@ -22,6 +22,8 @@ async function keep(): Promise<void> {
   }
 }
 
+// Node would open its debugger.
+process.on("SIGUSR1", () => undefined);
 keep().then(
   () => process.exit(),
   (error: Error) => process.stderr.write(error.message, () => process.exit(1)),
