@@ -11,8 +11,18 @@ const { crc32 } = require("node:zlib");
 const FOLDER = join(__dirname, "..", "build", "code-cache");
 /** An entry is a checksum followed by the bytecode. */
 const CHECKSUM_BYTES = 4;
-/** A run calls so few functions of these files that compiling them is faster than loading the bytecode of all. */
-const SPARSELY_USED = /^wire-schema-/;
+/**
+ * The verbs that scripts call in loops have entries of their own, with only the functions that one run has called.
+ * Those are less than half as large.
+ */
+const VERB = process.argv.some((word) => word === "-h" || word === "--help")
+  ? undefined
+  : ["get", "set", "put", "status"].find((verb) => verb === process.argv[2]);
+const writesAfterRun = [];
+// A run that has failed early says little about the next one.
+process.on("exit", (status) => {
+  if (status <= 1) for (const act of writesAfterRun) act();
+});
 
 /** Compiles a CommonJS file to its module function. A missing, stale or damaged cache only costs time. */
 exports.compile = (filename) => {
@@ -24,10 +34,16 @@ exports.compile = (filename) => {
   const entry = join(FOLDER, `${basename(filename)}.${v8.cachedDataVersionTag()}`);
   // V8 checks only the length of the source, and crashes on damaged bytecode.
   const checksum = (bytecode) => crc32(bytecode, crc32(bytes, crc32(process.version)));
-  const cachedData = read(entry, checksum);
+  const ofVerb = VERB && read(`${entry}-${VERB}`, checksum);
+  if (VERB && ofVerb === undefined && mayWrite()) {
+    const script = new Script(source, { filename });
+    writesAfterRun.push(() => write(`${entry}-${VERB}`, script.createCachedData(), checksum));
+    return script.runInThisContext();
+  }
+  const cachedData = ofVerb ?? read(entry, checksum);
   if (cachedData !== undefined || !mayWrite())
     return new Script(source, { filename, cachedData }).runInThisContext();
-  const script = SPARSELY_USED.test(basename(filename)) ? new Script(source, { filename }) : compileEagerly(source, filename);
+  const script = compileEagerly(source, filename);
   write(entry, script.createCachedData(), checksum);
   return script.runInThisContext();
 };

@@ -106,13 +106,7 @@ async function chunksOf(entries, options = {}) {
 
 /** Scripts start kvcli in loops. Parts that it shared with the other programs would be many, and hold their code too. */
 const FAST_START = {
-  codeSplitting: {
-    groups: [
-      // bin/code-cache.js knows this name.
-      { name: "wire-schema", test: /wire.schema\.generated/, priority: 1 },
-      { name: "kvcli-start", tags: ["$initial"] },
-    ],
-  },
+  codeSplitting: { groups: [{ name: "kvcli-start", tags: ["$initial"] }] },
   minify: true,
 };
 const output = [...(await chunksOf(ENTRIES)), ...(await chunksOf(["cli/kvcli-main"], FAST_START))];

@@ -31,8 +31,8 @@ function install(t: Test) {
       join(root, "build/programs/cli/kvcli.js"),
       `exports.main = () => process.stdout.write("${word}");`,
     );
-  const run = (program = "kvcli") =>
-    execFileSync(process.execPath, ["-r", "./spy.cjs", `bin/${program}`], {
+  const run = (program = "kvcli", ...args: string[]) =>
+    execFileSync(process.execPath, ["-r", "./spy.cjs", `bin/${program}`, ...args], {
       cwd: root,
       env: {},
       encoding: "utf8",
@@ -57,6 +57,12 @@ t.test("an installer can fill the cache, and a damaged entry is replaced", async
     fs.writeFileSync(entry, damaged, "latin1");
     t.same([run(), run()], ["compiled one", "cached one"]);
   }
+});
+
+t.test("a common verb gets its own entry from its first run, but not from its help", async (t) => {
+  const { run } = install(t);
+  run("kvcli", "get", "--help");
+  t.same([run(), run("kvcli", "get"), run("kvcli", "get")], ["cached one", "compiled one", "cached one"]);
 });
 
 t.test("a program runs where no cache can be written", async (t) => {

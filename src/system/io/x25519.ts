@@ -1,5 +1,6 @@
 import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
 import { KEY_BYTES } from "../../core/base/seams.ts";
+import { IS_NODE } from "./runtime.ts";
 import { sodiumIfBusy } from "./sodium.ts";
 
 // Node takes ten times as long as libsodium to make a key pair. After an election all clients greet the new leader at once,
@@ -42,7 +43,20 @@ const privateKeys = new WeakMap<Uint8Array, KeyObject>();
 function parsed(bytes: Uint8Array): KeyObject {
   const known = privateKeys.get(bytes);
   if (known !== undefined) return known;
-  const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, bytes]), format: "der", type: "pkcs8" });
+  const key =
+    fromJwk(bytes) ??
+    createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, bytes]), format: "der", type: "pkcs8" });
   privateKeys.set(bytes, key);
   return key;
+}
+
+/** Several times as fast as OpenSSL's decoder of PKCS #8. Undefined in a runtime that insists on the public half. */
+function fromJwk(bytes: Uint8Array): KeyObject | undefined {
+  if (!IS_NODE) return undefined;
+  try {
+    const d = Buffer.from(bytes).toString("base64url");
+    return createPrivateKey({ key: { kty: "OKP", crv: "X25519", d, x: "" }, format: "jwk" });
+  } catch {
+    return undefined;
+  }
 }
