@@ -25,6 +25,7 @@ export function text(source: MaybeWithValue): string | undefined {
   try {
     return bytes && decoder.decode(bytes);
   } catch {
+    // biome-ignore lint/style/useErrorCause: the decoder's error says nothing more.
     throw misuse(`${nameOf(source)} is not text in UTF-8; use its bytes`);
   }
 }
@@ -38,7 +39,7 @@ export function json(source: MaybeWithValue): unknown {
   try {
     return written === undefined ? undefined : JSON.parse(written);
   } catch {
-    // The parser's message would quote the value, which may be a secret.
+    // biome-ignore lint/style/useErrorCause: the parser's message would quote the value, which may be a secret.
     throw misuse(`${nameOf(source)} is not JSON; read it as text`);
   }
 }
