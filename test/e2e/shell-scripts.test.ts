@@ -80,6 +80,13 @@ script(
 );
 
 script(
+  "recipe: the cron job fails if it cannot tell who is first",
+  `program report 'echo ran'; kvcli() { return 3; }
+  ${cron}; echo $?`,
+  "1\n",
+);
+
+script(
   "recipe: a unit test has its own server, and leaves nothing",
   `(${unitTest}) >&2; echo $?; kvcli count visits -o value; ls`,
   "0\n0\n",
@@ -118,6 +125,15 @@ script(
   kvcli watch k --write file --once --exec './daemon &' >log &
   await one file; kvcli put k two -q; wait $!; cat file; touch go; await alive log`,
   "two",
+);
+
+script(
+  "--exec passes on a character that arrives in two parts, and may finish after SIGINT",
+  `kvcli put k v -q
+  program halves 'printf "caf\\303" >&2; until [ -f go ]; do sleep 0.02; done; printf "\\251" >&2'
+  kvcli watch k --now --exec ./halves 2>log &
+  await caf log; kill -INT $!; touch go; wait $!; echo $?; cat log`,
+  "130\ncafé",
 );
 
 script(

@@ -41,7 +41,7 @@ export function runForChange(command: string, change: CommandInput, terminal: Te
     stdio: ["pipe", "pipe", "pipe"],
   });
   child.stdout.on("data", (data: Uint8Array) => terminal.out(data));
-  child.stderr.on("data", (data: Uint8Array) => terminal.err(Buffer.from(data).toString()));
+  child.stderr.setEncoding("utf8").on("data", (text: string) => terminal.err(text));
   // The command does not have to read its input.
   child.stdin.on("error", () => undefined);
   child.stdin.end(change.kind === "put" ? change.record.value : undefined);
