@@ -41,14 +41,14 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 57,
+    seed: 59,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
     needs: ({ transport }) => transport === "encrypted",
   },
   {
-    seed: 42,
+    seed: 54,
     run: "swarm",
     about: "a request is repeated across the rise of the cluster version that binds it to its principal",
     reaches: ["situation:repeat-across-upgrade", "situation:upgrade-finished"],
@@ -67,7 +67,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["move:adopted", "fault:absence"],
   },
   {
-    seed: 23,
+    seed: 22,
     run: "shard-swarm",
     about: "shards move and a state is damaged",
     reaches: ["move:adopted", "fault:damage-state"],
