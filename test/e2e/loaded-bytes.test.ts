@@ -5,7 +5,10 @@ import { runProgram } from "./programs.ts";
 import { sharedCluster } from "./shared-cluster.ts";
 import { withDirectory } from "./with-cluster.ts";
 
-/** Preloaded to print the bytes of source that a program reads. A native module fails to load. */
+/**
+ * Preloaded to print the bytes of source that a program reads. A native module ends it. A client that has to wait also asks
+ * for koffi, to notice a dead node. That depends on the machine's load, so koffi counts as not installed.
+ */
 const SPY = `
 const fs = require("node:fs");
 const { readFileSync } = fs;
@@ -14,6 +17,9 @@ fs.readFileSync = (path, options) => {
   if (/[.]c?js$/.test(path)) bytes += fs.statSync(path).size;
   return readFileSync(path, options);
 };
+const Module = require("node:module");
+const { _load } = Module;
+Module._load = (name, ...rest) => _load(name === "koffi" ? "not-installed" : name, ...rest);
 process.dlopen = () => process.exit(99);
 process.on("exit", () => console.error(bytes));`;
 
