@@ -49,7 +49,7 @@ export class Leadership {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.resign();
+    await this.#lock[Symbol.asyncDispose]();
   }
 
   /** Passes the leadership on. Behaves like `Lock.release`. */

@@ -78,8 +78,9 @@ export class Lock {
     }
   }
 
+  /** Never rejects, because that would hide the result of the block. A lock that cannot be released expires with its lease. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.release();
+    await this.release().catch(() => undefined);
   }
 
   /** Notices a deleted key or a revoked lease without waiting for the next keep-alive. */

@@ -39,6 +39,7 @@ t.test("closing a client loses what it still holds, but not what was released", 
   client.close();
   t.match(kept.lost.reason, { message: /client was closed/ });
   t.notOk(released.lost.aborted);
+  await t.resolves(ended(kept[Symbol.asyncDispose]()));
 });
 
 t.test("a holder learns that another lease has got its id", async (t) => {
