@@ -232,6 +232,11 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member update ...": { kind: "seen", by: "test/e2e/moved-members.test.ts", as: '"member", "update"' },
   "kvd move ...": { kind: "seen", by: "test/e2e/moved-members.test.ts", as: '"kvd", ["move"' },
 
+  'node "$(npm root -g)/kvd/bin/fill-code-cache.js"': {
+    kind: "seen",
+    by: "test/cli/code-cache.test.ts",
+    as: 'run("fill-code-cache.js")',
+  },
   "npm pack": { kind: "seen", by: "test/e2e/package.test.ts", as: '"pack"' },
   "npm install -g ...": { kind: "seen", by: "test/e2e/package.test.ts", as: '"install"' },
   "kvd init n1.node --data-dir ...": WITHOUT_SYSTEMD,

@@ -27,8 +27,8 @@ export class LocalBackups {
   get problem(): string | undefined {
     const rooms = this.#live().map(({ room }) => room);
     if (!rooms.includes("paused") && !rooms.includes("no-copy")) return undefined;
-    const what = rooms.includes("paused") ? "has paused" : "has paused its full copies";
-    return `the backup on this node's disk ${what}, because the node needs the room: free space, or move the backup to another disk`;
+    const what = rooms.includes("paused") ? "" : " its full copies";
+    return `the backup on this node's disk has paused${what}, because the node needs the room: free space, or move the backup to another disk`;
   }
 
   get figures(): readonly Figure[] {
