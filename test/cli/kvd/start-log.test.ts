@@ -38,10 +38,10 @@ async function startBelow(
   return { ended: await once(child, "close"), log };
 }
 
-t.test("a disk without space for the journal is refused in one line", async (t) => {
+t.test("a limit on files that is too small for the journal is refused in one line", async (t) => {
   const { ended, log } = await startBelow("ulimit -f 1024");
   t.same(ended, [9, null]);
-  t.match(log, /^kvd: \S+journal cannot be written .*: make room.*\n$/);
+  t.match(log, /^kvd: \S+journal cannot be used: .*; raise ulimit -f.*\n$/);
 });
 
 t.test("a disk that takes no more ends the process by SIGKILL, and the log says why", async (t) => {

@@ -18,6 +18,8 @@ const KEYS = Array.from({ length: 64 }, (_, index) => `pods/${100 + index}`);
 async function openDoor(t: Test) {
   const cluster = new KeyedCluster();
   const { revision } = await cluster.ended(cluster.admin.putAll(KEYS.map((key) => [key, VALUE] as const)));
+  // Members that have just met measure their paths.
+  await cluster.runFor(1000);
   const follower = cluster.nodes.findIndex((node) => node.status().role !== "leader");
   const [node, stream] = [
     present(cluster.nodes[follower], "one follows"),
