@@ -1,9 +1,12 @@
 import { resolve } from "node:path";
-import { equalBytes, toHex } from "../../core/base/bytes.ts";
+import { EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
-import { readNodeKeys } from "../../node/settings/directory-security.ts";
-import { writeInherited } from "../../node/settings/inherited.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
+import { memberOf } from "../../core/paxos/membership/membership-step.ts";
+import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
+import { hasPairOf } from "../../node/settings/directory-security.ts";
+import { inheritedFiles } from "../../node/settings/inherited.ts";
 import { formatMoved } from "../../node/settings/moved-text.ts";
 import { isForExisting } from "../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../node/settings/node-keys-text.ts";
@@ -12,13 +15,13 @@ import { DataDirectoryError } from "../../node/storage/directory/data-directory-
 import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
 import { checkDataDirectory } from "../../node/storage/directory/directory-contents.ts";
 import {
-  replaceFile,
+  readIfPresent,
+  replaceOffline,
   secretsPath,
   writeMovedMembers,
-  writeSecretsOffline,
 } from "../../node/storage/directory/text-files.ts";
-import { CERTIFICATE_FILE } from "../../node/storage/format/schema.ts";
-import { readIdentity, readLogOffline } from "../../node/storage/offline/offline-log.ts";
+import { CERTIFICATE_FILE, SECRETS_FILE } from "../../node/storage/format/schema.ts";
+import { readIdentity } from "../../node/storage/offline/offline-log.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
@@ -31,6 +34,7 @@ import {
   nodeOf,
   plannedNodeOf,
 } from "../shared/settings/new-node.ts";
+import { ifMissingOption } from "../shared/syntax/if-missing.ts";
 
 /** `kvd init`: creates a node's data directory, which `kvd start` does only with `--init`. */
 export const initCommand: Command = {
@@ -49,10 +53,7 @@ export const initCommand: Command = {
       type: "boolean",
       describe: "add the keys in FILE to the existing directory of a stopped plain node",
     },
-    "if-missing": {
-      type: "boolean",
-      describe: "succeed without changes if the directory is not empty, or has these keys already",
-    },
+    ...ifMissingOption("the directory holds this node; a newer FILE replaces its key"),
   },
   examples: [
     ["$0 init n1.node --data-dir /var/lib/kvd/main", "a node of a new encrypted cluster"],
@@ -61,7 +62,7 @@ export const initCommand: Command = {
     ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
     ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
   ],
-  run: init,
+  run: (run) => init(run).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error))),
 };
 
 async function init(run: Run): Promise<Result> {
@@ -74,10 +75,39 @@ async function init(run: Run): Promise<Result> {
     return await make(node);
   } catch (error) {
     const isThere = error instanceof DataDirectoryError && error.code === "not_empty";
-    if (!isThere || !args.flag("if-missing")) throw dataDirectoryProblem(error);
-    if (file !== undefined) await refuseOther(node);
-    return resultOf(node, "unchanged", "left as it is");
+    if (!isThere || !args.flag("if-missing")) throw error;
+    return args.flag("single") ? unchanged(node) : update(node);
   }
+}
+
+/** A repeated `kvadm member add` may have given the member another key, or a certificate that it lacked. */
+async function update(node: NewNode): Promise<Result> {
+  const { directory, name, identity, keys } = node;
+  const log = await ownLog(node);
+  if (keys === undefined || identity.joined === undefined) return unchanged(node);
+  const known = log.membership;
+  const keyIn = (membership: Membership) => memberOf(membership, identity.node)?.key ?? EMPTY_BYTES;
+  const hasPair = hasPairOf(directory, keys);
+  // The file that made the directory is never the newer one, even if the log has not learned of a later key yet.
+  const isLater = identity.joined.epoch > (log.identity.joined?.epoch ?? 0);
+  const isCurrent = identity.joined.epoch > known.epoch || equalBytes(keyIn(known), keyIn(identity.joined));
+  // A node that has run with this key may have newer secrets than the file.
+  const isNews = hasPair ? log.identity.startCount === 0 : isLater && isCurrent;
+  const files = filesOf(node, keys).filter(([file, text]) => readIfPresent(directory, file) !== text);
+  if (!isNews || files.length === 0) return unchanged(node);
+  await replaceOffline(resolve(directory), files);
+  return resultOf(node, "updated", `node ${name} has the secrets of this newer file`);
+}
+
+/** The keys come last, because they tell a repeated command that the work is done. */
+function filesOf({ tls, inherited }: NewNode, keys: NodeKeys): readonly (readonly [string, string])[] {
+  const files = new Map(inherited && inheritedFiles(inherited));
+  if (tls !== undefined) files.set(CERTIFICATE_FILE, tls);
+  return [...files.set(SECRETS_FILE, formatNodeKeys(keys))];
+}
+
+function unchanged(node: NewNode): Result {
+  return resultOf(node, "unchanged", "left as it is");
 }
 
 /**
@@ -105,17 +135,24 @@ function isMissing(directory: string): boolean {
 async function make(node: NewNode): Promise<Result> {
   const { directory, identity, name, keys, tls, inherited } = node;
   const secrets = keys && formatNodeKeys(keys);
-  await initDataDirectory(directory, identity, new SystemCrypto(), { secrets, tls });
-  if (inherited !== undefined) writeInherited(directory, inherited);
+  await initDataDirectory(directory, identity, new SystemCrypto(), {
+    secrets,
+    tls,
+    inherited: inherited && inheritedFiles(inherited),
+  });
   return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
 }
 
 function resultOf(
   { directory }: NewNode,
-  outcome: "created" | "unchanged" | "keys_added",
+  outcome: "created" | "unchanged" | "updated" | "keys_added",
   text: string,
 ): Result {
-  return { kind: "init", json: { directory, outcome }, text: `${directory}: ${text}\n` };
+  return {
+    kind: "init",
+    json: { directory, outcome, changed: outcome !== "unchanged" },
+    text: `${directory}: ${text}\n`,
+  };
 }
 
 async function plannedNew(run: Run, file: string): Promise<NewNode> {
@@ -129,44 +166,34 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   if (file === undefined)
     throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
   const node = nodeOf(await plannedNodeOf(run, file), (await locationOf(run)).directory);
-  const { directory, name, keys, tls } = node;
+  const { directory, name, keys } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
-  await refuseOther(node);
-  const [path, text] = [secretsPath(directory), formatNodeKeys(keys)];
-  const isRepeat =
-    path !== undefined && run.args.flag("if-missing") && formatNodeKeys(readNodeKeys(path)) === text;
-  if (path !== undefined && !isRepeat) {
+  const log = await ownLog(node);
+  if (secretsPath(directory) !== undefined) {
+    if (run.args.flag("if-missing") && hasPairOf(directory, keys)) return unchanged(node);
     const message = `${directory} has keys already: they were left as they are`;
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
-  try {
-    await writeSecretsOffline(resolve(directory), text);
-    await takeAddress(node);
-    if (tls !== undefined) replaceFile(directory, CERTIFICATE_FILE, tls);
-  } catch (error) {
-    throw dataDirectoryProblem(error);
-  }
+  await takeAddress(node, log.membership);
+  await replaceOffline(resolve(directory), filesOf(node, keys));
   return resultOf(node, "keys_added", `node ${name} has keys, and is encrypted from its next start on`);
 }
 
 /** The file of `kvadm cluster secure --address` takes a single node off loopback. Once it leads, it logs that change. */
-async function takeAddress({ directory, identity }: NewNode): Promise<void> {
+async function takeAddress({ directory, identity }: NewNode, { members }: Membership): Promise<void> {
   const [planned, ...others] = identity.joined?.members ?? [];
   if (planned === undefined || others.length > 0 || isLoopback(planned.address)) return;
-  const log = await readLogOffline(directory, new SystemCrypto());
-  await log.close();
-  const own = log.recovered.membership.membership.members.filter(({ id }) => id === planned.id);
+  const own = members.filter(({ id }) => id === planned.id);
   const moved = own.map(({ name, address }) => ({ name, from: address, to: planned.address }));
   await writeMovedMembers(resolve(directory), formatMoved(moved));
 }
 
 /** Throws if the directory belongs to a different node than the file. */
-async function refuseOther({ directory, name, identity }: NewNode): Promise<void> {
-  const found = await readIdentity(directory, new SystemCrypto()).catch((error: unknown) => {
-    throw dataDirectoryProblem(error);
-  });
+async function ownLog({ directory, name, identity }: NewNode): ReturnType<typeof readIdentity> {
+  const log = await readIdentity(directory, new SystemCrypto());
+  const found = log.identity;
   const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
-  if (isSame) return;
+  if (isSame) return log;
   const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or a new one`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

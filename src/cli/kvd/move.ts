@@ -6,7 +6,7 @@ import { isSameAddress, type MovedMember } from "../../node/runtime/members/rost
 import { formatMoved, parseMoved } from "../../node/settings/moved-text.ts";
 import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
 import { readMovedMembers, writeMovedMembers } from "../../node/storage/directory/text-files.ts";
-import { readLogOffline } from "../../node/storage/offline/offline-log.ts";
+import { readIdentity } from "../../node/storage/offline/offline-log.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import type { Result } from "../shared/program/result.ts";
@@ -32,9 +32,7 @@ async function move({ args, terminal }: Run): Promise<Result> {
   if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
   const path = resolve(directory);
   try {
-    const log = await readLogOffline(path, new SystemCrypto());
-    await log.close();
-    const { membership } = log.recovered.membership;
+    const { membership } = await readIdentity(path, new SystemCrypto());
     const moved = args.texts("members").map((text) => parseMove(text, membership));
     refuseTaken(moved, membership);
     const earlier = parseMoved(readMovedMembers(path));

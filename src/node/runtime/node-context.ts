@@ -52,10 +52,11 @@ export interface NodeContext extends NodeDeps, MembersView {
 
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */
 export interface MembersView {
-  readonly peers: { linkTo(node: NodeId): LinkId | undefined };
+  readonly peers: { linkTo(node: NodeId): LinkId | undefined; hasLastingKey(node: NodeId): boolean };
   readonly disks: {
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;
+    incarnationOf(node: NodeId): Uint8Array | undefined;
     doorUrlOf(node: NodeId): string | undefined;
     onOpened(group: GroupId, view: ReplicaView): void;
   };

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { equalBytes } from "../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
@@ -55,4 +56,11 @@ export function refuseLostKeys(directory: string, { name, key }: Member, keys: N
     `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or ` +
     "replace the node (kvadm member replace)";
   throw new ProgramError(message, { reason: "unhealthy", code: "keys" });
+}
+
+/** Whether the directory has the key pair of a node file. It keeps that pair through several rotations. */
+export function hasPairOf(directory: string, { pairs: [wanted] }: NodeKeys): boolean {
+  const path = secretsPath(directory);
+  if (path === undefined || wanted === undefined) return false;
+  return readNodeKeys(path).pairs.some(({ publicKey }) => equalBytes(publicKey, wanted.publicKey));
 }

@@ -2,14 +2,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { z } from "zod";
-import { replaceFile } from "../storage/directory/text-files.ts";
+import { INHERITED_FILES } from "../storage/format/schema.ts";
 
 // A node that joins takes over the members' settings, such as their etcd door. `kvadm member add` asks one of them, the
 // node file carries the answer, and `kvd init` stores it in the data directory. There it has less weight than any own setting.
 
-const SETTINGS_FILE = "inherited.yaml";
+const SETTINGS_FILE = INHERITED_FILES.settings;
 /** The members' authorities of client certificates, and their revocation list. */
-export const TRUST_FILE = "inherited.pem";
+export const TRUST_FILE = INHERITED_FILES.trust;
 /** The place for a revocation list that was too long to travel. Until the operator copies it there, the node does not start. */
 export const LIST_FILE = "inherited.crl";
 const HEAD =
@@ -22,9 +22,10 @@ export const INHERITED = z.strictObject({
 });
 export type Inherited = z.infer<typeof INHERITED>;
 
-export function writeInherited(directory: string, { settings, trust }: Inherited): void {
-  if (trust !== "") replaceFile(directory, TRUST_FILE, trust);
-  replaceFile(directory, SETTINGS_FILE, HEAD + stringify(settings, { lineWidth: 0 }));
+/** The files for the data directory, by name. */
+export function inheritedFiles({ settings, trust }: Inherited): ReadonlyMap<string, string> {
+  const files = new Map<string, string>(trust === "" ? [] : [[TRUST_FILE, trust]]);
+  return files.set(SETTINGS_FILE, HEAD + stringify(settings, { lineWidth: 0 }));
 }
 
 /** Undefined if the node has inherited nothing, or if its directory is closed to this user. */

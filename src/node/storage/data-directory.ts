@@ -70,7 +70,9 @@ export interface InitialContent {
   readonly secrets?: string | undefined;
   /** The text of CERTIFICATE_FILE. By default there is no such file. */
   readonly tls?: string | undefined;
-  /** The machine's own by default. Only that one takes `secrets` and `tls`. */
+  /** The texts of INHERITED_FILES, by name. */
+  readonly inherited?: ReadonlyMap<string, string> | undefined;
+  /** The machine's own by default. Only that one takes the texts. */
   readonly disk?: Disk;
 }
 
@@ -83,7 +85,13 @@ export async function initDataDirectory(
   directory: string,
   identity: FoundingIdentity,
   crypto: Crypto,
-  { founding = emptyState(identity.genesis), secrets, tls, disk = SYSTEM_DISK }: InitialContent = {},
+  {
+    founding = emptyState(identity.genesis),
+    secrets,
+    tls,
+    inherited,
+    disk = SYSTEM_DISK,
+  }: InitialContent = {},
 ): Promise<void> {
   assert(identity.clusterId.length === CLUSTER_ID_BYTES, "a cluster id has 32 bytes");
   assert(identity.incarnation.length === INCARNATION_BYTES, "an incarnation has 16 bytes");
@@ -101,6 +109,7 @@ export async function initDataDirectory(
     await createLog(path, deps, founding.mark);
     if (secrets !== undefined) writeSecrets(path, secrets);
     if (tls !== undefined) replaceFile(path, CERTIFICATE_FILE, tls);
+    for (const [name, text] of inherited ?? []) replaceFile(path, name, text);
     // This rename completes the directory. Until then `init` may simply be repeated.
     disk.rename(join(path, LOG_DIRECTORY_UNFINISHED), join(path, LOG_DIRECTORY));
     disk.sync(path);

@@ -1,4 +1,7 @@
 import type { Client } from "../../../client/client.ts";
+import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import type { Member } from "../../../core/paxos/membership/membership.ts";
+import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
 import { groupsInUse, pollGroups } from "../../../tools/monitor/group-poll.ts";
 import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -27,4 +30,37 @@ export async function withGroupsOf(
   const which = `${groups.length === 1 ? "group" : "groups"} ${groups.join(", ")}`;
   const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and have one copy less until then: see kvadm shard ls\n`;
   return { ...result, json: { ...result.json, groups }, text: `${result.text}${line}` };
+}
+
+export function resultOf(
+  { membership }: MembersView,
+  {
+    step: made,
+    dryRun,
+    wasSo = false,
+  }: { readonly step: MemberStep; readonly dryRun: boolean; readonly wasSo?: boolean },
+): MemberResult {
+  const members = membership.members.map(told);
+  const change = { dry_run: dryRun, change: made.kind, node: made.name };
+  const voters = membership.members.filter(({ role }) => role === "voter");
+  const majority = Math.floor(voters.length / 2) + 1;
+  const names = voters.map(({ name }) => name).join(", ");
+  const verb = dryRun ? "would be" : "are";
+  return {
+    kind: "member_changed",
+    json: { ...change, epoch: membership.epoch, members, changed: !dryRun && !wasSo },
+    text: `${DONE[made.kind](made.name, dryRun)}; the voters ${verb} ${names}, and a majority is ${majority}\n`,
+  };
+}
+
+const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) => string>> = {
+  add: (name) => `${name} would be a member without a vote`,
+  promote: (name, dryRun) => `${name} ${dryRun ? "would get a vote" : "votes"}`,
+  remove: (name, dryRun) => `${name} ${dryRun ? "would no longer be" : "is no longer"} a member`,
+  update: (name, dryRun) =>
+    `${name} ${dryRun ? "would be" : "is"} expected at its new address: start it there`,
+};
+
+export function told({ id, name, address, role }: Member): Json {
+  return { node: name, id, endpoint: formatEndpoint(address), role };
 }

@@ -16,6 +16,7 @@ import {
   readTextOrInput,
 } from "../../../system/files/text-file.ts";
 import {
+  isRegularFile,
   publicSecret,
   readPrivateFile,
   readSavedText,
@@ -132,6 +133,15 @@ export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
   const plan = parsed(path, text, (content) => parseNodeFile(content, new SystemCrypto()));
   if (plan.keys !== undefined && isPublic) throw publicSecret(path);
   return withOwnPair(plan, args.optionalText("node-key"));
+}
+
+/** The plan in a file that an earlier command may have written. Undefined if it is missing or incomplete. */
+export function earlierPlanIn(path: string): NodePlan | undefined {
+  try {
+    return isRegularFile(path) ? parseNodeFile(readSavedText(path).text, new SystemCrypto()) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function nodeFileText(path: string): SavedText {

@@ -30,7 +30,7 @@ export class Members {
     this.peers = new PeerLinks(context, this.disks, new HostNames(lookup), pins);
     this.vouching = new Vouching(context, this.disks);
     this.founding = new Founding(context, home.consensus, this.peers, this.disks);
-    this.upkeep = new MembershipUpkeep(context, home.consensus);
+    this.upkeep = new MembershipUpkeep({ clock, roster: context.roster, peers: this.peers }, home.consensus);
     this.handshakes = new Handshakes(context, this.peers, home);
     this.alarms = new ClusterAlarms(context, this.peers);
   }

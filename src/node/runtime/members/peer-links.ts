@@ -88,6 +88,15 @@ export class PeerLinks {
       : (peer.incoming ?? peer.outgoing);
   }
 
+  /** Whether the member is connected with its key in the membership, and not with a former one that is about to end. */
+  hasLastingKey(node: NodeId): boolean {
+    const key = this.#pins?.keyOf(node);
+    if (key === undefined) return true;
+    const link = this.linkTo(node);
+    const remote = link === undefined ? undefined : this.#context.transport.remoteOf(link);
+    return remote?.kind === "node" && equalBytes(remote.key, this.#context.roster.keyOf(node) ?? key);
+  }
+
   /** Which member speaks over this link; undefined for clients, and while its identity is being written down. */
   memberOf(link: LinkId): NodeId | undefined {
     const peer = this.#byLink.get(link);

@@ -9,7 +9,7 @@ import { isSameAddress } from "./roster.ts";
 /** A member that has kept up for this long has caught up, and was not only seen at a good moment. */
 const KEPT_UP_MS = 1_000;
 
-type Context = Pick<NodeContext, "clock" | "roster">;
+type Context = Pick<NodeContext, "clock" | "roster" | "peers">;
 
 /**
  * The changes of the membership that a leader makes by itself, one after the other: it gives members that join their
@@ -35,7 +35,7 @@ export class MembershipUpkeep {
   }
 
   #promoted(): Membership | undefined {
-    const { roster, clock } = this.#context;
+    const { roster, clock, peers } = this.#context;
     const joining = roster.members.filter(({ role }) => role === "joining");
     if (joining.length === 0 || this.#consensus.view.role !== "leader") {
       this.#caughtUpMs.clear();
@@ -45,7 +45,8 @@ export class MembershipUpkeep {
     for (const { id } of joining) {
       const next = withVote(roster.membership, id);
       const sinceMs = this.#caughtUpMs.get(id) ?? nowMs;
-      if (this.#consensus.changeRefusal(next) !== undefined) this.#caughtUpMs.delete(id);
+      if (this.#consensus.changeRefusal(next) !== undefined || !peers.hasLastingKey(id))
+        this.#caughtUpMs.delete(id);
       else if (nowMs - sinceMs < KEPT_UP_MS) this.#caughtUpMs.set(id, sinceMs);
       else {
         this.#caughtUpMs.clear();

@@ -4,6 +4,7 @@ import type { Files } from "../disk.ts";
 import {
   CERTIFICATE_FILE,
   DATA_FILE,
+  INHERITED_FILES,
   LOG_DIRECTORY,
   LOG_DIRECTORY_UNFINISHED,
   SECRETS_FILE,
@@ -78,10 +79,10 @@ export function listDirectory(path: string, files: Files): string[] {
 const MADE_BY_INIT: readonly string[] = [
   LOG_DIRECTORY_UNFINISHED,
   stateDirectoryName(FIRST_STATE),
-  SECRETS_FILE,
-  unfinished(SECRETS_FILE),
-  CERTIFICATE_FILE,
-  unfinished(CERTIFICATE_FILE),
+  ...[SECRETS_FILE, CERTIFICATE_FILE, ...Object.values(INHERITED_FILES)].flatMap((name) => [
+    name,
+    unfinished(name),
+  ]),
 ];
 
 /**

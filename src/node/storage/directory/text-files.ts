@@ -24,14 +24,9 @@ export function secretsPath(directory: string): string | undefined {
   return existsSync(path) ? path : undefined;
 }
 
-/** Does not take the directory's lock; `writeSecretsOffline` does. */
+/** Does not take the directory's lock; `replaceOffline` does. */
 export function writeSecrets(directory: string, text: string): void {
   replaceFile(directory, SECRETS_FILE, text);
-}
-
-/** Rejects with DataDirectoryError `in_use` when the node is running. */
-export function writeSecretsOffline(directory: string, text: string): Promise<void> {
-  return replaceUnderLock(directory, SECRETS_FILE, text);
 }
 
 /** Reads the copy of the principals that a node uses while it has no state. Undefined when none was written. */
@@ -50,7 +45,7 @@ export function readMovedMembers(directory: string): string | undefined {
 
 /** Tells a stopped node that members have moved. Rejects with DataDirectoryError `in_use` when it is running. */
 export function writeMovedMembers(directory: string, text: string): Promise<void> {
-  return replaceUnderLock(directory, MOVED_FILE, text);
+  return replaceOffline(directory, [[MOVED_FILE, text]]);
 }
 
 /** The name that a file of a data directory has while it is being written. */
@@ -76,16 +71,20 @@ export function replaceFile(directory: string, name: string, text: string): void
   SYSTEM_FILES.sync(directory);
 }
 
-async function replaceUnderLock(directory: string, name: string, text: string): Promise<void> {
+/** Replaces files in the given order. Rejects with DataDirectoryError `in_use` when the node is running. */
+export async function replaceOffline(
+  directory: string,
+  files: readonly (readonly [name: string, text: string])[],
+): Promise<void> {
   const lock = await DirectoryLock.take(directory);
   try {
-    replaceFile(directory, name, text);
+    for (const [name, text] of files) replaceFile(directory, name, text);
   } finally {
     await lock.release();
   }
 }
 
-function readIfPresent(directory: string, name: string): string | undefined {
+export function readIfPresent(directory: string, name: string): string | undefined {
   const path = join(directory, name);
   return existsSync(path) ? readFileSync(path, "utf8") : undefined;
 }

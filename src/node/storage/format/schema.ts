@@ -140,6 +140,8 @@ export const LOG_DIRECTORY_UNFINISHED = "log.new";
 export const SECRETS_FILE = "keys";
 /** The node's TLS key, its certificate and the authorities that it trusts, as PEM. Storage does not interpret it. */
 export const CERTIFICATE_FILE = "tls.pem";
+/** What a node that joins takes over from the members. Storage does not interpret these either. */
+export const INHERITED_FILES = { settings: "inherited.yaml", trust: "inherited.pem" } as const;
 
 export function peerKey(node: NodeId): Uint8Array {
   return textKey(`${PEER_PREFIX}${String(node).padStart(4, "0")}`);

@@ -3,6 +3,7 @@ import { present } from "../../../core/base/assert.ts";
 import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
+import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import { checkDataDirectory } from "../directory/directory-contents.ts";
 import type { PageCensus } from "../disk.ts";
 import { LOG_DIRECTORY } from "../format/schema.ts";
@@ -79,9 +80,12 @@ function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
   };
 }
 
-/** The identity of a data directory, read without opening it for use. Rejects with DataDirectoryError. */
-export async function readIdentity(directory: string, crypto: Crypto): Promise<Identity> {
+/** The identity and membership of a data directory, read without opening it for use. Rejects with DataDirectoryError. */
+export async function readIdentity(
+  directory: string,
+  crypto: Crypto,
+): Promise<{ readonly identity: Identity; readonly membership: Membership }> {
   const log = await readLogOffline(directory, crypto);
   await log.close();
-  return log.identity;
+  return { identity: log.identity, membership: log.recovered.membership.membership };
 }

@@ -8,10 +8,14 @@ import { FakeLeader } from "../requests/fake-leader.ts";
 
 const JOINING = withLearner(membershipOf(3), joining(4), "joining");
 
-function harness(membership: Membership = JOINING) {
+function harness(membership: Membership = JOINING, hasLastingKey = true) {
   const leader = new FakeLeader(membership);
   const upkeep = new MembershipUpkeep(
-    fakeContext({ clock: { nowMs: () => leader.nowMs }, roster: leader.roster }),
+    fakeContext({
+      clock: { nowMs: () => leader.nowMs },
+      roster: leader.roster,
+      peers: { hasLastingKey: () => hasLastingKey },
+    }),
     leader,
   );
   const run = (ms: number): void => {
@@ -34,6 +38,12 @@ t.test("a joining node gets its vote after keeping up for a while", async (t) =>
   t.equal(leader.begun, undefined, "it was met at a good moment, perhaps");
   run(200);
   t.match(leader.begun, { members: { 3: { name: "n4", role: "voter" } } });
+});
+
+t.test("a node whose key is about to end gets no vote", async (t) => {
+  const { leader, run } = harness(JOINING, false);
+  run(5_000);
+  t.equal(leader.begun, undefined);
 });
 
 t.test("the wait restarts if it falls behind", async (t) => {

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import t from "tap";
 import { initDataDirectory, openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import {
+  replaceOffline,
   secretsPath,
   writeSecrets,
-  writeSecretsOffline,
 } from "../../../../src/node/storage/directory/text-files.ts";
 import { crypto, deps, IDENTITY } from "../../../contract/storage-fixture.ts";
 import { codeOf, initialised, scratch } from "../scratch.ts";
@@ -32,8 +32,8 @@ t.test("secrets take the place of older ones, whatever an interrupted attempt le
 t.test("nothing is added from outside while the node runs", async (t) => {
   const path = await initialised(t);
   const storage = await openDataDirectory(path, deps);
-  t.equal(await codeOf(t, writeSecretsOffline(path, "one")), "in_use");
+  t.equal(await codeOf(t, replaceOffline(path, [["keys", "one"]])), "in_use");
   await storage.close();
-  await writeSecretsOffline(path, "one");
+  await replaceOffline(path, [["keys", "one"]]);
   t.ok(secretsPath(path));
 });

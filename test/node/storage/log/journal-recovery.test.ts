@@ -100,7 +100,7 @@ t.test("a start that ends while it blanks the journal loses nothing, and does no
   });
   await t.rejects(openDataDirectory(path, { ...deps, crypto: dying }), /journal cannot be written/);
   t.notOk(readFileSync(journalOf(path)).includes(Buffer.from(pattern(20, 1))), "the commits are overwritten");
-  t.equal((await readIdentity(path, crypto)).startCount, 1);
+  t.equal((await readIdentity(path, crypto)).identity.startCount, 1);
   t.match(await started(path), WHOLE);
 });
 

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
+import { present } from "../../../../core/base/assert.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
@@ -10,6 +11,7 @@ import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import {
   formatClusterFile,
   type NamedEndpoint,
+  parseClusterFile,
   planCluster,
 } from "../../../../node/settings/cluster-file.ts";
 import {
@@ -24,7 +26,7 @@ import { keyOf } from "../../../../node/settings/node-keys-text.ts";
 import { replaceFile } from "../../../../node/storage/directory/text-files.ts";
 import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
 import { parseToken, type Token, verifierOf } from "../../../../system/io/principal-token.ts";
-import { readPrivateFile } from "../../../../system/io/private-file.ts";
+import { readPrivateFile, readSavedText } from "../../../../system/io/private-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { withoutLocalhost } from "../../../../system/text/listen-address.ts";
@@ -33,9 +35,17 @@ import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { ADMIN_DIRECTORY, SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
 import { withClient } from "../../../shared/session/session.ts";
+import { differs, findsEarlierFile, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { type Growth, growthOf } from "../../members/growth.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
+import {
+  FOUNDERS_FILE,
+  type Founders,
+  foundersIn,
+  foundersOf,
+  refuseOtherFounders,
+} from "../../secrets/founders.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { cannotWrite } from "../../secrets/token-file.ts";
 
@@ -71,6 +81,7 @@ const newCommand: Command = {
         "for a restore: keep the authority and the admin's key of the lost cluster, from this directory",
     },
     ...CERTIFICATE_OPTIONS,
+    ...ifMissingOption("the directory or file was made for these members"),
   },
   examples: [
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
@@ -131,9 +142,13 @@ async function createPlain(run: Run): Promise<Result> {
       return { name: member.name, ...(await memberAddress(member)) };
     }),
   );
-  const plan = orUsage(() => planCluster(members, new SystemRandom().bytes(32), new SystemCrypto()));
+  const crypto = new SystemCrypto();
+  const fresh = orUsage(() => planCluster(members, new SystemRandom().bytes(32), crypto));
+  const changed = !findsEarlierFile(run, path);
+  const plan = changed ? fresh : orUsage(() => parseClusterFile(readSavedText(path).text, crypto));
+  refuseOtherFounders(path, foundersOf(plan), members);
   try {
-    await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
+    if (changed) await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
   } catch (error) {
     throw cannotWrite(path, error, " with -f");
   }
@@ -141,11 +156,13 @@ async function createPlain(run: Run): Promise<Result> {
   const names = members.map((member) => member.name);
   return {
     kind: "cluster",
-    json: { file: path, cluster_id: toHex(plan.clusterId), nodes: names },
-    text: [
-      `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
-      `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
-    ],
+    json: { file: path, cluster_id: toHex(plan.clusterId), nodes: names, changed },
+    text: !changed
+      ? `${path}: left as it is\n`
+      : [
+          `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
+          `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
+        ],
   };
 }
 
@@ -165,8 +182,8 @@ async function createEncrypted(run: Run): Promise<Result> {
     ...(lost && { founder: adminIn(lost) }),
   };
   const secrets = orUsage(() => newClusterSecrets(members, deps));
-  const { clusterId } = secrets;
-  await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  const earlier = await earlierFounders(run, directory, members);
+  if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));
   warnOfUnreachable(
     run,
     members.map((member) => ({ name: member.name, address: member })),
@@ -178,11 +195,9 @@ async function createEncrypted(run: Run): Promise<Result> {
   }));
   const keyFile = join(directory, ADMIN_KEY_FILE);
   const nodes = told.map(({ node }) => node);
-
-  const names = members.map(({ name }) => name).join(", ");
   const [first] = members;
   // A restored cluster derives its id from the snapshot, too.
-  const id = lost === undefined ? toHex(clusterId) : null;
+  const id = lost === undefined ? (earlier?.cluster_id ?? toHex(secrets.clusterId)) : null;
   const create = lost === undefined ? "kvd init" : "kvadm snapshot restore SNAPSHOT --node-file";
   return {
     kind: "cluster",
@@ -192,23 +207,47 @@ async function createEncrypted(run: Run): Promise<Result> {
       ca_file: join(directory, AUTHORITY_CERT_FILE),
       cluster_id: id,
       nodes,
-      members: told,
+      members: told.map((one) => (existsSync(one.file) ? one : { ...one, file: null })),
+      changed: earlier === undefined,
     },
-    text: [
-      `${directory}: encrypted cluster ${id === null ? "" : `${id.slice(0, 16)} `}of ${names}\n`,
-      "next, on each machine, with its own file:\n",
-      told.map(
-        ({ endpoint, file }) =>
-          `  ${endpoint}  ${create} ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
-      ),
-      lost === undefined
-        ? "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n"
-        : "  or, with the package: restore to /var/lib/kvd/main, give that to the user kvd, then systemctl enable --now kvd\n",
-      first === undefined
-        ? ""
-        : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
-    ],
+    text: earlier
+      ? `${directory}: left as it is\n`
+      : [
+          `${directory}: encrypted cluster ${id === null ? "" : `${id.slice(0, 16)} `}of ${nodes.join(", ")}\n`,
+          "next, on each machine, with its own file:\n",
+          told.map(
+            ({ endpoint, file }) =>
+              `  ${endpoint}  ${create} ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
+          ),
+          lost === undefined
+            ? "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n"
+            : "  or, with the package: restore to /var/lib/kvd/main, give that to the user kvd, then systemctl enable --now kvd\n",
+          first === undefined
+            ? ""
+            : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
+        ],
   };
+}
+
+/** What `--if-missing` finds in the directory. Rejects with a ProgramError if the command describes something else. */
+async function earlierFounders(
+  run: Run,
+  directory: string,
+  members: readonly NamedEndpoint[],
+): Promise<Founders | undefined> {
+  const found = run.args.flag("if-missing") ? foundersIn(directory) : undefined;
+  if (found === undefined) return undefined;
+  refuseOtherFounders(directory, found, members);
+  const further = furtherHostsOf(run) ?? [];
+  if ((found.hosts ?? further).toSorted().join() !== further.toSorted().join())
+    throw differs(
+      `'${directory}' was made with another --host: kvadm cert renew --host changes the certificates`,
+    );
+  const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
+  const keyIn = (path: string) => Authority.read(path).certificate.publicKey;
+  if (source !== undefined && !keyIn(source).equals(keyIn(directory)))
+    throw differs(`'${directory}' has another authority than '${source}': name another directory`);
+  return found;
 }
 
 function adminIn(directory: string): Token {
@@ -235,6 +274,8 @@ async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<Read
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const authority = source === undefined ? await Authority.create() : Authority.read(source);
   const files = new Map([...secrets.files, ...authority.files]);
+  const founders = { ...foundersOf(present(secrets.plans[0], "a cluster has a member")), hosts: further };
+  files.set(FOUNDERS_FILE, `${JSON.stringify(founders)}\n`);
   // A member that made its own key pair wants no private key from another machine.
   for (const plan of secrets.plans.filter(({ keys }) => keys?.pairs.length !== 0)) {
     const member = plannedMember(plan);
@@ -320,7 +361,7 @@ function rotateKey(run: Run): Promise<Result> {
     const names = members.map(({ name }) => name);
     return {
       kind: "cluster_key_rotated",
-      json: { members: names },
+      json: { members: names, changed: true },
       text: `${names.join(", ")} have a new cluster key and no longer accept the old one\n`,
     };
   });

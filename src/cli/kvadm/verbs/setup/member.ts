@@ -1,17 +1,13 @@
-import { rm, writeFile } from "node:fs/promises";
 import type { Client } from "../../../../client/client.ts";
-import { EMPTY_BYTES, equalBytes, toHex } from "../../../../core/base/bytes.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../../core/wire/member-messages.ts";
+import { isAsWanted } from "../../../../node/runtime/members/next-membership.ts";
 import { backupPrincipalOf } from "../../../../node/settings/backup-key.ts";
-import { joinPlan, newKeyPair, nodeFileName } from "../../../../node/settings/cluster-secrets.ts";
-import { formatNodeFile, type NodePlan, plannedMember } from "../../../../node/settings/node-file.ts";
-import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
-import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { changeMemberKey, changeMembers, memberOfView } from "../../../../tools/members/change.ts";
 import { untilVoter } from "../../../../tools/members/promotion.ts";
 import { lastStepOf, type Replacement } from "../../../../tools/members/replacement.ts";
@@ -20,17 +16,19 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
-import type { Json, Result } from "../../../shared/program/result.ts";
+import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
-import { inheritanceOf, PAIR_OPTIONS } from "../../members/inheritance.ts";
-import { type MemberResult, withGroupsOf } from "../../members/member-result.ts";
+import { addAndWriteFile } from "../../members/addition.ts";
+import { PAIR_OPTIONS } from "../../members/inheritance.ts";
+import { type MemberResult, resultOf, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
-import { refusePlainMove, refuseUnreachable } from "../../members/reachability.ts";
+import { refusePlainMove } from "../../members/reachability.ts";
 import { confirmHalfDone } from "../../members/replacement.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 
@@ -71,6 +69,7 @@ const addCommand: Command = {
     ...CA_OPTION,
     ...HOST_OPTION,
     ...PAIR_OPTIONS,
+    ...ifMissingOption("it is a member at this address, and has run or still has its file"),
     wait: WAIT,
     "dry-run": DRY_RUN,
   },
@@ -84,7 +83,7 @@ const addCommand: Command = {
       "writes n4.join; then, on n4: kvd init --join n4.join --data-dir DIR",
     ],
     ["$0 member add n4 127.0.0.1:7404 --wait", "and waits until n4 votes"],
-    ["$0 member add n4 127.0.0.1:7404", "repeat it to write the file again, as long as n4 has no vote"],
+    ["$0 member add n4 10.0.0.4 --if-missing", "for scripts: it can be repeated at any time"],
   ],
   run: add,
 };
@@ -185,7 +184,7 @@ function rotateKey(run: Run): Promise<Result> {
     const view = await changeMemberKey(client.operator, name, key);
     return {
       kind: "member_key_rotated",
-      json: { node: name, key: toHex(key), epoch: view.membership.epoch },
+      json: { node: name, key: toHex(key), epoch: view.membership.epoch, changed: true },
       text: `${name} has a new key: ${toHex(key)}\n`,
     };
   });
@@ -261,78 +260,17 @@ async function awaitVote(run: Run, client: Client, name: string): Promise<void> 
   print(run, { note: `kvadm: ${name} has the data, and votes\n` });
 }
 
-/** Adds a member, unless it already exists without a vote, and writes its node file. */
-async function addAndWriteFile(
-  run: Run,
-  client: Client,
-  step: Extract<MemberStep, { kind: "add" }>,
-): Promise<void> {
-  const dryRun = run.args.flag("dry-run");
-  if (run.args.has("out") && run.args.has("file"))
-    throw usageError("--out and --file are the same; name one");
-  const pair = (await isEncrypted(run)) ? newKeyPair(new SystemRandom()) : undefined;
-  const key = pair && { key: pair.publicKey };
-  // An unusable authority must stop the command before the membership changes.
-  const { note, ...given } = await inheritanceOf(run, client, step, pair !== undefined);
-  await refuseUnreachable(step, (await client.operator.members()).membership.members, pair !== undefined);
-  const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
-  const member = memberOfView(view, step.name);
-  if (member.role === "voter") {
-    const message = `${step.name} is already a voter, so its directory cannot be created again; replace it if its disk is lost`;
-    throw new ProgramError(message, { reason: "unsafe", code: "votes" });
-  }
-  if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
-  if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
-    return writeNodeFile(run, { ...joinPlan(view, member, pair), ...given }, note);
-  // The member was added earlier and only its first file has that private key, so register the new pair.
-  const update = { kind: "update", name: step.name, key: pair.publicKey } as const;
-  const updated = await changeMembers(client.operator, { step: update, dryRun });
-  await writeNodeFile(run, { ...joinPlan(updated, member, pair), ...given }, note);
-}
-
-async function writeNodeFile(run: Run, plan: NodePlan, note: string | undefined): Promise<void> {
-  const member = plannedMember(plan);
-  const text = formatNodeFile(plan, new SystemCrypto());
-  const isSecret = plan.keys !== undefined;
-  const named = run.args.optionalText("out") ?? run.args.optionalText("file");
-  const path = named ?? (isSecret ? nodeFileName(member) : `${member.name}.join`);
-  if (path === "-") return print(run, text);
-  try {
-    // Overwriting would keep the mode of an existing file.
-    if (isSecret) await rm(path, { force: true });
-    await writeFile(path, text, { mode: isSecret ? 0o600 : 0o644 });
-  } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
-    const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another --out`;
-    throw localError("file", message, error);
-  }
-  const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;
-  printResult(run, {
-    kind: "member_added",
-    json: { ...told(member), epoch: plan.joined?.epoch, file: path },
-    text: [
-      `${member.name} is a member without a vote, ${becomes(member)}\n`,
-      isSecret ? `next, copy ${path} to /etc/kvd/ on its machine, and start kvd there\n` : "",
-      `${isSecret ? "without the package" : "next, on its machine"}: ${init} --data-dir DIR, then kvd start\n`,
-      note === undefined ? "" : { note: `kvadm: ${note}\n` },
-    ],
-  });
-}
-
-function becomes({ role }: Member): string {
-  return role === "joining" ? "and gets one when it has caught up" : "until kvadm member promote";
-}
-
 /** Makes a membership change that needs no follow-up. */
 async function step(run: Run, wanted: MemberStep): Promise<Result> {
   const dryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
+    const { membership } = await client.operator.members();
     if (wanted.kind === "update" && wanted.address !== undefined && !(await isEncrypted(run)))
-      refusePlainMove(memberNamed((await client.operator.members()).membership, wanted.name), wanted.address);
+      refusePlainMove(memberNamed(membership, wanted.name), wanted.address);
     const change = async (): Promise<MemberResult> => {
       const view = await changeMembers(client.operator, { step: wanted, dryRun });
       if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
-      return resultOf(view, { step: wanted, dryRun });
+      return resultOf(view, { step: wanted, dryRun, wasSo: isAsWanted(membership, wanted) });
     };
     return wanted.kind === "remove" ? removing(run, client, wanted.name, change) : change();
   });
@@ -366,35 +304,6 @@ async function refuseOwnRoot(run: Run, name: string): Promise<void> {
   throw usageError(
     `root's rights on this machine end when ${name} is removed: run this on another member, or with an admin's --key-file`,
   );
-}
-
-function resultOf(
-  { membership }: MembersView,
-  { step: made, dryRun }: { readonly step: MemberStep; readonly dryRun: boolean },
-): MemberResult {
-  const members = membership.members.map(told);
-  const change = { dry_run: dryRun, change: made.kind, node: made.name };
-  const voters = membership.members.filter(({ role }) => role === "voter");
-  const majority = Math.floor(voters.length / 2) + 1;
-  const names = voters.map(({ name }) => name).join(", ");
-  const verb = dryRun ? "would be" : "are";
-  return {
-    kind: "member_changed",
-    json: { ...change, epoch: membership.epoch, members },
-    text: `${DONE[made.kind](made.name, dryRun)}; the voters ${verb} ${names}, and a majority is ${majority}\n`,
-  };
-}
-
-const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) => string>> = {
-  add: (name) => `${name} would be a member without a vote`,
-  promote: (name, dryRun) => `${name} ${dryRun ? "would get a vote" : "votes"}`,
-  remove: (name, dryRun) => `${name} ${dryRun ? "would no longer be" : "is no longer"} a member`,
-  update: (name, dryRun) =>
-    `${name} ${dryRun ? "would be" : "is"} expected at its new address: start it there`,
-};
-
-function told({ id, name, address, role }: Member): Json {
-  return { node: name, id, endpoint: formatEndpoint(address), role };
 }
 
 async function replace(run: Run): Promise<Result | ExitCode> {

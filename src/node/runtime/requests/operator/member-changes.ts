@@ -134,13 +134,20 @@ export class MemberChanges {
 
   #begin(waiting: WaitingChange, next: Membership, nowMs: number): ReplyBody | undefined {
     const { request, isBegun, obstaclesUntilMs } = waiting;
-    const { consensus } = this.#context;
+    const { consensus, peers, roster } = this.#context;
     const refusal = consensus.changeRefusal(next);
     if (refusal === "removes-leader") return this.#handOver(request, next);
     if (refusal !== undefined) {
       const isUnderWay = isBegun && (refusal === "busy" || refusal === "unsettled");
       if (isUnderWay || (passes(refusal) && nowMs < obstaclesUntilMs)) return undefined;
       return asBody(refusalOf(refusal, next, request), false);
+    }
+    const { kind, name } = request.step;
+    if (kind === "promote" && !peers.hasLastingKey(roster.idNamed(name) ?? NOBODY)) {
+      const message =
+        `${name} is not connected with its present key, so the others would soon refuse it: ` +
+        "restart it with its newest node file; after kvadm member rotate-key, wait half a minute";
+      return asBody(failure("unsafe", "not_applied", message), isBegun);
     }
     if (request.dryRun) return this.#viewOf(next);
     this.#group.step({ kind: "change", membership: next });
@@ -179,12 +186,14 @@ export class MemberChanges {
 
   /** The reply to a step. After `add` or `update` it includes the keys for making the node's data directory. */
   #viewFor(step: MemberStep, membership: Membership): ReplyBody {
-    const { keyring: keys } = this.#context;
+    const { keyring: keys, disks } = this.#context;
     const view = this.#viewOf(membership);
     if (keys === undefined || (step.kind !== "add" && step.kind !== "update")) return view;
     const members = membership.members.map((member) => {
       const key = member.key ?? keys.memberKeys?.get(member.id);
-      return key === undefined ? member : { ...member, key };
+      // The disk tells a repeated `add` that the node has run, so that its key must stay.
+      const incarnation = step.kind === "add" && member.name === step.name && disks.incarnationOf(member.id);
+      return { ...member, ...(key && { key }), ...(incarnation && { incarnation }) };
     });
     const { clusterKeys } = keys;
     return { ...view, view: { ...view.view, membership: { ...membership, members }, clusterKeys } };

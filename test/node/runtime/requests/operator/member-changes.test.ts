@@ -20,7 +20,10 @@ const ADD: MemberStep = { kind: "add", name: "n4", address: { host: "127.0.0.1",
 function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answering: [n(1)] }) {
   const leader = new FakeLeader(membership);
   const answers: ReplyBody[] = [];
-  const world: { forbidden: Failure | undefined } = { forbidden: undefined };
+  const world: { forbidden: Failure | undefined; hasLastingKey: boolean } = {
+    forbidden: undefined,
+    hasLastingKey: true,
+  };
   const changes = new MemberChanges(
     fakeContext({
       identity: { clusterId: new Uint8Array(32), genesis: THREE, node: leader.node },
@@ -30,6 +33,7 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
         answer: (_origin, body) => answers.push(body),
         refuse: (_origin, reason) => answers.push({ kind: "failure", failure: reason }),
       },
+      peers: { hasLastingKey: () => world.hasLastingKey },
       rights: { refusal: () => world.forbidden },
       consensus: {
         get view() {
@@ -205,4 +209,12 @@ t.test("while a needed voter is far behind, an added member is reported before i
   t.same(answers, []);
   tick(2000);
   t.match(answers[0], { kind: "members", view: { settled: false, membership: { epoch: 2 } } });
+});
+
+t.test("a learner whose key is about to end is not promoted", async (t) => {
+  const { leader, answers, ask, world } = harness(withLearner(THREE, joining(4)));
+  world.hasLastingKey = false;
+  ask({ kind: "promote", name: "n4" });
+  t.match(answers, [failed({ message: /n4 is not connected with its present key/ })]);
+  t.equal(leader.begun, undefined);
 });

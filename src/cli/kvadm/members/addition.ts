@@ -1,0 +1,166 @@
+import { writeFile } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import type { Client } from "../../../client/client.ts";
+import { EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import type { Member } from "../../../core/paxos/membership/membership.ts";
+import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
+import { memberNamed } from "../../../node/runtime/members/next-membership.ts";
+import { isSameAddress } from "../../../node/runtime/members/roster.ts";
+import { joinPlan, newKeyPair, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
+import { formatNodeFile, type NodePlan, plannedMember } from "../../../node/settings/node-file.ts";
+import { replaceFile } from "../../../node/storage/directory/text-files.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../system/io/system-random.ts";
+import { changeMembers, memberOfView } from "../../../tools/members/change.ts";
+import { pollMembers } from "../../../tools/monitor/poll.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { print, printResult } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { isEncrypted } from "../../shared/session/cluster-access.ts";
+import { timeoutOf } from "../../shared/session/session.ts";
+import { earlierPlanIn } from "../../shared/settings/new-node.ts";
+import { differs } from "../../shared/syntax/if-missing.ts";
+import { inheritanceOf } from "./inheritance.ts";
+import { resultOf, told } from "./member-result.ts";
+import { refuseUnreachable } from "./reachability.ts";
+
+type AddStep = Extract<MemberStep, { kind: "add" }>;
+
+/**
+ * Adds a member, unless it exists, and writes its node file. Only that file has the member's private key. So a repetition
+ * takes the key from there, and makes another one only if the file is lost and the node has never run.
+ */
+export async function addAndWriteFile(run: Run, client: Client, step: AddStep): Promise<void> {
+  const [dryRun, ifMissing] = [run.args.flag("dry-run"), run.args.flag("if-missing")];
+  const fresh = (await isEncrypted(run)) ? newKeyPair(new SystemRandom()) : undefined;
+  const path = pathOf(run, step, fresh !== undefined);
+  const before = await client.operator.members();
+  const existing = memberNamed(before.membership, step.name);
+  if (existing !== undefined && ifMissing) {
+    refuseOther(existing, step);
+    if (existing.role === "voter") return printResult(run, unchanged(before, existing, null));
+  }
+  // An unusable authority must stop the command before the membership changes.
+  const { note, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
+  await refuseUnreachable(step, before.membership.members, fresh !== undefined);
+  const view = await changeMembers(client.operator, {
+    step: { ...step, ...(fresh && { key: fresh.publicKey }) },
+    dryRun,
+  });
+  const member = memberOfView(view, step.name);
+  const isInUse = existing !== undefined && (await hasRun(run, client, member));
+  if (isInUse && ifMissing) return printResult(run, unchanged(view, member, null));
+  if (member.role === "voter") throw inUse(`${step.name} is already a voter`, "votes");
+  if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
+  const earlier = earlierPlanOf(path, view, member);
+  if (ifMissing && earlier !== undefined && !lacksPartOf(earlier, given))
+    return printResult(run, unchanged(view, member, path));
+  const pair = earlier?.keys?.pairs[0] ?? fresh;
+  const isLost = pair !== undefined && !hasKey(member, pair.publicKey);
+  if (isLost && isInUse) throw inUse(`${step.name} has run already`, "has_run");
+  if (!isLost)
+    return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, note);
+  // The epoch makes this fail if the node has got its vote meanwhile.
+  const updated = await client.operator.changeMembers({
+    step: { kind: "update", name: step.name, key: pair.publicKey },
+    epoch: view.membership.epoch,
+  });
+  print(run, { note: `kvadm: ${step.name} has a new key, so its earlier node file no longer works\n` });
+  await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, note);
+}
+
+function pathOf({ args }: Run, step: AddStep, isSecret: boolean): string {
+  if (args.has("out") && args.has("file")) throw usageError("--out and --file are the same; name one");
+  return (
+    args.optionalText("out") ??
+    args.optionalText("file") ??
+    (isSecret ? nodeFileName(step) : `${step.name}.join`)
+  );
+}
+
+function refuseOther({ name, address, role }: Member, step: AddStep): void {
+  const [own, named] = [formatEndpoint(address), formatEndpoint(step.address)];
+  if (own !== named)
+    throw differs(
+      `${name} is a member at ${own}, not at ${named}: if it has moved, run kvadm member update ${name} ${named}`,
+    );
+  if (step.vote && role === "learner")
+    throw differs(`${name} is a learner: add --learner, or run kvadm member promote ${name}`);
+  if (!step.vote && role !== "learner")
+    throw differs(`${name} is a member, but no learner: leave out --learner`);
+}
+
+/** The leader names the disk of a node that it has ever met, unless it is plain or older than 0.8.0. */
+async function hasRun(run: Run, client: Client, { name, role, incarnation }: Member): Promise<boolean> {
+  if (role === "voter" || incarnation.length > 0) return true;
+  const polled = (await pollMembers(client, timeoutOf(run))).find((one) => one.name === name);
+  return (polled?.status?.applied ?? 0) > 1 || (polled?.copy ?? polled?.reachedBy) !== undefined;
+}
+
+function inUse(why: string, code: string): ProgramError {
+  const message = `${why}, so its directory cannot be created again; replace it if its disk is lost, or add --if-missing to leave it as it is`;
+  return new ProgramError(message, { reason: "unsafe", code });
+}
+
+function hasKey(member: Member, key: Uint8Array | undefined): boolean {
+  return equalBytes(member.key ?? EMPTY_BYTES, key ?? EMPTY_BYTES);
+}
+
+/** The plan at `path`, if it still makes this member. */
+function earlierPlanOf(path: string, { clusterId }: MembersView, member: Member): NodePlan | undefined {
+  const plan = earlierPlanIn(path);
+  if (plan?.node !== member.id || !equalBytes(plan.clusterId, clusterId)) return undefined;
+  const isThere = isSameAddress(plannedMember(plan).address, member.address);
+  return isThere && hasKey(member, plan.keys?.pairs[0]?.publicKey) ? plan : undefined;
+}
+
+function lacksPartOf(plan: NodePlan, given: Pick<NodePlan, "tls" | "inherited">): boolean {
+  return (["tls", "inherited"] as const).some(
+    (part) => plan[part] === undefined && given[part] !== undefined,
+  );
+}
+
+function unchanged({ membership }: MembersView, member: Member, file: string | null): Result {
+  return {
+    kind: "member_added",
+    json: { ...told(member), epoch: membership.epoch, file, changed: false },
+    text: `${member.name} is a member already${file === null ? "" : `; next, start it with ${file}`}\n`,
+  };
+}
+
+async function writeNodeFile(
+  run: Run,
+  path: string,
+  plan: NodePlan,
+  note: string | undefined,
+): Promise<void> {
+  const member = plannedMember(plan);
+  const text = formatNodeFile(plan, new SystemCrypto());
+  const isSecret = plan.keys !== undefined;
+  if (path === "-") return print(run, text);
+  try {
+    if (isSecret) replaceFile(dirname(path), basename(path), text);
+    else await writeFile(path, text, { mode: 0o644 });
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another --out`;
+    throw localError("file", message, error);
+  }
+  const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;
+  printResult(run, {
+    kind: "member_added",
+    json: { ...told(member), epoch: plan.joined?.epoch, file: path, changed: true },
+    text: [
+      `${member.name} is a member without a vote, ${becomes(member)}\n`,
+      isSecret ? `next, copy ${path} to /etc/kvd/ on its machine, and start kvd there\n` : "",
+      `${isSecret ? "without the package" : "next, on its machine"}: ${init} --data-dir DIR, then kvd start\n`,
+      note === undefined ? "" : { note: `kvadm: ${note}\n` },
+    ],
+  });
+}
+
+function becomes({ role }: Member): string {
+  return role === "joining" ? "and gets one when it has caught up" : "until kvadm member promote";
+}

@@ -1,0 +1,60 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { z } from "zod";
+import { toHex } from "../../../core/base/bytes.ts";
+import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import type { NamedEndpoint } from "../../../node/settings/cluster-file.ts";
+import { isForExisting, type NodePlan } from "../../../node/settings/node-file.ts";
+import { earlierPlanIn } from "../../shared/settings/new-node.ts";
+import { differs } from "../../shared/syntax/if-missing.ts";
+
+/** It lies beside the node files, which the operator deletes, and tells a repeated command what the first one made. */
+export const FOUNDERS_FILE = "founders.json";
+
+const FOUNDERS = z.object({
+  cluster_id: z.string(),
+  members: z.array(z.object({ node: z.string(), endpoint: z.string(), key: z.string().optional() })),
+  /** The value of `--host`, if it is known. */
+  hosts: z.array(z.string()).optional(),
+});
+
+/** The cluster for which a file or a directory of secrets was made. */
+export type Founders = z.infer<typeof FOUNDERS>;
+
+export function foundersOf({ clusterId, genesis, joined = genesis }: Omit<NodePlan, "node">): Founders {
+  const members = joined.members.map(({ name, address, key }) => ({
+    node: name,
+    endpoint: formatEndpoint(address),
+    key: key && toHex(key),
+  }));
+  return { cluster_id: toHex(clusterId), members };
+}
+
+/** Undefined if the directory does not tell. Before 0.8.0, only its node files did. */
+export function foundersIn(directory: string): Founders | undefined {
+  const path = join(directory, FOUNDERS_FILE);
+  try {
+    if (existsSync(path)) return FOUNDERS.parse(JSON.parse(readFileSync(path, "utf8")));
+    const [plan] = readdirSync(directory).flatMap((name) => earlierPlanIn(join(directory, name)) ?? []);
+    return plan && foundersOf(isForExisting(plan) ? plan : { ...plan, joined: plan.genesis });
+  } catch {
+    return undefined;
+  }
+}
+
+/** Throws a ProgramError unless `path` was made for these members, in any order. */
+export function refuseOtherFounders(
+  path: string,
+  { members }: Founders,
+  wanted: readonly NamedEndpoint[],
+): void {
+  const isThere = (one: NamedEndpoint): boolean => {
+    const found = members.find(({ node }) => node === one.name);
+    return found?.endpoint === formatEndpoint(one) && (one.key === undefined || found.key === toHex(one.key));
+  };
+  if (wanted.length === members.length && wanted.every(isThere)) return;
+  const told = members.map(({ node, endpoint }) => `${node}=${endpoint}`).join(" ");
+  throw differs(
+    `'${path}' was made for other members or keys (${told}): name another path for a new cluster, or change this one with kvadm member`,
+  );
+}

@@ -1,0 +1,97 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { KVD } from "../../src/cli/kvd.ts";
+import { type Program, runProgram } from "../../src/cli/shared/program/program.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { FakeTerminal } from "../cli/fake-terminal.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
+import { until } from "../until.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-repeated-"));
+const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true });
+const [endpoint = ""] = cluster.endpoints();
+let second: ChildProcess | undefined;
+t.teardown(async () => {
+  await stopSecond();
+  await cluster.down();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+const SLOW = { timeout: 300_000 };
+const CHANGED = { status: 0, changed: true };
+const SAME = { status: 0, changed: false };
+const DIFFERS = { status: 8, output: /"differs"/ };
+const at = (name: string) => join(dir, name);
+const textOf = (name: string) => readFileSync(at(name), "utf8");
+
+/** `@` stands for the test's directory. */
+async function run(program: Program, line: string) {
+  const terminal = new FakeTerminal();
+  const status = await runProgram(program, `${line} -o json`.replaceAll("@", dir).split(" "), terminal);
+  return {
+    ...(status === 0 && JSON.parse(terminal.stdout)),
+    status,
+    output: terminal.stdout + terminal.stderr,
+  };
+}
+
+const kvadm = (line: string) =>
+  run(KVADM, `${line} -E ${endpoint} --key-file @/secrets/admin.key --timeout 60s`);
+
+function startSecond(): void {
+  const words = [join(REPOSITORY, "bin/kvd"), "start", "--data-dir", at("n2"), "--http-listen", "off"];
+  second = spawn(process.execPath, words, { stdio: "ignore" });
+}
+
+async function stopSecond(): Promise<void> {
+  if (second?.kill("SIGKILL")) await once(second, "exit");
+}
+
+t.test("cluster new keeps what it has made, and refuses other members", async (t) => {
+  const make = (words: string) => kvadm(`cluster new ${words} --if-missing`);
+  writeFileSync(at("plain.yaml"), "");
+  for (const place of ["--out @/prod", "-f @/plain.yaml"]) {
+    const first = await make(`a=127.0.0.1 b=127.0.0.2 ${place}`);
+    t.match(first, CHANGED);
+    for (const name of ["a", "b"]) rmSync(at(`prod/${name}.node`), { force: true });
+    t.match(await make(`b=127.0.0.2 a=127.0.0.1 ${place}`), { ...SAME, cluster_id: first.cluster_id });
+    t.match(await make(`a=127.0.0.1 ${place}`), DIFFERS);
+    t.match(await make(`a=127.0.0.1 b=127.0.0.3 ${place}`), DIFFERS);
+  }
+  for (const other of ["--host kv.example", "--ca @/secrets"])
+    t.match(await make(`a=127.0.0.1 b=127.0.0.2 --out @/prod ${other}`), DIFFERS);
+});
+
+t.test("member add and init can be repeated at each stage, and never shut the node out", SLOW, async (t) => {
+  const address = endpoint.replace("127.0.0.1", "127.0.0.2");
+  const add = (more = " --if-missing") => kvadm(`member add n2 ${address} --learner --out @/n2.node${more}`);
+  const init = (file = "n2.node") => run(KVD, `init @/${file} --data-dir @/n2 --if-missing`);
+  const first = await add();
+  t.match([first, await init()], [CHANGED, CHANGED]);
+  t.match([await add(), await init()], [{ ...SAME, file: at("n2.node") }, SAME]);
+  t.match(await add(""), { status: 0, epoch: first.epoch }, "the key stays without the option, too");
+  t.match(await kvadm("member add n2 127.0.0.2:1 --learner --if-missing"), DIFFERS);
+  t.match(await kvadm(`member add n2 ${address} --if-missing`), DIFFERS);
+
+  renameSync(at("n2.node"), at("lost.node"));
+  t.match([await add(), await init()], [CHANGED, { outcome: "updated" }]);
+  const keys = textOf("n2/keys");
+  startSecond();
+  await until("n2 may vote", async () => (await kvadm("member promote n2 --dry-run")).status === 0);
+  t.match(await init(), SAME);
+  await stopSecond();
+
+  rmSync(at("n2.node"));
+  t.match(await add(), { ...SAME, file: null }, "a learner that is down keeps its key");
+  t.match(await add(""), { status: 8, output: /n2 has run already/ });
+  t.match(await init("lost.node"), SAME);
+  t.same([textOf("n2/keys"), existsSync(at("n2.node"))], [keys, false]);
+  t.match(await kvadm(`member add n1 ${endpoint} --if-missing`), { ...SAME, role: "voter" });
+  t.match(await kvadm("member promote n1"), SAME);
+  t.match(await kvadm("member remove n2"), CHANGED);
+});
