@@ -95,3 +95,47 @@ t.test("member add and init can be repeated at each stage, and never shut the no
   t.match(await kvadm("member promote n1"), SAME);
   t.match(await kvadm("member remove n2"), CHANGED);
 });
+
+t.test("each other verb of a set-up changes something only the first time", SLOW, async (t) => {
+  await kvadm("snapshot save @/now.snap");
+  const restore = "snapshot restore @/now.snap --cluster @/plain.yaml --data-dir @/back --if-missing --node";
+  for (const line of [
+    "key create --id web --prefix a/ --prefix b/ --read c/ --out @/web.key --cert @/web.pem --if-missing",
+    "key update web --role read-only",
+    "cert issue web --out @/second.pem --if-missing",
+    "cert renew --host kv.example --if-missing",
+    "cert new-authority --ca @ --if-missing",
+    "config set audit 2000",
+    "config set leaders n1",
+    "config set lease 250ms",
+    "shard create users/ --groups 1 --if-missing",
+    `${restore} a`,
+  ])
+    t.match([await kvadm(line), await kvadm(line)], [CHANGED, SAME], line);
+  for (const line of [
+    "key create --id web",
+    "cert issue admin --out @/web.pem",
+    "cert issue web --out @/web.pem --ca @",
+    "shard create users/ --groups 2",
+    "cluster secure --address 127.0.0.9",
+  ])
+    t.match(await kvadm(`${line} --if-missing`), DIFFERS, line);
+  t.match(await kvadm(`${restore} b`), { status: 8 });
+  t.match(await kvadm("cluster secure --if-missing"), SAME);
+  const { public_key } = await run(KVD, "key new @/own --if-missing");
+  t.match(await run(KVD, "key new @/own --if-missing"), { ...SAME, public_key });
+});
+
+t.test("key create finishes an interrupted run, but revives no revoked token", SLOW, async (t) => {
+  const create = () => kvadm("key create --id job --out @/job.key --if-missing");
+  await create();
+  const token = textOf("job.key");
+  renameSync(at("job.key"), at("aside"));
+  t.match(await create(), DIFFERS, "the token is lost");
+  renameSync(at("aside"), at("job.key.new"));
+  t.match([await create(), textOf("job.key")], [CHANGED, token], "it ended after the cluster's answer");
+  await kvadm("key revoke job");
+  t.match(await create(), DIFFERS);
+  renameSync(at("job.key"), at("job.key.new"));
+  t.match([await create(), textOf("job.key")], [CHANGED, token], "it ended before its request");
+});

@@ -21,6 +21,25 @@ t.test(
         const secrets = join(dir, "secrets");
         t.match(await runProgram("kvadm", ["cluster", "secure", ...where, "--out", secrets]), { status: 0 });
         t.notMatch(readFileSync(join(secrets, "n1.node"), "utf8"), /founder/, "only the log has the admin");
+        const again = () =>
+          runProgram(
+            "kvadm",
+            [
+              "cluster",
+              "secure",
+              ...where,
+              "--out",
+              secrets,
+              "--if-missing",
+              "--timeout",
+              "60s",
+              "-o",
+              "json",
+            ],
+            { timeoutMs: 150_000 },
+          );
+        await runProgram("kvadm", ["key", "revoke", "admin", ...where]);
+        t.match(await again(), { stdout: /"changed":true/ }, "as after a run that wrote only the files");
         const add = (id: string, to: string) =>
           runProgram("kvd", ["init", join(secrets, `${id}.node`), "--data-dir", join(dir, to), "--add-keys"]);
         t.match(await add("n1", "n1"), { status: 8 }, "not while it runs");
@@ -34,6 +53,7 @@ t.test(
         t.match((await client.get("colour")).record, { version: 1 });
         t.match(await client.put("colour", "red"), { version: 2 });
         client.close();
+        t.match(await again(), { status: 0, stdout: /"changed":false/ });
         t.match(await runProgram("kvcli", [...where, "--timeout", "20s", "get", "colour"]), { status: 5 });
       } finally {
         await DevCluster.open({ dir }).down();

@@ -13,7 +13,6 @@ import { formatNodeKeys } from "../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
 import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
-import { checkDataDirectory } from "../../node/storage/directory/directory-contents.ts";
 import {
   readIfPresent,
   replaceOffline,
@@ -21,11 +20,11 @@ import {
   writeMovedMembers,
 } from "../../node/storage/directory/text-files.ts";
 import { CERTIFICATE_FILE, SECRETS_FILE } from "../../node/storage/format/schema.ts";
-import { readIdentity } from "../../node/storage/offline/offline-log.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
 import type { Result } from "../shared/program/result.ts";
+import { isMissing, ownLog } from "../shared/settings/existing-node.ts";
 import {
   locationOf,
   type NewNode,
@@ -123,15 +122,6 @@ export async function initMissing(run: Run, file: string): Promise<void> {
   }
 }
 
-function isMissing(directory: string): boolean {
-  try {
-    checkDataDirectory(resolve(directory));
-    return false;
-  } catch (error) {
-    return error instanceof DataDirectoryError && (error.code === "missing" || error.code === "empty");
-  }
-}
-
 async function make(node: NewNode): Promise<Result> {
   const { directory, identity, name, keys, tls, inherited } = node;
   const secrets = keys && formatNodeKeys(keys);
@@ -186,14 +176,4 @@ async function takeAddress({ directory, identity }: NewNode, { members }: Member
   const own = members.filter(({ id }) => id === planned.id);
   const moved = own.map(({ name, address }) => ({ name, from: address, to: planned.address }));
   await writeMovedMembers(resolve(directory), formatMoved(moved));
-}
-
-/** Throws if the directory belongs to a different node than the file. */
-async function ownLog({ directory, name, identity }: NewNode): ReturnType<typeof readIdentity> {
-  const log = await readIdentity(directory, new SystemCrypto());
-  const found = log.identity;
-  const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
-  if (isSame) return log;
-  const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or a new one`;
-  throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

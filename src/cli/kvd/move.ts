@@ -36,12 +36,15 @@ async function move({ args, terminal }: Run): Promise<Result> {
     const moved = args.texts("members").map((text) => parseMove(text, membership));
     refuseTaken(moved, membership);
     const earlier = parseMoved(readMovedMembers(path));
+    const changed = moved.some(
+      ({ name, from, to }) => !isSameAddress(earlier.find((one) => one.name === name)?.to ?? from, to),
+    );
     const isNews = ({ name }: MovedMember): boolean => moved.every((one) => one.name !== name);
     await writeMovedMembers(path, formatMoved([...earlier.filter(isNews), ...moved]));
     const members = moved.map(({ name, to }) => ({ name, address: formatEndpoint(to) }));
     return {
       kind: "move",
-      json: { members },
+      json: { members, changed },
       text: [
         members.map(({ name, address }) => `${name} is at ${address}\n`),
         {

@@ -2,9 +2,13 @@ import { writeFile } from "node:fs/promises";
 import { toHex } from "../../core/base/bytes.ts";
 import { localError } from "../../core/base/program-error.ts";
 import { newKeyPair } from "../../node/settings/cluster-secrets.ts";
+import { keyOf } from "../../node/settings/node-keys-text.ts";
+import { readPrivateFile } from "../../system/io/private-file.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import type { Result } from "../shared/program/result.ts";
+import { differs, findsEarlierFile, ifMissingOption } from "../shared/syntax/if-missing.ts";
 
 /** `kvd key new`: for a private key that must never leave its machine. */
 export const nodeKeyCommand: Command = {
@@ -15,6 +19,7 @@ export const nodeKeyCommand: Command = {
       usage: "new <file>",
       describe: "write the private key to a new file of mode 0600, and print the public key",
       positionals: { file: { type: "string", describe: "for kvd init --node-key" } },
+      options: ifMissingOption("the file holds a private key"),
       examples: [
         ["$0 key new n1.private", "pass the public key to kvadm cluster new n1=HOST=PUBLIC-KEY"],
         ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd/main", "then, on the same machine"],
@@ -24,8 +29,13 @@ export const nodeKeyCommand: Command = {
   ],
 };
 
-async function create({ args }: Run): Promise<Result> {
-  const path = args.text("file");
+async function create(run: Run): Promise<Result> {
+  const path = run.args.text("file");
+  if (findsEarlierFile(run, path)) {
+    const earlier = keyOf(readPrivateFile(path).trim());
+    if (earlier === undefined) throw differs(`'${path}' was not written by kvd key new; name another file`);
+    return resultOf(new SystemCrypto().keyPair(earlier).publicKey, false);
+  }
   const { publicKey, privateKey } = newKeyPair(new SystemRandom());
   try {
     await writeFile(path, `${toHex(privateKey)}\n`, { flag: "wx", mode: 0o600, flush: true });
@@ -35,5 +45,9 @@ async function create({ args }: Run): Promise<Result> {
       code === "EEXIST" ? `'${path}' exists already; name another file` : `cannot write '${path}': ${code}`;
     throw localError("file", message, error);
   }
-  return { kind: "node_key", json: { public_key: toHex(publicKey) }, text: `${toHex(publicKey)}\n` };
+  return resultOf(publicKey, true);
+}
+
+function resultOf(publicKey: Uint8Array, changed: boolean): Result {
+  return { kind: "node_key", json: { public_key: toHex(publicKey), changed }, text: `${toHex(publicKey)}\n` };
 }

@@ -50,16 +50,20 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
       `--address: other machines cannot reach ${text}: name this machine's host name or IP address`,
     );
   const packagedFile = (await isPackaged(run)) ? join(SETTINGS_DIRECTORY, nodeFileName(member)) : undefined;
-  if (packagedFile !== undefined) await refuseObstacles(run, packagedFile);
+  if (packagedFile !== undefined) await refuseObstacles(run);
   warnOfForeign(run, member.address);
   return { member, packagedFile };
 }
 
-async function refuseObstacles(run: Run, file: string): Promise<void> {
-  if (existsSync(file)) {
+/** Throws a ProgramError if an earlier run has left its node file for the package. */
+export function refuseWaiting(file: string | undefined): void {
+  if (file !== undefined && existsSync(file)) {
     const message = `${file} already waits for the next start: run systemctl restart kvd. To start over instead, delete that file and ${ADMIN_DIRECTORY}`;
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
+}
+
+async function refuseObstacles(run: Run): Promise<void> {
   const { config } = await configOf({ ...run, args: new Arguments({ config: PACKAGED_SETTINGS }) });
   if (config.security === "plain")
     throw usageError(`${PACKAGED_SETTINGS} says 'security: plain': change that to 'security: auto' first`);

@@ -1,5 +1,6 @@
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
 import { syncDirectory } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
@@ -17,6 +18,7 @@ export async function writeSecretDirectory(
   const part = `${path}.${process.pid}.part`;
   try {
     makeDirectories(dirname(path));
+    await removeAbandoned(path);
     await mkdir(part, { mode: 0o700 });
     for (const [name, text] of files)
       await writeFile(join(part, name), text, { flag: "wx", mode: 0o600, flush: true });
@@ -28,6 +30,15 @@ export async function writeSecretDirectory(
   } catch (error) {
     await rm(part, { recursive: true, force: true });
     throw cannotWrite(directory, error);
+  }
+}
+
+/** A run that was killed leaves its secrets behind. */
+async function removeAbandoned(path: string): Promise<void> {
+  for (const name of await readdir(dirname(path)).catch(() => [])) {
+    const [, target, pid] = /^(.*)\.(\d+)\.part$/.exec(name) ?? [];
+    if (target === basename(path) && (Number(pid) === process.pid || !existsSync(`/proc/${pid}`)))
+      await rm(join(dirname(path), name), { recursive: true, force: true });
   }
 }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { usageError } from "../../../core/base/program-error.ts";
 import { groupOf, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../core/kv/shards/map-change.ts";
@@ -65,10 +66,12 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
     if (waits) await awaitMoves(run, client, edit.map);
     const isDone = waits || (dueMoves(edit.map).length === 0 && edit.map.move === undefined);
     const outcome = isDone ? "every shard is in its place" : "the shards are moving; see kvadm shard ls";
+    const changed =
+      !isDryRun && !isDeepStrictEqual({ ...edit.map, epoch: 0 }, { ...edit.before.map, epoch: 0 });
     const risks = edit.repair && { steps: edit.repair.steps, may_be_lost: edit.repair.losses };
     return {
       kind: "shards_changed",
-      json: { dry_run: isDryRun, ...difference(edit.before, edit.map).json, ...risks, done: isDone },
+      json: { dry_run: isDryRun, ...difference(edit.before, edit.map).json, ...risks, done: isDone, changed },
       text: `${isDryRun ? "nothing was changed" : outcome}\n`,
     };
   });

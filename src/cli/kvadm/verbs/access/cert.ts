@@ -1,17 +1,23 @@
 import type { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
+import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { localError, usageError } from "../../../../core/base/program-error.ts";
 import type { Member } from "../../../../core/paxos/membership/membership.ts";
-import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
+import {
+  AUTHORITY_CERT_FILE,
+  AUTHORITY_KEY_FILE,
+  Authority,
+} from "../../../../system/certificates/authority.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
 import {
   certificatesIn,
   expiryDayOf,
   expiryMsOf,
   hostsOf,
+  isExpired,
   isSignedBy,
 } from "../../../../system/io/certificates.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -19,6 +25,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
+import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
 import {
   authorityDirectoryOf,
@@ -29,6 +36,7 @@ import {
   HOST_OPTION,
   validMsOf,
 } from "../../secrets/certificate-options.ts";
+import { earlierCertificate } from "../../secrets/client-certificate.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 
 const valid = (byDefault: string) =>
@@ -54,6 +62,7 @@ export const certCommand: Command = {
         ...HOST_OPTION,
         ...valid("730d"),
         force: { type: "boolean", describe: "also replace a certificate of another authority" },
+        ...ifMissingOption("a node has a valid certificate of this authority for these hosts"),
       },
       examples: [
         ["$0 cert renew", "all nodes; each certificate keeps its hosts"],
@@ -70,6 +79,7 @@ export const certCommand: Command = {
         ...valid("as long as the authority"),
         out: { type: "string", describe: "the file for the certificate and its key, of mode 0600 [ID.pem]" },
         force: { type: "boolean", describe: "replace that file if it exists" },
+        ...ifMissingOption("the file holds a valid certificate for the principal's key"),
       },
       examples: [["$0 cert issue web", "then: curl --cacert ca.crt --cert web.pem https://..."]],
       run: issue,
@@ -77,7 +87,7 @@ export const certCommand: Command = {
     {
       usage: "new-authority",
       describe: "create a certificate authority, for a cluster that has none",
-      options: { ...CA_OPTION, ...valid("3650d") },
+      options: { ...CA_OPTION, ...valid("3650d"), ...ifMissingOption("the directory has an authority") },
       examples: [["$0 cert new-authority", "beside the admin's key; then: kvadm cert renew"]],
       run: createAuthority,
     },
@@ -103,15 +113,26 @@ function list(run: Run): Promise<Result> {
 async function renew(run: Run): Promise<Result> {
   const [further, validMs] = [furtherHostsOf(run), validMsOf(run)];
   const authority = await authorityOf(run);
-  return forMembers(run, "certificates_renewed", async (client, { name, address }) => {
-    const [old] = certificatesIn(await client.operator.certificates(address));
+  let changed = false;
+  const result = await forMembers(run, "certificates_renewed", async (client, { name, address }) => {
+    const held = certificatesIn(await client.operator.certificates(address));
+    const [old] = held;
     const isForeign = old !== undefined && !authority.trusted.some((one) => isSignedBy(old, one));
     if (isForeign && !run.args.flag("force"))
       return "its certificate is from another authority, and its clients would refuse the new one: name that authority with --ca, or add --force";
     const hosts = [address.host, ...(further ?? (old === undefined ? [] : hostsOf(old)))];
+    if (run.args.flag("if-missing") && old !== undefined && serves(old, authority, hosts)) return held;
+    changed = true;
     const text = await authority.forNode(name, hosts.map(certifiedHost), validMs);
     return certificatesIn(await client.operator.installCertificate(address, text));
   });
+  return { ...result, json: { ...result.json, changed } };
+}
+
+function serves(certificate: X509Certificate, authority: Authority, hosts: readonly string[]): boolean {
+  const own = hostsOf(certificate).map(certifiedHost);
+  const isValid = !isExpired(certificate) && isSignedBy(certificate, authority.certificate);
+  return isValid && hosts.every((host) => own.includes(certifiedHost(host)));
 }
 
 /** Acts on the named members, or on all, and shows what each holds afterwards. One failure does not stop the others. */
@@ -119,7 +140,7 @@ function forMembers(
   run: Run,
   kind: string,
   act: (client: Client, member: Member) => Promise<CertificateChain>,
-): Promise<Result> {
+): Promise<Result & { readonly json: Json }> {
   return withClient(run, async (client) => {
     const { membership } = await client.operator.members();
     const names = [...new Set(run.args.texts("nodes"))];
@@ -186,12 +207,13 @@ async function issue(run: Run): Promise<Result> {
       "the cluster runs a version before 0.3.0, which takes no client certificates: upgrade it",
     );
   const file = run.args.optionalPath("out") ?? `${id}.pem`;
-  const text = await authority.forClient(id, principal.keyTag, validMs);
-  await WholeFile.save(file, Buffer.from(text), run.args.flag("force"));
+  const earlier = earlierCertificate(run, file, authority, principal);
+  const text = earlier?.toString() ?? (await authority.forClient(id, principal.keyTag, validMs));
+  if (earlier === undefined) await WholeFile.save(file, Buffer.from(text), run.args.flag("force"));
   const [certificate] = certificatesIn(text) as [X509Certificate];
   return {
     kind: "certificate",
-    json: { id, file, expires: expiryOf(certificate) },
+    json: { id, file, expires: expiryOf(certificate), changed: earlier === undefined },
     text: `${id}  certificate and key in ${file}, valid until ${expiryDayOf(certificate)}\n`,
     value: `${file}\n`,
   };
@@ -199,17 +221,28 @@ async function issue(run: Run): Promise<Result> {
 
 async function createAuthority(run: Run): Promise<Result> {
   const directory = await authorityDirectoryOf(run);
+  const next = "give the nodes their certificates with kvadm cert renew";
+  const [certFile, keyFile] = [join(directory, AUTHORITY_CERT_FILE), join(directory, AUTHORITY_KEY_FILE)];
+  // The certificate waits under this name until the key is there. Alone, it would look like one whose key is kept elsewhere.
+  const waiting = `${certFile}.new`;
+  if (run.args.flag("if-missing") && existsSync(keyFile)) {
+    const isUnfinished = !existsSync(certFile) && existsSync(waiting);
+    if (isUnfinished) await rename(waiting, certFile);
+    return authorityResult(directory, Authority.read(directory), next, isUnfinished);
+  }
   const authority = await Authority.create(validMsOf(run));
-  const taken = [...authority.files.keys()].map((name) => join(directory, name)).find(existsSync);
+  const taken = [certFile, keyFile].find(existsSync);
   if (taken !== undefined) {
     const message = `'${taken}' exists already, and is never overwritten: extend that authority with kvadm cert renew-authority, or name another directory with --ca`;
     throw localError("exists", message);
   }
   if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);
-  else
-    for (const [name, text] of authority.files)
-      await WholeFile.save(join(directory, name), Buffer.from(text), false);
-  return authorityResult(directory, authority, "give the nodes their certificates with kvadm cert renew");
+  else {
+    await WholeFile.save(waiting, Buffer.from(authority.trusted.join("")), true);
+    await WholeFile.save(keyFile, Buffer.from(authority.files.get(AUTHORITY_KEY_FILE) ?? ""), false);
+    await rename(waiting, certFile);
+  }
+  return authorityResult(directory, authority, next);
 }
 
 async function renewAuthority(run: Run): Promise<Result> {
@@ -221,11 +254,16 @@ async function renewAuthority(run: Run): Promise<Result> {
   return authorityResult(directory, authority, next);
 }
 
-function authorityResult(directory: string, { certificate }: Authority, next: string): Result {
+function authorityResult(
+  directory: string,
+  { certificate }: Authority,
+  next: string,
+  changed = true,
+): Result {
   const file = join(directory, AUTHORITY_CERT_FILE);
   return {
     kind: "authority",
-    json: { ca_file: file, expires: expiryOf(certificate) },
+    json: { ca_file: file, expires: expiryOf(certificate), changed },
     text: `${file}: valid until ${expiryDayOf(certificate)}\nnext: ${next}\n`,
     value: `${file}\n`,
   };

@@ -7,6 +7,7 @@ import type { Result } from "../../../shared/program/result.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
 import type { Context, Contexts } from "../../../shared/settings/context-file.ts";
 import { contextNamed, readContexts, writeContexts } from "../../../shared/settings/contexts.ts";
+import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 
 const NAME = { name: { type: "string", describe: "the context's name" } } as const;
 
@@ -19,6 +20,7 @@ export const contextCommand: Command = {
       usage: "add <name>",
       describe: "save --endpoints and --key-file, replacing any context of that name",
       positionals: NAME,
+      options: ifMissingOption("the context is the same, and refuse to replace another"),
       examples: [
         ["$0 context add prod -E 10.0.0.1,10.0.0.2 --key-file prod/admin.key", "the key file is not copied"],
       ],
@@ -54,12 +56,19 @@ async function add(run: Run): Promise<Result> {
   if (file !== undefined) readKeyFile(file);
   const context = { name, endpoints, keyFile: file && resolve(file) };
   const { current, all } = await readContexts(terminal);
-  await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
   const former = all.find((one) => one.name === name);
-  const replaced = former === undefined ? "" : `, in place of the earlier context with ${former.endpoints}`;
+  const changed = former?.endpoints !== endpoints || former.keyFile !== context.keyFile;
+  if (changed && former !== undefined && args.flag("if-missing"))
+    throw differs(
+      `the context ${name} has other endpoints or another key file: leave out --if-missing to replace it`,
+    );
+  if (changed)
+    await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
+  const replaced =
+    former === undefined || !changed ? "" : `, in place of the earlier context with ${former.endpoints}`;
   return {
     kind: "context",
-    json: jsonContext(context, current),
+    json: { ...jsonContext(context, current), changed },
     text: `${name}: ${endpoints}${replaced}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`,
   };
 }
@@ -71,7 +80,7 @@ async function use(run: Run): Promise<Result> {
   await writeContexts(run.terminal, { ...contexts, current: name });
   return {
     kind: "context_used",
-    json: { name: name ?? null },
+    json: { name: name ?? null, changed: contexts.current !== name },
     text: name === undefined ? "no context is in use\n" : `${name} is in use\n`,
   };
 }
@@ -82,7 +91,7 @@ async function remove(run: Run): Promise<Result> {
   contextNamed(contexts, name, "rm");
   const current = contexts.current === name ? undefined : contexts.current;
   await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
-  return { kind: "context_removed", json: { name }, text: `${name}: forgotten\n` };
+  return { kind: "context_removed", json: { name, changed: true }, text: `${name}: forgotten\n` };
 }
 
 async function list(run: Run): Promise<Result> {

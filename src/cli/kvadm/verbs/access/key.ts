@@ -21,8 +21,10 @@ import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
 import { authorityOf, CA_OPTION } from "../../secrets/certificate-options.ts";
+import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile } from "../../secrets/token-file.ts";
 import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
@@ -61,6 +63,7 @@ export const keyCommand: Command = {
         },
         cert: { type: "string", describe: "also write a client certificate with its key to this new file" },
         ...CA_OPTION,
+        ...ifMissingOption("--id exists with these rights, and the files hold its key"),
       },
       examples: [
         ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
@@ -140,18 +143,40 @@ export const keyCommand: Command = {
 };
 
 async function create(run: Run): Promise<Result> {
+  const ifMissing = run.args.flag("if-missing");
+  if (ifMissing && !run.args.has("id")) throw usageError("--if-missing requires --id");
   const id = run.args.optionalText("id") ?? randomId();
   const invalid = invalidIdReason(id);
   if (invalid !== undefined) throw new KvdError(invalid);
   const { role, prefix, grants } = wantedRights(run);
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
   const format = namedFormat(run) ?? (await withAdmin(run, newestFormat));
-  return issue(run, { id, format, write: createTokenFile, verb: "created" }, (client, verifier) =>
+  const tell = (client: Client, verifier: Uint8Array) =>
     // Members before 0.4.0 know only the first operation.
     grants.length === 0 && passwordHash === ""
       ? client.createPrincipal(id, { role, prefix, verifier })
-      : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash }),
-  );
+      : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });
+  if (!ifMissing) return issue(run, { id, format, write: createTokenFile, verb: "created" }, tell);
+  const { out, cert } = filesOf(run);
+  const { created, changed } = await withAdmin(run, async (client) => {
+    const found = (await client.principals()).principals.find((one) => one.id === id);
+    const wanted = { id, format, role, prefix, grants, hasPassword: passwordHash !== "" };
+    return ensureKey(run, { ...wanted, register: (verifier) => tell(client, verifier) }, found);
+  });
+  if (created) return tokenResult({ id, format, token: formatToken(created), out, cert, verb: "created" });
+  return {
+    kind: "key",
+    json: { id, file: out, cert_file: cert, changed },
+    // Scripts take standard output for the token.
+    text: { note: `kvadm: ${id} exists already${changed ? ", and now has its files" : ""}\n` },
+    value: out === undefined ? "" : `${out}\n`,
+  };
+}
+
+function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
+  const [out, cert] = [args.optionalPath("out"), args.optionalPath("cert")];
+  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
+  return { out, cert };
 }
 
 async function update(run: Run): Promise<Result> {
@@ -173,6 +198,9 @@ async function update(run: Run): Promise<Result> {
     return {
       ...present,
       ...rights,
+      changed:
+        rightsText(rights ?? present) !== rightsText(present) ||
+        Boolean(isRemoval ? present.passwordTag : passwordHash),
       ...(passwordHash !== undefined && { passwordTag: passwordTagOf(passwordHash) }),
     };
   });
@@ -180,7 +208,11 @@ async function update(run: Run): Promise<Result> {
     print(run, {
       note: `kvadm: ${id} keeps the rights of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role takes one away\n`,
     });
-  return { kind: "key", json: jsonPrincipal(updated), text: tableOf(run, [updated]) };
+  return {
+    kind: "key",
+    json: { ...jsonPrincipal(updated), changed: updated.changed },
+    text: tableOf(run, [updated]),
+  };
 }
 
 async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
@@ -262,7 +294,11 @@ async function revoke(run: Run): Promise<Result> {
     if (await isEncrypted(run)) await refuseLastAdmin(client, id);
     return client.revokePrincipal(id);
   });
-  return { kind: "key", json: { id, revoked: true, served_by: servedBy }, text: `${id}  revoked\n` };
+  return {
+    kind: "key",
+    json: { id, revoked: true, served_by: servedBy, changed: true },
+    text: `${id}  revoked\n`,
+  };
 }
 
 /** An encrypted cluster without an admin can never change its keys or members again. */
@@ -302,9 +338,7 @@ async function issue(
 ): Promise<Result> {
   const made = newToken(id, format);
   const token = formatToken(made);
-  const out = run.args.optionalPath("out");
-  const cert = run.args.optionalPath("cert");
-  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
+  const { out, cert } = filesOf(run);
   const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
   const file = out === undefined ? undefined : await write(out, token);
   let certFile: TokenFile | undefined;
@@ -362,7 +396,12 @@ interface Handed {
 function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
   return {
     kind: "key",
-    json: { id, ...(out === undefined ? { token } : { file: out }), ...(cert && { cert_file: cert }) },
+    json: {
+      id,
+      ...(out === undefined ? { token } : { file: out }),
+      ...(cert && { cert_file: cert }),
+      changed: true,
+    },
     text: [
       out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
       out === undefined

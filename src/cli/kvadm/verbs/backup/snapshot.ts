@@ -25,7 +25,9 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
+import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
 import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
@@ -72,6 +74,7 @@ const restoreSnapshot: Command = {
   positionals: FILE,
   options: {
     ...NODE_OPTIONS,
+    ...ifMissingOption("the directory holds this node, restored from this snapshot"),
     "after-loss": {
       type: "boolean",
       describe: "skip the revisions that were used after etcd's file was saved; kvd's own files always do",
@@ -127,21 +130,24 @@ async function restore(run: Run): Promise<Result> {
   const { genesis, joined } = node.identity;
   if (joined !== undefined)
     throw usageError("--node-file: a node that joins a cluster gets its state from there");
+  const target = { ...node, ifMissing: run.args.flag("if-missing") };
+  if (target.ifMissing && run.args.flag("single"))
+    throw usageError("--if-missing cannot be used with --single, which makes another cluster each time");
   return reading(run, {
     doing: "restored",
     // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
     directory: nearestDirectory(node.directory),
     kvd: (source) =>
-      createNode(node, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
+      createNode(target, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
     etcd(store) {
       const crypto = new SystemCrypto();
       const state = stateFromEtcd(store, genesis, crypto, node.keys?.founder?.id);
       if (!store.hasHash) print(run, { note: NO_HASH });
       if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
-      if (!run.args.flag("after-loss")) return createNode(node, state, { hash: store.hash });
+      if (!run.args.flag("after-loss")) return createNode(target, state, { hash: store.hash });
       // A node that was restored without the option must not join these.
       const hash = crypto.sha256(store.hash);
-      return createNode(node, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), {
+      return createNode(target, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), {
         hash,
       });
     },
@@ -150,7 +156,7 @@ async function restore(run: Run): Promise<Result> {
 
 /** `commands` would restore the snapshot's shards. */
 async function createNode(
-  node: NewNode,
+  node: NewNode & { readonly ifMissing: boolean },
   founding: FoundingState,
   snapshot: SnapshotOrigin,
   commands: readonly string[] = [],
@@ -158,9 +164,12 @@ async function createNode(
   const { directory, name, identity, keys, tls } = node;
   const crypto = new SystemCrypto();
   const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
+  const restored = { ...identity, clusterId };
+  const changed = !node.ifMissing || isMissing(directory);
   try {
     const secrets = keys && formatNodeKeys(keys);
-    await initDataDirectory(directory, { ...identity, clusterId }, crypto, { founding, secrets, tls });
+    if (changed) await initDataDirectory(directory, restored, crypto, { founding, secrets, tls });
+    else await ownLog({ ...node, identity: restored });
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
@@ -174,6 +183,7 @@ async function createNode(
     cluster_id: toHex(clusterId),
     keys: keyCount,
     revision,
+    changed,
     ...(commands.length > 0 && { shard_commands: commands }),
   };
   const why = mustSkip
@@ -183,7 +193,7 @@ async function createNode(
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
     `revisions continue above ${revision}, ${why}\n` +
     (commands.length === 0 ? "" : `${advice}\n`);
-  return { kind: "snapshot_restore", json, text };
+  return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: left as it is\n` };
 }
 
 /** What a verb does with a file of either format. */

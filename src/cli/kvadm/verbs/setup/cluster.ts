@@ -1,13 +1,15 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { present } from "../../../../core/base/assert.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
+import { hasCode } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
+import type { Membership } from "../../../../core/paxos/membership/membership.ts";
 import {
   formatClusterFile,
   type NamedEndpoint,
@@ -25,6 +27,7 @@ import { formatNodeFile, plannedMember } from "../../../../node/settings/node-fi
 import { keyOf } from "../../../../node/settings/node-keys-text.ts";
 import { replaceFile } from "../../../../node/storage/directory/text-files.ts";
 import { AUTHORITY_CERT_FILE, Authority } from "../../../../system/certificates/authority.ts";
+import { readKeyFile } from "../../../../system/io/key-file.ts";
 import { parseToken, type Token, verifierOf } from "../../../../system/io/principal-token.ts";
 import { readPrivateFile, readSavedText } from "../../../../system/io/private-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
@@ -37,7 +40,7 @@ import { ADMIN_DIRECTORY, SETTINGS_DIRECTORY } from "../../../shared/session/loc
 import { withClient } from "../../../shared/session/session.ts";
 import { differs, findsEarlierFile, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
-import { type Growth, growthOf } from "../../members/growth.ts";
+import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import {
   FOUNDERS_FILE,
@@ -108,6 +111,7 @@ const secureCommand: Command = {
       describe: `a new directory for the node files, the first admin's key and a certificate authority [${ADMIN_DIRECTORY}, for the package's node with --address]`,
     },
     ...CERTIFICATE_OPTIONS,
+    ...ifMissingOption("the cluster is encrypted, or has its keys; finishes an interrupted run"),
   },
   examples: [
     ["$0 cluster secure --address 10.0.0.1", "as root on the package's node; then systemctl restart kvd"],
@@ -221,7 +225,7 @@ async function createEncrypted(run: Run): Promise<Result> {
           ),
           lost === undefined
             ? "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n"
-            : "  or, with the package: restore to /var/lib/kvd/main, give that to the user kvd, then systemctl enable --now kvd\n",
+            : "  or, with the package: restore to /var/lib/kvd/main, then systemctl enable --now kvd\n",
           first === undefined
             ? ""
             : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
@@ -289,16 +293,53 @@ async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<Read
   );
 }
 
-function secure(run: Run): Promise<Result> {
-  return withClient(run, (client) => secureWith(run, client));
+async function secure(run: Run): Promise<Result> {
+  try {
+    return await withClient(run, (client) => secureWith(run, client));
+  } catch (error) {
+    // Once the nodes have restarted, the same command reaches them only with the key that it has made.
+    const keyFile = join(run.args.optionalPath("out") ?? ADMIN_DIRECTORY, ADMIN_KEY_FILE);
+    if (!hasCode(error, "forbidden") || !run.args.flag("if-missing") || !existsSync(keyFile)) throw error;
+    const withKey = { ...run, args: run.args.with("key-file", keyFile) };
+    return withClient(withKey, (client) => secureWith(withKey, client));
+  }
+}
+
+function alreadySecure({ args }: Run, { members }: Membership): Result {
+  const message = "the members of this cluster have keys already: it is encrypted";
+  if (!args.flag("if-missing")) throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
+  const named = args.has("address") && formatEndpoint(typedAddress(args.text("address")));
+  if (named && members.every(({ address }) => formatEndpoint(address) !== named))
+    throw differs(
+      `the cluster is encrypted, but has no member at ${named}: kvadm member update changes an address`,
+    );
+  return { kind: "cluster_secured", json: { changed: false }, text: `${message}\n` };
+}
+
+/** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
+async function registerAdmin(client: Client, founder: Token): Promise<boolean> {
+  const verifier = verifierOf(founder);
+  const found = (await client.principals()).principals.find(({ id }) => id === founder.id);
+  if (found?.keyTag === keyTagOf(verifier)) return false;
+  await client.createPrincipal(founder.id, { role: "admin", verifier });
+  return true;
+}
+
+/** Moves the node file to where the next start looks for it. Returns whether that was still to be done. */
+function handToPackage(directory: string, packaged: string): boolean {
+  const file = join(directory, basename(packaged));
+  if (!existsSync(file)) {
+    if (existsSync(packaged)) return false;
+    throw differs(`${packaged} is gone, and the node has not used it: delete ${directory} to start over`);
+  }
+  replaceFile(SETTINGS_DIRECTORY, basename(packaged), readFileSync(file, "utf8"));
+  rmSync(file);
+  return true;
 }
 
 async function secureWith(run: Run, client: Client): Promise<Result> {
   const { clusterId, genesis, membership } = await client.operator.members();
-  if (await isEncrypted(run)) {
-    const message = "the members of this cluster have keys already: it is encrypted";
-    throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
-  }
+  if (await isEncrypted(run)) return alreadySecure(run, membership);
   const growth = await growthOf(run, membership);
   const packaged = growth?.packagedFile;
   const directory = run.args.optionalPath("out") ?? (packaged && ADMIN_DIRECTORY);
@@ -307,30 +348,45 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       "--out is missing: name a new directory for the keys. If the package runs this node, run the command as root with --address instead",
     );
   const members = growth === undefined ? membership.members : [growth.member];
-  const joined = { ...membership, members };
-  const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
-  const taken = (await client.principals()).principals.map(({ id }) => id);
-  const secrets = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
-  const { founder } = secrets;
-  const files = await withCertificates(run, secrets);
-  const isPackaged = ([name]: readonly string[]): boolean => name === basename(packaged ?? "");
-  await writeSecretDirectory(directory, new Map([...files].filter((file) => !isPackaged(file))));
-  // The cluster already exists, so its first admin must be added through the log.
-  await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
-  for (const [name, text] of [...files].filter(isPackaged)) replaceFile(SETTINGS_DIRECTORY, name, text);
+  const earlier = await earlierFounders(
+    run,
+    directory,
+    members.map(({ name, address }) => ({ name, ...address })),
+  );
+  if (earlier === undefined) {
+    refuseWaiting(packaged);
+    const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+    const taken = (await client.principals()).principals.map(({ id }) => id);
+    const secrets = addedClusterSecrets(
+      { clusterId, genesis, joined: { ...membership, members } },
+      taken,
+      deps,
+    );
+    await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  } else if (earlier.cluster_id !== toHex(clusterId)) {
+    throw differs(`'${directory}' has the keys of another cluster: move it away, or name another with --out`);
+  }
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  const isNewAdmin = await registerAdmin(client, readKeyFile(keyFile));
+  const changed = (packaged !== undefined && handToPackage(directory, packaged)) || isNewAdmin;
   const told = members.map((member) => ({
     node: member.name,
     file: packaged ?? join(directory, nodeFileName(member)),
   }));
-  const keyFile = join(directory, ADMIN_KEY_FILE);
   return {
     kind: "cluster_secured",
-    json: { dir: directory, key_file: keyFile, ca_file: join(directory, AUTHORITY_CERT_FILE), members: told },
+    json: {
+      dir: directory,
+      key_file: keyFile,
+      ca_file: join(directory, AUTHORITY_CERT_FILE),
+      members: told,
+      changed,
+    },
     text: growth?.packagedFile
       ? restartAdvice(growth, directory)
       : [
           `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-          "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, as the owner of each DIR:\n",
+          "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then:\n",
           told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
           "take 'security: plain' out of their settings, start them, and use --key-file\n",
         ],

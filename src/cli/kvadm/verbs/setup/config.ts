@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { figureOf } from "../../../../core/base/figures.ts";
 import { type LeaderPolicy, policySettings } from "../../../../core/base/leader-policy.ts";
 import {
@@ -9,6 +10,7 @@ import {
 import { usageError } from "../../../../core/base/program-error.ts";
 import { durationMs } from "../../../../core/base/text/duration.ts";
 import { yesOrNo } from "../../../../core/base/text/yes-no.ts";
+import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { leaderOf, noLeaderError, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -17,6 +19,8 @@ import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
 const SETTINGS = ["lease", "audit", "leaders", "speed-moves"] as const;
+
+type Settings = Partial<LeaderPolicy> & { readonly leaseMs?: number; readonly audit?: number | undefined };
 
 /** `kvadm config show|set`: cluster-wide settings, replicated through the log. */
 export const configCommand: Command = {
@@ -53,35 +57,34 @@ async function show(run: Run): Promise<Result> {
   for (const name of policy?.preferred ?? [])
     if (!status.voters.includes(name))
       print(run, { note: `kvadm: the preferred leader ${name} is not a voting member, so it cannot lead\n` });
-  return settingsResult(run, {
-    ...policy,
-    leaseMs: status.leaderLeaseMs,
-    audit: figureOf(status.measures, "audit_limit"),
+  return settingsResult(run, settingsOf(status));
+}
+
+function settingsOf({ leading, leaderLeaseMs, measures }: NodeStatus): Settings {
+  return { ...leading?.policy, leaseMs: leaderLeaseMs, audit: figureOf(measures, "audit_limit") };
+}
+
+function set(run: Run): Promise<Result> {
+  const wanted = wantedOf(run.args.text("setting"), run.args.text("value"));
+  return withClient(run, async (client) => {
+    const status = leaderOf(await pollMembers(client, timeoutOf(run)))?.status;
+    const before = status && settingsOf(status);
+    const { leaseMs, audit, ...policy } = wanted;
+    if (leaseMs !== undefined) await client.operator.setLeaderLease(leaseMs);
+    else if (audit !== undefined) await client.operator.setAuditLimit(audit);
+    else await client.operator.setLeaderPolicy(policy);
+    return settingsResult(run, wanted, !isDeepStrictEqual(before, { ...before, ...wanted }));
   });
 }
 
-async function set(run: Run): Promise<Result> {
-  const setting = run.args.text("setting");
-  if (setting === "leaders" || setting === "speed-moves") {
-    const policy = (setting === "leaders" ? leadersOf : speedMovesOf)(run.args.text("value"));
-    await withClient(run, (client) => client.operator.setLeaderPolicy(policy));
-    return settingsResult(run, policy);
-  }
-  if (setting === "audit") {
-    const audit = entriesOf(run.args.text("value"));
-    await withClient(run, (client) => client.operator.setAuditLimit(audit));
-    return settingsResult(run, { audit });
-  }
-  const leaseMs = leaseOf(run.args.text("value"));
-  await withClient(run, (client) => client.operator.setLeaderLease(leaseMs));
-  return settingsResult(run, { leaseMs });
+function wantedOf(setting: string, value: string): Settings {
+  if (setting === "leaders") return leadersOf(value);
+  if (setting === "speed-moves") return speedMovesOf(value);
+  return setting === "audit" ? { audit: entriesOf(value) } : { leaseMs: leaseOf(value) };
 }
 
 /** Shows the settings that are given. `-o value` prints only the first, as it did when there was only one. */
-function settingsResult(
-  run: Run,
-  { leaseMs, audit, ...policy }: Partial<LeaderPolicy> & { leaseMs?: number; audit?: number | undefined },
-): Result {
+function settingsResult(run: Run, { leaseMs, audit, ...policy }: Settings, changed?: boolean): Result {
   const rows = [
     ...(leaseMs === undefined ? [] : [["lease", leaseMs === 0 ? "off" : showDuration(leaseMs)]]),
     ...(audit === undefined ? [] : [["audit", `${audit}`]]),
@@ -89,7 +92,7 @@ function settingsResult(
   ];
   return {
     kind: "config",
-    json: { lease_ms: leaseMs, audit, leaders: policy.preferred, speed_moves: policy.movesForSpeed },
+    json: { lease_ms: leaseMs, audit, leaders: policy.preferred, speed_moves: policy.movesForSpeed, changed },
     text: tableText(run, ["SETTING", "VALUE"], rows),
     value: `${rows[0]?.[1]}\n`,
   };

@@ -9,6 +9,7 @@ import { type Layout, type Loss, loseGroups } from "../../../../tools/shards/rep
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
+import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 
 const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
@@ -26,7 +27,7 @@ export const groupCommand: Command = {
       usage: "add [nodes..]",
       describe: "add an empty group; kvadm shard create, rebalance or move gives it shards",
       positionals: NODES,
-      options: { ...SIZE_OPTION, ...EDIT_OPTIONS },
+      options: { ...SIZE_OPTION, ...EDIT_OPTIONS, ...ifMissingOption("a group was added on these nodes") },
       examples: [
         ["$0 group add", "on the three nodes that have the fewest groups"],
         ["$0 group add n1 n2 n3", "on these nodes"],
@@ -82,8 +83,19 @@ export const groupCommand: Command = {
 function add(run: Run): Promise<Result> {
   const isPinned = run.args.texts("nodes").length > 0;
   if (isPinned && run.args.has("size")) throw usageError("give either the nodes or --size");
+  const ifMissing = run.args.flag("if-missing");
+  if (ifMissing && !isPinned)
+    throw usageError(
+      "--if-missing requires the nodes; for a number of groups, use kvadm shard rebalance --groups N",
+    );
   return editMap(run, (layout) => {
-    if (isPinned) return [{ kind: "add-group", members: namedNodes(run, layout), isPinned }];
+    if (isPinned) {
+      const members = namedNodes(run, layout);
+      const isThere = layout.map.groups.some(
+        (one) => one.isPinned && !one.isRetired && one.members.join() === members.join(),
+      );
+      return ifMissing && isThere ? [] : [{ kind: "add-group", members, isPinned }];
+    }
     const placed = layout.map.groups.filter(({ isRetired }) => !isRetired).map(({ members }) => members);
     const nodes = leastLoaded(placed, layout.available);
     return withGroupSize(run, layout, (size) => [

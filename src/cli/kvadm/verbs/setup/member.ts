@@ -122,6 +122,7 @@ const replaceCommand: Command = {
     ...CA_OPTION,
     ...HOST_OPTION,
     ...PAIR_OPTIONS,
+    ...ifMissingOption("it is done; also writes the file of NEW again, if that is lost"),
     wait: WAIT,
     yes: {
       type: "boolean",
@@ -325,6 +326,9 @@ async function replace(run: Run): Promise<Result | ExitCode> {
         refuseOtherAddress(memberOfView(view, fresh), await addressOf(run, args.text("address")));
       }
       await confirmHalfDone(run, view, { old, fresh });
+      const { address, role } = memberOfView(view, fresh);
+      if (args.flag("if-missing") && role === "joining")
+        await addAndWriteFile(run, client, { kind: "add", name: fresh, address, vote: true });
     }
     if (args.flag("wait")) await awaitVote(run, client, fresh);
     return finishReplacing(run, client, { old, fresh });
@@ -348,7 +352,10 @@ async function finishReplacing(
     return { kind: "replacement_pending", json: { old, new: fresh }, text, status: EXIT_CODES.negative };
   }
   const wanted: MemberStep = { kind: "remove", name: old };
-  return removing(run, client, old, async () => resultOf(await removeOld(dryRun), { step: wanted, dryRun }));
+  const wasSo = isAsWanted((await client.operator.members()).membership, wanted);
+  return removing(run, client, old, async () =>
+    resultOf(await removeOld(dryRun), { step: wanted, dryRun, wasSo }),
+  );
 }
 
 async function addressOf(run: Run, text: string): Promise<Address> {

@@ -23,6 +23,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
 import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../../shards/moves.ts";
@@ -42,7 +43,12 @@ export const shardCommand: Command = {
       describe:
         "spread a prefix over groups; its keys can then have no leases, and no transactions across tags",
       positionals: PREFIX,
-      options: { groups: { type: "string", describe: "the number of groups" }, ...SIZE_OPTION, ...OPTIONS },
+      options: {
+        groups: { type: "string", describe: "the number of groups" },
+        ...SIZE_OPTION,
+        ...OPTIONS,
+        ...ifMissingOption("the prefix has such groups"),
+      },
       examples: [
         ["$0 shard create users/ --groups 4", "the keys stay available while they move"],
         ["$0 shard create users/ --groups 4 --dry-run", "show the groups and their members first"],
@@ -115,11 +121,15 @@ function create(run: Run): Promise<Result> {
   const groups = run.args.integer("groups", 1, GROUPS_MAX);
   if (groups === undefined) throw usageError("the number of groups is missing: give --groups N");
   return editMap(run, (layout) => {
-    const present = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] }).length;
+    const ids = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] });
+    const present = ids.length;
     if (present === 0) return spread(run, layout, { prefix, groups });
+    const [ifMissing, size] = [run.args.flag("if-missing"), run.args.integer("size", 3, 5)];
+    if (ifMissing && size !== undefined && ids.some((id) => groupOf(layout.map, id)?.members.length !== size))
+      throw differs(`${showKey(prefix)} has groups of another size; change them with kvadm group members`);
     // The map already has this change, so repeating the command only waits for the moves.
     if (present === groups) return [];
-    throw usageError(
+    throw (ifMissing ? differs : usageError)(
       `${showKey(prefix)} is sharded already; change its ${present} groups with kvadm shard rebalance`,
     );
   });

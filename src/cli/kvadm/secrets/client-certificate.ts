@@ -1,0 +1,26 @@
+import type { X509Certificate } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { subjectOf } from "../../../core/kv/access/certified.ts";
+import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
+import type { Authority } from "../../../system/certificates/authority.ts";
+import { certificatesIn, isExpired, isSignedBy } from "../../../system/io/certificates.ts";
+import { readSavedText } from "../../../system/io/private-file.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
+
+/** The certificate that `--if-missing` finds at `path`. Throws a ProgramError if it does not stand for the principal's key. */
+export function earlierCertificate(
+  run: Run,
+  path: string,
+  authority: Authority,
+  { id, keyTag = "" }: Pick<PrincipalItem, "id" | "keyTag">,
+): X509Certificate | undefined {
+  if (!findsEarlierFile(run, path)) return undefined;
+  const [found] = certificatesIn(readSavedText(path).text);
+  const isValid = found && !isExpired(found) && isSignedBy(found, authority.certificate);
+  if (isValid && isDeepStrictEqual({ ...found.toLegacyObject().subject }, subjectOf(id, keyTag)))
+    return found;
+  throw differs(
+    `'${path}' is not a valid certificate of this authority for the key of ${id}: replace it with kvadm cert issue ${id} --out ${path} --force`,
+  );
+}
