@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
 import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
 import { endOf } from "../e2e/programs.ts";
@@ -18,9 +18,9 @@ export const MENDED = {
 };
 
 /** A defect may end the process by a signal, so each program has its own. */
-async function run(program: string, args: readonly string[], engine = "") {
+async function run(program: string, args: readonly string[], variables = {}) {
   const words = ["-c", 'ulimit -c 0; exec "$@"', "sh", process.execPath, join(REPOSITORY, program), ...args];
-  const env = { ...process.env, LMDB_PREBUILD: engine };
+  const env = { ...process.env, LMDB_PREBUILD: "", ...variables };
   const { status, stdout, stderr } = await endOf(
     spawn("sh", words, { env, stdio: ["ignore", "pipe", "pipe"] }),
   );
@@ -30,7 +30,11 @@ async function run(program: string, args: readonly string[], engine = "") {
 
 /** How the reproduction of a defect fails on the engine in this folder; undefined if it passes. */
 export async function reproduce(defect: string, engine: string): Promise<string | undefined> {
-  return (await run("scripts/engine/reproduce.mjs", [defect], engine)).failure;
+  // Not in the temporary folder, which may forbid to run code.
+  const library = join(REPOSITORY, "build/test/engine/zeroed-heap.so");
+  execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(REPOSITORY, "test/engine/zeroed-heap.c")]);
+  const variables = { LMDB_PREBUILD: engine, LD_PRELOAD: library };
+  return (await run("scripts/engine/reproduce.mjs", [defect], variables)).failure;
 }
 
 /** Runs seeds on the engine that a node would load, and returns a line for each that fails. */
