@@ -10,6 +10,8 @@ const FIGURES = {
   founded: "flag",
   /** The leaders of the last ten minutes. */
   leaders_lately: "count",
+  /** How many of them the operator has asked for, with a failover or as preferred leaders. */
+  leaders_wanted: "count",
   leader_age_ms: "ms",
   /** A node without this figure is too old for shards. */
   groups_max: "count",

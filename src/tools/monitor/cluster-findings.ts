@@ -7,7 +7,7 @@ import { areAllEmpty, releasesText, upgradeOf, wayBackText } from "./upgrade.ts"
 
 /** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
-/** Changes of the leader within ten minutes. */
+/** Changes of the leader within ten minutes, besides those that the operator has asked for. */
 const LEADERS_MAX = 4;
 /** As in the alert KvdBackupTooOld. */
 const BACKUP_AGE_MS_MAX = 30 * 60_000;
@@ -155,7 +155,10 @@ function differences(
 function elections(answered: readonly Answered[]): readonly Finding[] {
   const most = Math.max(
     0,
-    ...answered.flatMap(({ status }) => figureOf(status.measures, "leaders_lately") ?? []),
+    ...answered.map(
+      ({ status: { measures } }) =>
+        (figureOf(measures, "leaders_lately") ?? 0) - (figureOf(measures, "leaders_wanted") ?? 0),
+    ),
   );
   if (most <= LEADERS_MAX) return [];
   return [

@@ -102,7 +102,7 @@ export function findingsOf(
   }));
   return worstFirst([
     ...diagnose(members),
-    ...sick.map(sicknessFinding),
+    ...sick.map((one) => sicknessFinding(one, answered)),
     ...leaderPathFindings(before, unexplained),
     ...answered.flatMap((member) => nodeFindings(member, causeAt(member.name))),
     ...clusterFindings(answered),

@@ -1,3 +1,4 @@
+import { isExplainedByCost } from "../../core/paxos/leader/best-leader.ts";
 import type { MoveStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 
@@ -10,11 +11,13 @@ const CAUSES = {
 };
 
 /** The line of `kvadm status` that says why the present leader leads. */
-export function moveText({ from, to, reason, cause, fromMs, toMs, ageMs }: MoveStatus): string {
+export function moveText(move: MoveStatus): string {
+  const { from, to, reason, cause, fromMs, toMs, ageMs } = move;
+  const speed = `a write took ${fromMs.toFixed(1)} ms (${CAUSES[cause]}), and would take ${toMs.toFixed(1)} ms under ${to}`;
   const why = {
     unfit: `the disk of ${from} was full or stalled`,
-    preferred: `${to} is a preferred leader`,
-    speed: `a write took ${fromMs.toFixed(1)} ms (${CAUSES[cause]}), and would take ${toMs.toFixed(1)} ms under ${to}`,
+    preferred: `${to} is a preferred leader${isExplainedByCost(move) ? `; ${speed}` : ""}`,
+    speed,
     named: `an operator named ${to}`,
     failover: "an operator asked for another leader",
   }[reason];
@@ -22,12 +25,13 @@ export function moveText({ from, to, reason, cause, fromMs, toMs, ageMs }: MoveS
   return `the lead moved from ${from} to ${to} ${showDuration(Math.max(1, Math.round(ageMs / stepMs)) * stepMs)} ago, because ${why}`;
 }
 
-export function jsonMove({ from, to, reason, cause, fromMs, toMs, ageMs }: MoveStatus) {
+export function jsonMove(move: MoveStatus) {
+  const { from, to, reason, cause, fromMs, toMs, ageMs } = move;
   return {
     from,
     to,
     reason,
     age_ms: Math.round(ageMs),
-    ...(reason === "speed" && { cause, write_ms: fromMs, expected_ms: toMs }),
+    ...(isExplainedByCost(move) && { cause, write_ms: fromMs, expected_ms: toMs }),
   };
 }

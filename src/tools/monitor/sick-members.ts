@@ -36,13 +36,16 @@ export function sickMembers(members: readonly Answered[]): readonly Sickness[] {
   });
 }
 
-export function sicknessFinding({ name, cause, text }: Sickness): Finding {
+export function sicknessFinding({ name, cause, text }: Sickness, members: readonly Answered[]): Finding {
+  const own = members.find((member) => member.name === name)?.status;
+  const mustStay = own?.role === "leader" && own.leading?.policy.movesForSpeed === false;
+  const handOver = mustStay ? "kvadm failover, because speed-moves is off and so it keeps the lead; " : "";
   return {
     severity: "warning",
     subject: name,
     evidence: `it ${text}`,
     consequence: "its own clients wait longer, and so do all writes while it leads or another member is down",
-    remedy: `on its host: ${REMEDIES[cause]}`,
+    remedy: `${handOver}on its host: ${REMEDIES[cause]}`,
   };
 }
 

@@ -86,3 +86,21 @@ t.test("a leader that changes again and again is a finding", async (t) => {
     { severity: "warning", subject: "cluster", evidence: "the leader changed 9 times within ten minutes" },
   ]);
 });
+
+t.test("changes of the leader that the operator has asked for are no unrest", async (t) => {
+  const found = (wanted: number) =>
+    clusterFindings(
+      polled([
+        {
+          measures: {
+            figures: new Map([
+              ["leaders_lately", 9],
+              ["leaders_wanted", wanted],
+            ]),
+          },
+        },
+      ]),
+    );
+  t.same(found(5), []);
+  t.match(found(4), [{ evidence: "the leader changed 5 times" }]);
+});

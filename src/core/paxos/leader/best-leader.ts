@@ -92,6 +92,19 @@ export function isMuchMore(ms: number, thanMs: number): boolean {
   return ms >= GAIN_FACTOR * thanMs && ms - thanMs >= GAIN_MS_MIN;
 }
 
+/** Whether the costs explain a move. A slow leader also hands over to a preferred member, if there is one. */
+export function isExplainedByCost({
+  reason,
+  fromMs,
+  toMs,
+}: {
+  reason: string;
+  fromMs: number;
+  toMs: number;
+}): boolean {
+  return reason === "speed" || (reason === "preferred" && isMuchMore(fromMs, toMs));
+}
+
 function relieves(
   { fitness, writeAgeMs, cost }: Contender,
   { leader, fitnessAgeMs, attemptAgeMs }: Contest,

@@ -41,7 +41,7 @@ export interface WriteCost {
   readonly ms: number;
   /** The part that the member's place explains. */
   readonly distanceMs: number;
-  /** What takes most of the time. It is only for people. */
+  /** What takes most of the time. */
   readonly cause: (typeof COST_CAUSES)[number];
 }
 

@@ -38,6 +38,7 @@ export class Measures {
   readonly #commits = new RecentTimes();
   readonly #startMs: number;
   #leadersMs: number[] = [];
+  #wantedLeadersMs: number[] = [];
   #lastLeaderMs: number | undefined;
   #backupUntilMs: number | undefined;
 
@@ -69,7 +70,12 @@ export class Measures {
   onLeader(): void {
     const nowMs = this.#deps.clock.nowMs();
     this.#lastLeaderMs = nowMs;
-    this.#leadersMs = [...this.#recentLeaders(nowMs), nowMs].slice(-LEADERS_MAX);
+    this.#leadersMs = [...this.#leadersMs, nowMs].slice(-LEADERS_MAX);
+  }
+
+  /** The operator has asked for the latest change of the leader. */
+  onWantedLeader(): void {
+    this.#wantedLeadersMs = [...this.#wantedLeadersMs, this.#deps.clock.nowMs()].slice(-LEADERS_MAX);
   }
 
   /** A backup has all changes up to this wall-clock time. Only a backup that cannot use the side log reports here. */
@@ -94,7 +100,8 @@ export class Measures {
     return new Map([
       ...knownFigures({
         uptime_ms: nowMs - this.#startMs,
-        leaders_lately: this.#recentLeaders(nowMs).length,
+        leaders_lately: recentCount(this.#leadersMs, nowMs),
+        leaders_wanted: recentCount(this.#wantedLeadersMs, nowMs) || undefined,
         leader_age_ms: this.#lastLeaderMs === undefined ? undefined : nowMs - this.#lastLeaderMs,
         founded: Number(isFounded),
         groups_max: GROUPS_MAX,
@@ -109,10 +116,10 @@ export class Measures {
       ...(certificates?.figures() ?? []),
     ]);
   }
+}
 
-  #recentLeaders(nowMs: number): readonly number[] {
-    return this.#leadersMs.filter((atMs) => nowMs - atMs < LEADERS_MS);
-  }
+function recentCount(timesMs: readonly number[], nowMs: number): number {
+  return timesMs.filter((atMs) => nowMs - atMs < LEADERS_MS).length;
 }
 
 function diskFigures(space: SpaceFigures): readonly Figure[] {

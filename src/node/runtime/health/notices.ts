@@ -41,6 +41,8 @@ export class Notices {
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
     if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();
+    if (isHome && notice.kind === "lead-moved" && notice.reason !== "speed" && notice.reason !== "unfit")
+      measures.onWantedLeader();
     if (notice.kind === "alarm") return alarms.raise("ballot_jump", this.#named(notice.text), notice.text);
     log(
       notice.kind === "slow-disk" || notice.kind === "snapshot-damaged" ? "warning" : "info",

@@ -24,7 +24,7 @@ const PROBATION_MS = 30_000;
 const DOUBLINGS_MAX = 4;
 
 /** A move that the rule advises, with the cost of a write before and after it. */
-export type Wish = Pick<LeadMove, "reason" | "fromMs" | "toMs">;
+export type Wish = Pick<LeadMove, "reason" | "cause" | "fromMs" | "toMs">;
 
 /** Decides when the advice for one group has lasted long enough. Times are monotonic. */
 export class Patience {
@@ -88,7 +88,7 @@ export class Patience {
   }
 
   /** Call in each round in which the rule advises a move. */
-  weigh({ reason, fromMs, toMs }: Wish, nowMs: number): "move" | "watch" | "stay" {
+  weigh({ reason, cause, fromMs, toMs }: Wish, nowMs: number): "move" | "watch" | "stay" {
     const held = this.#held ?? { sinceMs: nowMs, atMs: nowMs, forMs: 0, area: 0 };
     const roundMs = Math.min(nowMs - held.atMs, ROUND_MS_MAX);
     this.#held = {
@@ -104,7 +104,9 @@ export class Patience {
     const isPausing = nowMs - (this.#last?.atMs ?? 0) < this.#grown(FUTILE_PAUSE_MS);
     if (isPausing && fromMs < NEW_FAULT_FACTOR * (this.#uncuredMs ?? 0)) return "stay";
     const lastingMs = Math.min(LASTING_MS_MIN * (1 + this.streak(nowMs)), LASTING_MS_MAX);
-    return forMs >= Math.max(lastingMs, LASTING_WRITES * toMs) && area >= GAIN_AREA ? "move" : "watch";
+    // Loss is no noise of a scheduler, and it also strikes the packets of clients, which the cost leaves out.
+    const isWorthIt = area >= GAIN_AREA || cause === "loss";
+    return forMs >= Math.max(lastingMs, LASTING_WRITES * toMs) && isWorthIt ? "move" : "watch";
   }
 
   #grown(ms: number): number {

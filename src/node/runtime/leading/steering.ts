@@ -7,10 +7,10 @@ import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
 import type { Input } from "../../../core/paxos/effects.ts";
 import { type Fitness, isUnfit } from "../../../core/paxos/fitness.ts";
 import {
-  type Advice,
   betterLeader,
   type Contender,
   type Contest,
+  isExplainedByCost,
   isSound,
   type Successor,
 } from "../../../core/paxos/leader/best-leader.ts";
@@ -40,7 +40,7 @@ export class Steering {
   #intended: LeadMove | undefined;
   #failures = 0;
   /** Set while this node leads because the operator has named it. A later change of the setting ends that. */
-  #named: { readonly costMs: number; readonly policy: LeaderPolicy } | undefined;
+  #named: { readonly costMs: number; readonly wasLossy: boolean; readonly policy: LeaderPolicy } | undefined;
   #isLastMoveCurrent = false;
 
   constructor(context: GroupContext, notices: Notices, step: (input: Input) => void) {
@@ -95,8 +95,12 @@ export class Steering {
   /** The operator has named this node as the leader. */
   onNamed(): void {
     const { self, survey, homeState } = this.#context;
-    const costMs = this.costUnder(self, survey.reports("worst"))?.ms ?? 0;
-    this.#named = { costMs, policy: homeState.machine.leaderPolicy };
+    const cost = this.costUnder(self, survey.reports("worst"));
+    this.#named = {
+      costMs: cost?.ms ?? 0,
+      wasLossy: cost?.cause === "loss",
+      policy: homeState.machine.leaderPolicy,
+    };
   }
 
   onMoved(move: LeadMove): void {
@@ -105,7 +109,7 @@ export class Steering {
     this.#patience.onMoved(move, clock.nowMs());
     this.#isLastMoveCurrent = true;
     if (reason === "named" && to === self) this.onNamed();
-    const figures = reason === "speed" && { cause, writeMs: fromMs, expectedMs: toMs };
+    const figures = isExplainedByCost(move) && { cause, writeMs: fromMs, expectedMs: toMs };
     this.#notices.add({ kind: "lead-moved", former: from, target: to, reason, ...figures });
   }
 
@@ -161,10 +165,10 @@ export class Steering {
       return patience.forget();
     const verdict = move.reason === "unfit" ? "move" : patience.weigh(move, nowMs);
     if (verdict === "watch") survey.hurry();
-    if (verdict === "move") this.#follow(advice, move);
+    if (verdict === "move") this.#follow(move);
   }
 
-  #follow({ to: { id: target }, reason }: Advice, { cause, fromMs }: LeadMove): void {
+  #follow({ to: target, reason, cause, fromMs }: LeadMove): void {
     const { ballot } = this.#context.consensus.view;
     if (reason === "unfit")
       this.#notices.add({ kind: "steps-aside", ballot, target, fitness: this.#fitness.level });
@@ -184,11 +188,14 @@ export class Steering {
         preferred.includes(roster.nameOf(one.id)) &&
         (one.id === self || !this.#patience.isOnProbation(one.id, nowMs)),
     });
+    const leader = contender({ id: self, fitness: this.#fitness.level, writeAgeMs: 0 });
+    // The cost at the naming rests on single samples, and a slow one must not excuse a link that has gone bad since.
+    const hasBecomeLossy = leader.cost?.cause === "loss" && this.#named?.wasLossy === false;
     return {
-      leader: contender({ id: self, fitness: this.#fitness.level, writeAgeMs: 0 }),
+      leader,
       others: successors.map(contender),
       movesForSpeed,
-      namedAtCostMs: this.#named?.costMs,
+      namedAtCostMs: hasBecomeLossy ? undefined : this.#named?.costMs,
       fitnessAgeMs: nowMs - this.#fitness.sinceMs,
       attemptAgeMs: nowMs - this.#attempt.startMs,
     };

@@ -7,7 +7,7 @@ const MOVE = {
   from: nodeId(1),
   to: nodeId(2),
   reason: "speed",
-  cause: "loss",
+  cause: "distance",
   fromMs: 82,
   toMs: 2,
 } as const;
@@ -61,4 +61,12 @@ t.test("advice that holds in most rounds adds up, and advice that holds in few d
     return false;
   };
   t.same([7, 4].map(moves), [true, false]);
+});
+
+t.test("a small gain that comes from loss need not last longer", async (t) => {
+  const patience = new Patience();
+  const verdicts = Array.from({ length: 13 }, (_, round) =>
+    patience.weigh({ ...MOVE, cause: "loss", fromMs: 12 }, 250 * round),
+  );
+  t.equal(verdicts.indexOf("move"), 12);
 });
