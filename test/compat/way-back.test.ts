@@ -27,6 +27,7 @@ const AFTER_FINISH: Readonly<Record<string, Operation>> = {
 
 /** These optional fields only guide a leader. Earlier releases skip them, so they must change no row. */
 const HINTS = [
+  "operation 9 field 3 positiveIfAny",
   "operation 11 field 2 mark",
   "operation 11 field 3 positiveIfAny",
   "operation 30 field 2 positiveIfAny",

@@ -183,3 +183,18 @@ script(
   "mount point\na\nb\n",
   spawnSync("unshare", ["-rm", "true"]).status !== 0 && "it needs a mount namespace",
 );
+
+script(
+  "the command of a watch finishes although SIGTERM has ended the watch",
+  `kvcli put term/cfg one -q
+  kvcli watch term/cfg --now --exec 'echo begun; until [ -e go ]; do sleep 0.02; done; echo finished' >seen &
+  await begun seen; kill $!; wait $!; echo $?; touch go; await finished seen; cat seen`,
+  "143\nbegun\nfinished\n",
+);
+
+script(
+  "a lock without a command outlasts a reload",
+  `kvcli lock reloaded --until-signal >token &
+  await . token; kill -USR2 $!; kill $!; wait $!; echo $?`,
+  "143\n",
+);

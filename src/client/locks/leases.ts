@@ -31,13 +31,13 @@ export class Leases {
   /** Waits for one keep-alive, then keeps the lease alive until it is stopped. */
   async keep(leaseId: number): Promise<HeldLease> {
     const sentMs = this.#caller.clock.nowMs();
-    const { ttlMs } = await this.keepAlive(leaseId, {});
-    return this.hold({ leaseId, ttlMs }, sentMs);
+    const { ttlMs, revision } = await this.keepAlive(leaseId, {});
+    return this.hold({ leaseId, ttlMs }, sentMs, { grantedBefore: revision + 1 });
   }
 
-  /** Keeps a lease alive that was last confirmed by a request sent at `sentMs`. */
-  hold({ leaseId, ttlMs }: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number): HeldLease {
-    const keepAlive = (timeoutMs: number) => this.keepAlive(leaseId, { timeoutMs });
+  /** Keeps a lease alive that was last confirmed by a request sent at `sentMs`. A lock needs no `only`, because it watches its key. */
+  hold({ leaseId, ttlMs }: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number, only: { readonly grantedBefore?: number } = {}): HeldLease {
+    const keepAlive = (timeoutMs: number) => this.#caller.change(() => ({ kind: "lease-keep-alive", leaseId, ...only }), { timeoutMs });
     const { clock, timers } = this.#caller;
     const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
     this.#held = [...this.#held.filter((other) => other.isHeld), held];

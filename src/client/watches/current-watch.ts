@@ -6,7 +6,7 @@ import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { Timers } from "../../core/base/seams.ts";
 import { pauseForOutage } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import { bytesOf } from "../arguments/key-bytes.ts";
+import { bytesOf, withOwnKeys } from "../arguments/key-bytes.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Bytes, GetOptions, RangeOptions, WatchOptions } from "../options.ts";
 import type { GetReply, RangePage, WatchEvent } from "../replies.ts";
@@ -55,7 +55,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   constructor(options: WatchOptions, source: CurrentSource, timers: Timers, onEnd: () => void) {
     if ((options.from ?? options.at ?? options.cursor) !== undefined)
       throw misuse("now begins with the current keys, so it excludes from, at and cursor");
-    this.#options = { ...options, signal: this.#stop.signal };
+    this.#options = { ...withOwnKeys(options), signal: this.#stop.signal };
     this.#source = source;
     this.#timers = timers;
     this.#onEnd = onEnd;

@@ -47,6 +47,7 @@ export class Expiries {
   /** Keys that became due while their shard was moving. */
   #suspended: Due[] = [];
   readonly #changedKeys = new Set<string>();
+  readonly #grantRevisions = new Map<number, number>();
   readonly #changedLeases = new Set<number>();
   /** The leases, by id, and the keys, by text, whose changes belong into the side log. */
   readonly #notable = new Set<number | string>();
@@ -124,6 +125,17 @@ export class Expiries {
     this.#expect({ kind: "lease", atMs: lease.expiresMs, id });
   }
 
+  /** Like `setLease`, for a lease whose id an earlier one may have had. */
+  grantLease(id: number, lease: Lease, revision: number): void {
+    this.setLease(id, lease);
+    this.#grantRevisions.set(id, revision);
+  }
+
+  /** 0 if this process has not seen `grantLease`. The revision is not stored, so no row and no result may depend on it. */
+  grantRevision(id: number): number {
+    return this.#grantRevisions.get(id) ?? 0;
+  }
+
   postponeLeases(byMs: number): void {
     for (const { id, lease } of [...this.leasesFrom(0, 0)])
       this.setLease(id, { ...lease, expiresMs: lease.expiresMs + byMs });
@@ -131,6 +143,7 @@ export class Expiries {
 
   /** Removes a lease that holds no key any more. */
   removeLease(id: number): void {
+    this.#grantRevisions.delete(id);
     assert(this.keysHeld(id) === 0, "I25: a lease ends after its keys");
     this.#leases.delete(id);
     this.#order.remove(idText(id));

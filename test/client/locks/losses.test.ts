@@ -52,6 +52,20 @@ t.test("a holder learns that another lease has got its id", async (t) => {
   t.match(held.lost.reason, { message: /another lease has its id/ });
 });
 
+t.test("a holder learns of that also if the other lease has the same TTL", async (t) => {
+  const { cluster, client, ended } = oneNode();
+  const lease = { leaseId: 42, ttlMs: 9000 };
+  await ended(client.grantLease(lease));
+  const first = await ended(client.holdLease(42));
+  await ended(client.put("instance", "", { leaseId: 42 }));
+  await ended(client.revokeLease(42));
+  await ended(client.grantLease(lease));
+  const second = await ended(client.holdLease(42));
+  await cluster.runFor(3500);
+  t.match(first.lost.reason, { message: /another lease has its id/ });
+  t.ok(second.isHeld);
+});
+
 t.test("of many tries one wins, and the others never stand in the queue", async (t) => {
   const { client, ended } = oneNode();
   const { token } = await ended(client.lock("job/below"));

@@ -29,7 +29,8 @@ export async function holdDuring(
 ): Promise<ExitCode> {
   const interruption = new EndSignals();
   // A reload that is sent to every instance of a service must not kill those that wait.
-  const stopIgnoring = onSignals(words.length === 0 ? [] : SERVICE_SIGNALS, () => undefined);
+  const isService = words.length > 0 || run.args.flag("until-signal");
+  const stopIgnoring = onSignals(isService ? SERVICE_SIGNALS : [], () => undefined);
   try {
     return await withClient(run, async (client) =>
       hold(run, await acquire(client, interruption.signal), words, interruption),

@@ -4,6 +4,7 @@ import type { PutChange, WatchEvent } from "../../../client/replies.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { inheritingNohup } from "../../../system/processes/nohup.ts";
+import { onSignals } from "../../../system/processes/signals.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 
@@ -45,21 +46,29 @@ export function runForChange(command: string, change: CommandInput, terminal: Te
   // The command does not have to read its input.
   child.stdin.on("error", () => undefined);
   child.stdin.end(change.kind === "put" ? change.record.value : undefined);
-  return new Promise((resolve) => {
+  const handOverOutputs = (): void => {
+    handOver(child.stdout, 1);
+    handOver(child.stderr, 2);
+  };
+  // kvcli ends at once, and the command finishes alone. But it must not take a part of the value for the whole.
+  const release = onSignals(["SIGTERM"], (signal) => {
+    if (child.stdin.writableLength > 0) child.kill(signal);
+    handOverOutputs();
+    release();
+    process.kill(process.pid, signal);
+  });
+  return new Promise<CommandEnd>((resolve) => {
     child.on("error", (error) => resolve({ kind: "failed", message: error.message }));
     let timer: Timer | undefined;
     child.on("exit", () => {
-      timer = new SystemTimers().after(CLOSE_MS, () => {
-        handOver(child.stdout, 1);
-        handOver(child.stderr, 2);
-      });
+      timer = new SystemTimers().after(CLOSE_MS, handOverOutputs);
     });
     child.on("close", (status, signal) => {
       timer?.cancel();
       if (status !== null) resolve({ kind: "status", status });
       else resolve({ kind: "signal", signal: signal ?? "unknown" });
     });
-  });
+  }).finally(release);
 }
 
 /** Lets `cat` copy the rest of an output. Without a reader, its writer would die of SIGPIPE once kvcli has ended. */

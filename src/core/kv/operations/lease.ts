@@ -35,7 +35,7 @@ export const leaseGrant = operation({
       return { kind: "failure", failure: failure("lease_exists", "not_applied", message) };
     }
     const lease = { ttlMs, expiresMs: timeMs + ttlMs, ...wideIdOf(grant) };
-    expiries.setLease(leaseId, owner === undefined ? lease : { ...lease, owner });
+    expiries.grantLease(leaseId, owner === undefined ? lease : { ...lease, owner }, revision);
     return { kind: "result", result: { kind: "lease-grant", revision, leaseId, ttlMs } };
   },
 });
@@ -46,7 +46,8 @@ export const leaseKeepAlive = operation({
   type: 9,
   admission: "urgent",
   fields: { leaseId: leaseId(1) },
-  options: { owner: owner(2) },
+  // The leader refuses to renew a lease that it knows to be from `grantedBefore` or later. Earlier releases skip that field.
+  options: { owner: owner(2), grantedBefore: field("positiveIfAny", 3, "revision") },
   result: GRANTED,
   access: () => "leases",
   namesLease: () => true,

@@ -110,7 +110,7 @@ export class Writes {
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
     const refusal =
-      (isFinish ? this.#unfinishableReason() : undefined) ??
+      (isFinish ? this.#unfinishableReason() : this.#otherLeaseReason(command.operation)) ??
       admissionRefusal(command, {
         commandBytes: bytes.length,
         timeMs: this.#iterationTimeMs,
@@ -208,6 +208,14 @@ export class Writes {
         origin,
         failure("lost_leadership", "unknown", "this node was deposed before it learned the outcome"),
       );
+  }
+
+  /** A holder must not renew a lease that has got the id of its own. */
+  #otherLeaseReason(operation: Operation): Failure | undefined {
+    if (operation.kind !== "lease-keep-alive") return undefined;
+    const { leaseId, grantedBefore = Number.POSITIVE_INFINITY } = operation;
+    if (this.#context.state.machine.expiries.grantRevision(leaseId) < grantedBefore) return undefined;
+    return failure("lease_not_found", "not_applied", `lease ${leaseId} has ended, and another lease has its id`);
   }
 
   #becomeReady(): void {
