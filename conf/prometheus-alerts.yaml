@@ -84,6 +84,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: the {{ $labels.of }}'s certificate expires soon, or has expired"
+      - alert: KvdCertificateLacksAddress
+        expr: kvd_certificate_fits_address{job="kvd"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} is not valid for its address"
+      - alert: KvdCertificatesDiffer
+        expr: count(min by (of) (kvd_certificate_checksum{job="kvd"}) != max by (of) (kvd_certificate_checksum{job="kvd"}))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node has no certificate, or one from another authority than the others"
+      - alert: KvdBackupLate
+        expr: time() - max by (backup) (kvd_backup_until_seconds{job="kvd"}) > 30 * 60
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup {{ $labels.backup }} is {{ $value | humanizeDuration }} old"
       - alert: KvdBackupTooOld
         # The rule looks back, so that it also fires for a cluster that was restored. It is silent where none was ever made.
         expr: time() - max(max_over_time(kvd_backup_time_seconds{job="kvd"}[7d])) > 30 * 60

@@ -175,9 +175,17 @@ export class Operator {
     await this.#ask(nodeAt(address), { kind: "backup", untilMs: 0, use }, options);
   }
 
-  /** Like `reportBackup`, but the whole cluster stores the time. */
-  async noteBackup(until: Date, options: ChangeOptions = {}): Promise<void> {
-    await this.#caller.change(() => ({ kind: "note-backup", untilMs: until.getTime() }), options);
+  /** Like `reportBackup`, but the whole cluster stores the time. It watches each `name` by itself. */
+  async noteBackup(until: Date, options: ChangeOptions = {}, name?: string): Promise<void> {
+    await this.#caller.change(
+      () => ({ kind: "note-backup", untilMs: until.getTime(), ...(name && { name }) }),
+      options,
+    );
+  }
+
+  /** Stops the warnings about a backup that has ended on purpose. Its next report has it watched again. */
+  async retireBackup(name: string, options: ChangeOptions = {}): Promise<void> {
+    await this.#caller.change(() => ({ kind: "retire-backup", name }), options);
   }
 
   /** Adds an entry to the side log, which from then on records the changes that a watch does not show. */

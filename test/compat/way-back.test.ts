@@ -33,6 +33,7 @@ const HINTS = [
   "operation 30 field 2 positiveIfAny",
   "operation 30 field 3 positiveIfAny",
   "operation 30 field 4 positiveIfAny",
+  "operation 30 field 5 backupName",
 ];
 
 const UNFINISHED: Load = {
@@ -46,7 +47,12 @@ const UNFINISHED: Load = {
   noSpace: undefined,
 };
 
-const SINCE_0_8 = ["operation 25", "operation 25 field 1 leaderPolicyChange"];
+const SINCE_0_8 = [
+  "operation 25",
+  "operation 25 field 1 leaderPolicyChange",
+  "operation 26",
+  "operation 26 field 1 backupName",
+];
 
 t.test("every kind of command and row that 0.5.0 does not know waits for the finish", async (t) => {
   t.strictSame(

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -146,6 +146,7 @@ t.test("a renewal keeps the hosts, and the doctor and the metrics know its date"
   const [own] = certificatesIn(file("n1/tls.pem"));
   const metric = `kvd_certificate_expiry_seconds{of="node"} ${own && expiryMsOf(own) / 1000}\n`;
   t.match(await ask("/metrics"), metric);
+  t.match(await ask("/metrics"), /^kvd_certificate_fits_address 1$/m);
   t.match((await kvadm("doctor")).stdout, /n1: its certificate expires in 5 days/);
   t.match(await kvadm("cert renew-authority --valid 4000d"), { status: 0 });
   t.match(await kvadm("cert renew"), { status: 0 });
@@ -188,4 +189,16 @@ t.test("a node without a certificate gets one, and so does a new member", async 
   t.equal(certificatesIn(tls)[0]?.checkHost("n2.example"), "n2.example");
   const authorityKey = file("secrets/ca.key").split("\n")[2] ?? "";
   t.notOk([tls, file("n1/tls.pem")].some((text) => text.includes(authorityKey)));
+});
+
+t.test("a new member gets no certificate of a foreign authority without a word", async (t) => {
+  const add = async (name: string, flags: string) =>
+    kvadm(`member add ${name} 127.0.0.1:${(await freePorts(1))[0]} -f @/${name}.node ${flags}`);
+  copyFileSync(join(dir, "secrets/admin.key"), join(dir, "next/admin.key"));
+  t.match(await add("n3", "--key-file @/next/admin.key"), {
+    status: 0,
+    stderr: /has not signed.*cert renew n3/,
+  });
+  t.equal(parseNodeFile(file("n3.node"), new SystemCrypto()).tls, undefined);
+  t.match(await add("n4", "--ca @/next"), { status: 0, stderr: /from another authority/ });
 });

@@ -42,6 +42,19 @@ t.test("the front of an encrypted node without a door", (t) =>
         );
       });
 
+      await t.test("only the backup of a member is retired with its key", async (t) => {
+        for (const id of ["kvd-backup-0123abcd", "offsite"]) {
+          const token = newToken(id);
+          await client.createPrincipal(id, { role: "backup", verifier: verifierOf(token) });
+          const backup = await openClient({ endpoints: [endpoint], key: formatToken(token) });
+          await backup.operator.noteBackup(new Date()).finally(() => backup.close());
+          await client.revokePrincipal(id);
+        }
+        t.same((await (await fetch(`${url}/metrics`)).text()).match(/(?<=backup=")[^"]+/g), [
+          "unnamed:offsite",
+        ]);
+      });
+
       await t.test("an answer names the leader", async (t) => {
         t.equal((await fetch(`${url}/readyz`)).headers.get("kvd-leader"), "n1");
       });

@@ -268,6 +268,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "certificates",
       "dev",
     ],
+    files: ["src/node/runtime/members/backup-principal.ts"],
     outside: ["yauzl", "protobufjs/minimal.js", "yaml", "zod", "node:*"],
   },
   kube: {

@@ -36,8 +36,13 @@ export class Leases {
   }
 
   /** Keeps a lease alive that was last confirmed by a request sent at `sentMs`. A lock needs no `only`, because it watches its key. */
-  hold({ leaseId, ttlMs }: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number, only: { readonly grantedBefore?: number } = {}): HeldLease {
-    const keepAlive = (timeoutMs: number) => this.#caller.change(() => ({ kind: "lease-keep-alive", leaseId, ...only }), { timeoutMs });
+  hold(
+    { leaseId, ttlMs }: { readonly leaseId: number; readonly ttlMs: number },
+    sentMs: number,
+    only: { readonly grantedBefore?: number } = {},
+  ): HeldLease {
+    const keepAlive = (timeoutMs: number) =>
+      this.#caller.change(() => ({ kind: "lease-keep-alive", leaseId, ...only }), { timeoutMs });
     const { clock, timers } = this.#caller;
     const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
     this.#held = [...this.#held.filter((other) => other.isHeld), held];

@@ -71,6 +71,8 @@ const RULES = {
   "finish-by-operator": CLUSTER_0_6,
   /** Each lease that expires gets a revision of its own. */
   "revision-per-lease": CLUSTER_0_8,
+  /** The state remembers how far each backup reaches, and not only the last one. */
+  "watched-backups": CLUSTER_0_8,
   /** A member answers the survey of costs. Nothing of that is stored, so the version of the single member counts. */
   surveys: CLUSTER_0_8,
 } as const satisfies Record<string, ClusterVersion>;

@@ -90,6 +90,10 @@ const FIGURES = {
   // Its files for TLS. The checksum of an absent file is 0.
   certificate_expiry_ms: "time",
   authority_expiry_ms: "time",
+  /** Absent if clients may reach the node by a name in its certificate, which the node cannot check. */
+  certificate_fits_address: "flag",
+  /** Of the public key that has signed the certificate, if the node has it. Two authorities may have the same name. */
+  authority_checksum: "code",
   issuer_checksum: "code",
   client_authorities_checksum: "code",
   revocations_checksum: "code",
@@ -124,6 +128,8 @@ const FAMILIES = {
   /** By gRPC's method, and by its status code. */
   "etcd_calls_*": "count",
   "etcd_failures_*": "count",
+  /** By watched backup: it has all changes up to this time. */
+  "backup_until_ms:*": "time",
   /** By common name: the client certificate in use that expires first. */
   "client_expiry_ms:*": "time",
 } as const satisfies Record<string, Unit>;

@@ -19,6 +19,7 @@ export interface DueLeases {
 
 interface HeldLease {
   readonly lease: Lease;
+  readonly grantRevision?: number;
   /** Its keys, as text. */
   readonly keys: Set<string>;
   /** The lease's keys when it began to expire. No key is added later, but some may have been detached. */
@@ -47,7 +48,6 @@ export class Expiries {
   /** Keys that became due while their shard was moving. */
   #suspended: Due[] = [];
   readonly #changedKeys = new Set<string>();
-  readonly #grantRevisions = new Map<number, number>();
   readonly #changedLeases = new Set<number>();
   /** The leases, by id, and the keys, by text, whose changes belong into the side log. */
   readonly #notable = new Set<number | string>();
@@ -115,9 +115,15 @@ export class Expiries {
     return lease !== undefined && timeMs < lease.expiresMs ? lease : undefined;
   }
 
-  setLease(id: number, lease: Lease): void {
+  setLease(id: number, lease: Lease, grantRevision = this.grantRevision(id)): void {
     const held = this.#leases.get(id);
-    this.#leases.set(id, { lease, keys: held?.keys ?? new Set(), ending: undefined, passed: held?.passed });
+    this.#leases.set(id, {
+      lease,
+      keys: held?.keys ?? new Set(),
+      ending: undefined,
+      passed: held?.passed,
+      grantRevision,
+    });
     if (held === undefined) this.#order.add(idText(id));
     const isRenewal = held !== undefined && lease.expiresMs > 0 && lease.owner === held.lease.owner;
     if (!isRenewal || lease.ttlMs > BRIEF_TTL_MS) this.#notable.add(id);
@@ -125,15 +131,9 @@ export class Expiries {
     this.#expect({ kind: "lease", atMs: lease.expiresMs, id });
   }
 
-  /** Like `setLease`, for a lease whose id an earlier one may have had. */
-  grantLease(id: number, lease: Lease, revision: number): void {
-    this.setLease(id, lease);
-    this.#grantRevisions.set(id, revision);
-  }
-
-  /** 0 if this process has not seen `grantLease`. The revision is not stored, so no row and no result may depend on it. */
+  /** 0 if this process has not applied the grant. The revision is not stored, so no row and no result may depend on it. */
   grantRevision(id: number): number {
-    return this.#grantRevisions.get(id) ?? 0;
+    return this.#leases.get(id)?.grantRevision ?? 0;
   }
 
   postponeLeases(byMs: number): void {
@@ -143,7 +143,6 @@ export class Expiries {
 
   /** Removes a lease that holds no key any more. */
   removeLease(id: number): void {
-    this.#grantRevisions.delete(id);
     assert(this.keysHeld(id) === 0, "I25: a lease ends after its keys");
     this.#leases.delete(id);
     this.#order.remove(idText(id));

@@ -228,7 +228,16 @@ export class Machine {
   /** The leases and the expiries of keys after the last applied slot. */
   get expiries(): Pick<
     Expiries,
-    "of" | "first" | "lease" | "aliveLease" | "leasesFrom" | "holdsAny" | "keysHeld" | "keysOf" | "size"
+    | "of"
+    | "first"
+    | "lease"
+    | "aliveLease"
+    | "grantRevision"
+    | "leasesFrom"
+    | "holdsAny"
+    | "keysHeld"
+    | "keysOf"
+    | "size"
   > {
     return this.#expiries;
   }
@@ -244,7 +253,7 @@ export class Machine {
   }
 
   /** Outside of home it has only the TTLs of keys. */
-  get sideLog(): Pick<SideLog, "page" | "backupUntilMs" | "holds"> {
+  get sideLog(): Pick<SideLog, "page" | "backupUntilMs" | "watched" | "holds"> {
     return this.#sideLog;
   }
 

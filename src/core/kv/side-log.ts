@@ -1,11 +1,10 @@
 import { unreachable } from "../base/assert.ts";
-import { copyBytes } from "../base/bytes.ts";
+import { concatBytes, copyBytes } from "../base/bytes.ts";
 import { FieldReader } from "../base/layout.ts";
 import { BYTES, encodeShape, listOf, optional, struct, TEXT, variants, WHOLE } from "../base/shape.ts";
 import type { AuditRow } from "./audit/trail.ts";
 import { BackupHolds } from "./backup-holds.ts";
 import {
-  decodeCount,
   decodeExpiry,
   decodeLease,
   decodePrincipal,
@@ -15,11 +14,12 @@ import {
   encodePrincipal,
 } from "./row-bodies.ts";
 import type { ExpiryRow, LeaseRow, PrincipalRow } from "./state.ts";
+import { WATCHED_BACKUPS, type WatchedBackup } from "./watched-backups.ts";
 
 /** A row that can change without a revision. */
 export type UnversionedRow = LeaseRow | ExpiryRow | PrincipalRow | AuditRow;
 
-/** An entry of the side log, or under id 0 the time that the last backup reaches. */
+/** An entry of the side log, or under id 0 the time that the last backup reaches, and the watched backups. */
 export interface SideRow {
   readonly table: "side";
   readonly id: number;
@@ -83,6 +83,7 @@ export class SideLog {
   readonly #entries = new Map<number, { readonly revision: number; readonly body: Uint8Array }>();
   #newest = 0;
   #backupUntilMs: number | undefined;
+  #watched: readonly WatchedBackup[] = [];
   #isMarkDue = false;
   #rows: SideRow[] = [];
 
@@ -92,7 +93,10 @@ export class SideLog {
     for (const { id, body } of recovered) {
       this.#newest = id;
       if (id === BACKUP_ID) {
-        this.#backupUntilMs = decodeCount(body);
+        const reader = new FieldReader(body);
+        this.#backupUntilMs = reader.safeInteger();
+        if (!reader.isAtEnd) this.#watched = WATCHED_BACKUPS.read(reader);
+        reader.finish();
         continue;
       }
       const entry = entryOf(body);
@@ -107,14 +111,21 @@ export class SideLog {
     return this.#backupUntilMs;
   }
 
+  get watched(): readonly WatchedBackup[] {
+    return this.#watched;
+  }
+
   /** Adds a mark at the end of this slot. */
   mark(): void {
     this.#isMarkDue = true;
   }
 
-  noteBackup(untilMs: number): void {
+  /** Without watched backups, the row has the form that releases before 0.8.0 read. */
+  noteBackups(watched: readonly WatchedBackup[], untilMs = this.#backupUntilMs ?? 0): void {
     this.#backupUntilMs = untilMs;
-    this.#rows.push({ table: "side", id: BACKUP_ID, body: encodeCount(untilMs) });
+    this.#watched = watched;
+    const list = watched.length === 0 ? [] : [encodeShape(WATCHED_BACKUPS, watched)];
+    this.#rows.push({ table: "side", id: BACKUP_ID, body: concatBytes([encodeCount(untilMs), ...list]) });
   }
 
   /** Records what a slot has changed, and returns the log's own changed rows. */

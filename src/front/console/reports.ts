@@ -25,8 +25,16 @@ export interface ClusterReport {
   readonly members: readonly MemberReport[];
   /** Home first; empty in a cluster that has no other group. */
   readonly groups: readonly GroupReport[];
+  readonly backups: readonly BackupReport[];
   /** The worst first. */
   readonly findings: readonly FindingReport[];
+}
+
+export interface BackupReport {
+  readonly name: string;
+  /** Such as `2m5s`. */
+  readonly age: string;
+  readonly isLate: boolean;
 }
 
 export interface GroupReport {

@@ -6,11 +6,13 @@ import { Intake } from "../../core/admission/intake.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer } from "../../core/base/seams.ts";
+import { VERSION } from "../../core/base/version.ts";
 import {
   type Answers,
   type FromFront,
   type FrontAlarm,
   type FrontSetup,
+  OTHER_VERSION,
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
@@ -155,6 +157,8 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
 async function onMessage(message: ToFront): Promise<unknown> {
   switch (message.kind) {
     case "open":
+      if (message.version !== VERSION) return send({ kind: "failed", code: "http", reason: OTHER_VERSION });
+      send({ kind: "same-version" });
       return open(message.setup).then(
         () => send({ kind: "listening" }),
         // Any other error is a bug, and ends the process.

@@ -27,6 +27,9 @@ export interface FrontSetup {
   readonly key: string | undefined;
 }
 
+export const OTHER_VERSION =
+  "another version of kvd was installed, so HTTP and the etcd door stay closed: restart the node";
+
 /** How often the node sends a `pulse`, which the front answers with a `report`. So each notices when the other is frozen. */
 export const PULSE_MS = 1_000;
 
@@ -83,7 +86,8 @@ export interface Answers {
 export type Topic = keyof Answers;
 
 export type ToFront =
-  | { readonly kind: "open"; readonly setup: FrontSetup }
+  /** An upgrade may have replaced the front's files. So every release has to understand `open`, `same-version` and `failed`. */
+  | { readonly kind: "open"; readonly version: string; readonly setup: FrontSetup }
   | { readonly kind: "answer"; readonly topic: Topic; readonly answer: Answers[Topic] }
   /** The last view is out of date. The front then asks for a new one, because only its own clock can tell that one's age. */
   | { readonly kind: "news" }
@@ -91,6 +95,7 @@ export type ToFront =
   | { readonly kind: "close" };
 
 export type FromFront =
+  | { readonly kind: "same-version" }
   | { readonly kind: "listening" }
   | { readonly kind: "failed"; readonly code: string; readonly reason: string }
   | { readonly kind: "ask"; readonly topic: Topic }

@@ -8,6 +8,7 @@ import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { VERSION } from "../../core/base/version.ts";
 import { SocketStream } from "../../system/io/socket-stream.ts";
 import type { Log } from "../runtime/log.ts";
 import type { KvdNode } from "../runtime/node.ts";
@@ -16,6 +17,7 @@ import {
   type FromFront,
   type FrontAlarm,
   type FrontSetup,
+  OTHER_VERSION,
   PULSE_MS,
   STREAM_DESCRIPTOR,
   type ToFront,
@@ -155,14 +157,11 @@ export class FrontSupervisor {
       early: [],
     };
     this.#life = life;
-    // A process that could not be started has no streams.
-    const socket = child.stdio?.[STREAM_DESCRIPTOR];
-    if (socket instanceof Socket) this.stream.attach(socket);
     let lastWords = "";
     child.stderr?.on("data", (chunk) => {
       lastWords = `${lastWords}${chunk}`.slice(-LAST_WORDS_MAX);
     });
-    child.on("message", (message: FromFront) => this.#onMessage(life, message));
+    child.once("message", (message: FromFront) => this.#onFirstMessage(life, message));
     child.on("error", (error) => {
       lastWords = machineLimitOf(error) ?? error.message;
     });
@@ -177,12 +176,26 @@ export class FrontSupervisor {
       lastWords = `it was silent for ${SILENT_SECONDS_MAX} s`;
       child.kill("SIGKILL");
     });
-    send(life, { kind: "open", setup: this.#setup });
+    send(life, { kind: "open", version: VERSION, setup: this.#setup });
+  }
+
+  /** The node reads nothing else from a front of another release, because a message that it cannot decode would end it. */
+  #onFirstMessage(life: Life, { kind }: FromFront): void {
+    const { child } = life;
+    if (kind !== "same-version") {
+      this.#showAlarms(new Map([["front", { kind: "restart_needed", text: OTHER_VERSION }]]));
+      return this.#onMessage(life, { kind: "failed", code: "http", reason: OTHER_VERSION });
+    }
+    const socket = child.stdio[STREAM_DESCRIPTOR];
+    if (socket instanceof Socket) this.stream.attach(socket);
+    child.on("message", (message: FromFront) => this.#onMessage(life, message));
   }
 
   #onMessage(life: Life, message: FromFront): void {
     life.heardSeconds = life.seconds;
     switch (message.kind) {
+      case "same-version":
+        return;
       case "listening":
         life.isListening = true;
         return this.#waiter?.onListening?.();

@@ -1,4 +1,5 @@
 import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { shortCrc32 } from "../../core/base/crc32.ts";
 import { type Figure, type FigureName, type Figures, knownFigures } from "../../core/base/figures.ts";
 import {
@@ -12,6 +13,7 @@ import {
   certificatesIn,
   expiryDayOf,
   expiryMsOf,
+  hostsOf,
   isExpired,
   isSignedBy,
 } from "../../system/io/certificates.ts";
@@ -30,11 +32,18 @@ const SENT_LISTS_BYTES_MAX = 512 * 1024;
 /** Members compare only the end of a longer list, which has its signature. */
 const COMPARED_BYTES = 1024 * 1024;
 
+/** What the files said when they had these marks. */
+interface Known {
+  readonly marks: string;
+  readonly own: X509Certificate | undefined;
+  readonly figures: Figures;
+}
+
 /** A node's certificates as operators see and renew them. The ports load the files themselves. */
 export class NodeCertificates implements CertificateFile {
   readonly #config: Settings;
   readonly #log: Log;
-  #known = { marks: "", figures: new Map<FigureName, number>() };
+  #known: Known | undefined;
 
   /** An expired certificate is only logged: the cluster needs the node, and only a running node can be renewed. */
   constructor(config: Settings, log: Log) {
@@ -62,12 +71,28 @@ export class NodeCertificates implements CertificateFile {
     return undefined;
   }
 
-  /** When the first certificate and authority expire, in ms since 1970, and checksums. Files are read only after a change. */
+  /** When the first certificate and authority expire, in ms since 1970, and checksums. */
   figures(): Figures {
+    return this.#current().figures;
+  }
+
+  fits(host: string): boolean | undefined {
+    const { own } = this.#current();
+    if (own === undefined) return undefined;
+    const bare = host.replace(/%.*|\.$/, "");
+    if ((isIP(bare) === 0 ? own.checkHost(bare) : own.checkIP(bare)) !== undefined) return true;
+    // kvadm always certifies the address. Another tool may certify only the name that clients use.
+    const hasName = hostsOf(own).some((one) => isIP(one) === 0 && one !== "localhost");
+    return this.#config.tls.cert !== undefined && (hasName || isIP(bare) === 0) ? undefined : false;
+  }
+
+  /** Files are read only after a change. */
+  #current(): Known {
     const all = this.#allPaths();
     const marks = marksOf(all.flatMap(filesOf));
-    if (marks === this.#known.marks) return this.#known.figures;
-    const figures = new Map(checksums(tlsOf(this.#config)));
+    if (marks === this.#known?.marks) return this.#known;
+    const paths = tlsOf(this.#config);
+    const figures = new Map(checksums(paths));
     const lower = (name: FigureName, one: X509Certificate | undefined): void => {
       if (one !== undefined) figures.set(name, Math.min(expiryMsOf(one), figures.get(name) ?? Infinity));
     };
@@ -75,8 +100,8 @@ export class NodeCertificates implements CertificateFile {
       lower("certificate_expiry_ms", own);
       lower("authority_expiry_ms", authority);
     }
-    this.#known = { marks, figures };
-    return figures;
+    this.#known = { marks, figures, own: paths && chainOf(paths)[0] };
+    return this.#known;
   }
 
   #allPaths(): readonly TlsPaths[] {
@@ -106,8 +131,11 @@ function pemOf(list: Buffer): string {
 function checksums(paths: TlsPaths | undefined): readonly Figure[] {
   const of = (text: string): number => (text === "" ? 0 : shortCrc32(Buffer.from(text), 0));
   const lists = listsOf(paths?.crl).map((list) => pemOf(list.subarray(-COMPARED_BYTES)));
+  const [own, authority] = paths === undefined ? [] : chainOf(paths);
+  const signer = own && authority && isSignedBy(own, authority) ? authority.publicKey : undefined;
   return knownFigures({
-    issuer_checksum: of((paths && chainOf(paths)[0]?.issuer) ?? ""),
+    issuer_checksum: of(own?.issuer ?? ""),
+    authority_checksum: signer && of(signer.export({ type: "spki", format: "pem" }).toString()),
     client_authorities_checksum: of([...new Set(authoritiesOf(paths?.ca).map(String))].sort().join("")),
     revocations_checksum: of(lists.join("")),
   });

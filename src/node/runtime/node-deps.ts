@@ -32,6 +32,8 @@ export interface CertificateFile {
   read(): string;
   /** Replaces the key and the certificates on disk, or returns why it will not. */
   install(text: string): string | undefined;
+  /** Whether the certificate is valid for the node's address. Undefined if there is none, or if that cannot be told. */
+  fits(host: string): boolean | undefined;
   /** For status: when they expire. */
   figures(): Figures;
 }

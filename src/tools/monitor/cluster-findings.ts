@@ -1,7 +1,8 @@
-import { hasRule } from "../../core/base/cluster-version.ts";
 import { figureOf } from "../../core/base/figures.ts";
 import { SKEW_MS_MAX } from "../../core/kv/history/revision-at.ts";
 import { showDuration } from "../../system/text/duration.ts";
+import { backupFindings } from "./backup-findings.ts";
+import { certificateFindings } from "./certificate-findings.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { areAllEmpty, releasesText, upgradeOf, wayBackText } from "./upgrade.ts";
 
@@ -9,8 +10,6 @@ import { areAllEmpty, releasesText, upgradeOf, wayBackText } from "./upgrade.ts"
 const CLOCK_MS_MAX = 500;
 /** Changes of the leader within ten minutes, besides those that the operator has asked for. */
 const LEADERS_MAX = 4;
-/** As in the alert KvdBackupTooOld. */
-const BACKUP_AGE_MS_MAX = 30 * 60_000;
 
 /** Finds problems by comparing the members with each other. */
 export function clusterFindings(answered: readonly Answered[]): readonly Finding[] {
@@ -20,7 +19,8 @@ export function clusterFindings(answered: readonly Answered[]): readonly Finding
     ...drift(answered),
     ...trust(answered),
     ...elections(answered),
-    ...backups(answered),
+    ...certificateFindings(answered),
+    ...backupFindings(answered),
     ...unfinishedUpgrade(answered),
   ];
 }
@@ -92,7 +92,6 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
 
 /** The figures by which members with an etcd door compare their files for TLS. */
 const TRUST_FIGURES = [
-  ["issuer_checksum", "the issuer of the door's certificate"],
   ["client_authorities_checksum", "the file tls.ca"],
   ["revocations_checksum", "the file tls.crl"],
 ] as const;
@@ -169,35 +168,6 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
       consequence: "each change stalls writes for about a second",
       remedy:
         "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk; raise election_timeout if that cannot be mended",
-    },
-  ];
-}
-
-const NO_BACKUP: Finding = {
-  severity: "advice",
-  subject: "cluster",
-  evidence: "kvadm backup run has never saved this cluster",
-  consequence: "unless you save snapshots, nothing can be restored after the loss of all disks",
-  remedy: "kvadm backup run --to DIR, or systemctl enable --now kvd-backup.timer",
-};
-
-function backups(answered: readonly Answered[]): readonly Finding[] {
-  const ages = answered.flatMap(({ status: { measures } }) => {
-    const untilMs = figureOf(measures, "backup_until_ms");
-    return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
-  });
-  // A cluster of an earlier version forgets its last backup in a restart.
-  if (ages.length === 0)
-    return answered.some(({ status }) => hasRule(status.clusterVersion, "side-log")) ? [NO_BACKUP] : [];
-  if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
-  return [
-    {
-      severity: "warning",
-      subject: "cluster",
-      evidence: `the last good backup is ${showDuration(Math.min(...ages))} old`,
-      consequence:
-        "later changes cannot be restored, and the backup gets a gap once the history has dropped them",
-      remedy: "on the backup's host: journalctl -u kvd-backup; systemctl status kvd-backup.timer",
     },
   ];
 }

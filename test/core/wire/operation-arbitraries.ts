@@ -97,6 +97,7 @@ const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Typ
   mark: fc.constant(true),
   bytes: fc.oneof(shortBytes, bytes({ maxLength: 1300 })),
   positiveIfAny: fc.integer({ min: 1 }),
+  backupName: fc.constantFrom("n1:/var/backups/kvd", "büro"),
   wideLeaseId: fc.constantFrom("-1", `${2n ** 62n}`),
   principalId: name,
   owner: fc.constantFrom("ada", "zoe"),

@@ -168,3 +168,40 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations: { summary: The last good backup is 40m 0s old }
+
+  - name: a living backup does not hide a dead one, until that is retired
+    interval: 1m
+    input_series:
+      - { series: 'kvd_backup_until_seconds{job="kvd",instance="n1",backup="local"}', values: 0+60x50 }
+      - { series: 'kvd_backup_until_seconds{job="kvd",instance="n2",backup="local"}', values: 0x50 }
+      - { series: 'kvd_backup_until_seconds{job="kvd",instance="n1",backup="vault"}', values: 0x44 stale }
+    alert_rule_test:
+      - alertname: KvdBackupLate
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: warning, backup: vault }
+            exp_annotations: { summary: The backup vault is 40m 0s old }
+      - alertname: KvdBackupLate
+        eval_time: 47m
+
+  - name: a certificate must name its node's address, and come from the authority of the others
+    interval: 1m
+    input_series:
+      - { series: 'kvd_certificate_fits_address{job="kvd",instance="n1"}', values: 1x20 }
+      - { series: 'kvd_certificate_fits_address{job="kvd",instance="n2"}', values: 0x20 }
+      - { series: 'kvd_certificate_checksum{job="kvd",instance="n1",of="authority"}', values: 5x20 }
+      - { series: 'kvd_certificate_checksum{job="kvd",instance="n1",of="issuer"}', values: 7x20 }
+      - { series: 'kvd_certificate_checksum{job="kvd",instance="n2",of="issuer"}', values: 0x10 7x10 }
+    alert_rule_test:
+      - alertname: KvdCertificateLacksAddress
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kvd, instance: n2 }
+            exp_annotations: { summary: The certificate of n2 is not valid for its address }
+      - alertname: KvdCertificatesDiffer
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: "A node has no certificate, or one from another authority than the others" }
+      - alertname: KvdCertificatesDiffer
+        eval_time: 19m

@@ -54,15 +54,13 @@ export async function inheritanceOf(
   const others = polled.filter(({ name }) => name !== joiner.name);
   if (!isEncrypted) return { ...changedDefaults(others), note: undefined };
   const model = others.find(({ status }) => hasFigure(status?.measures, "door_port"));
-  const text = model === undefined ? "" : await client.operator.certificates(model.address);
+  const certified =
+    model ?? others.find(({ status }) => hasFigure(status?.measures, "certificate_expiry_ms"));
+  const text = certified === undefined ? "" : await client.operator.certificates(certified.address);
   const [theirs] = certificatesIn(text);
-  const tls = await certificateFor(run, joiner, theirs);
+  const { tls, flaw } = await certificateFor(run, joiner, theirs);
   const own = tls === undefined ? {} : { tls };
-  if (model === undefined) {
-    const note =
-      "the file has no certificate, because no ca.key lies beside your key file; for TLS, run kvadm cert renew --ca DIR once the node runs";
-    return { ...own, ...changedDefaults(others), note: tls === undefined ? note : undefined };
-  }
+  if (model === undefined) return { ...own, ...changedDefaults(others), note: flaw };
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
   // The poll has the addresses at which this machine reaches the members, which may be loopback.
@@ -85,7 +83,8 @@ export async function inheritanceOf(
       ? `; the revocation list of ${model.name} is too long for this file, or unusable: ` +
         `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`
       : "";
-  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack };
+  const doubt = tls !== undefined && flaw !== undefined ? `; ${flaw}` : "";
+  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, note: note + lack + doubt };
 }
 
 function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inherited"> {
@@ -122,17 +121,30 @@ function doorOf({ status }: PolledMember, { host: own }: Address): Readonly<Reco
   );
 }
 
-/** Undefined if the operator has no authority, or only one that the clients of `theirs` would refuse. */
+/** There is no `tls` if the operator has no authority, or only one that the clients of `theirs` would refuse. */
 async function certificateFor(
   run: Run,
   { name, address }: Joiner,
   theirs: X509Certificate | undefined,
-): Promise<string | undefined> {
-  if (run.args.has("cert") || run.args.has("key")) return namedPair(run);
+): Promise<{ readonly tls?: string; readonly flaw?: string }> {
+  const foreign = {
+    flaw: "its certificate is from another authority than those of the others, so their TLS clients may refuse it",
+  };
+  if (run.args.has("cert") || run.args.has("key")) {
+    const tls = namedPair(run);
+    return { tls, ...(theirs !== undefined && certificatesIn(tls)[0]?.issuer !== theirs.issuer && foreign) };
+  }
   const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
   const authority = await optionalAuthorityOf(run);
   const isForeign = theirs !== undefined && !authority?.trusted.some((one) => isSignedBy(theirs, one));
-  return isForeign && !run.args.has("ca") ? undefined : authority?.forNode(name, hosts);
+  if (authority !== undefined && (!isForeign || run.args.has("ca")))
+    return { tls: await authority.forNode(name, hosts), ...(isForeign && foreign) };
+  const why =
+    authority === undefined
+      ? "no ca.key lies beside your key file"
+      : "the authority beside your key file has not signed those of the other members";
+  const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR where the cluster's authority is, and only then turn HTTPS on`;
+  return { flaw: `the file has no certificate, because ${why}; for TLS, ${remedy}` };
 }
 
 function namedPair({ args }: Run): string {

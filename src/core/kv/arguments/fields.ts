@@ -41,6 +41,8 @@ export interface FieldTypes {
   readonly principalId: string;
   /** Absent when it is empty. */
   readonly owner: string;
+  /** Absent when it is empty. */
+  readonly backupName: string;
   /** As in `LeaseIds`. */
   readonly wideLeaseId: string;
   readonly role: Role;

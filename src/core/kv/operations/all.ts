@@ -9,7 +9,7 @@ import { deleteRange } from "./delete-range.ts";
 import { finishUpgrade } from "./finish-upgrade.ts";
 import { leaseGrant, leaseKeepAlive, leaseRevoke } from "./lease.ts";
 import { modify } from "./modify.ts";
-import { noteBackup } from "./note-backup.ts";
+import { noteBackup, retireBackup } from "./note-backup.ts";
 import { principalCreate, principalRevoke, principalRotate } from "./principal.ts";
 import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
@@ -48,6 +48,7 @@ export const OPERATIONS = [
   auditNote,
   limitAudit,
   noteBackup,
+  retireBackup,
   resetTime,
   finishUpgrade,
   setLeaderPolicy,

@@ -35,7 +35,7 @@ export const leaseGrant = operation({
       return { kind: "failure", failure: failure("lease_exists", "not_applied", message) };
     }
     const lease = { ttlMs, expiresMs: timeMs + ttlMs, ...wideIdOf(grant) };
-    expiries.grantLease(leaseId, owner === undefined ? lease : { ...lease, owner }, revision);
+    expiries.setLease(leaseId, owner === undefined ? lease : { ...lease, owner }, revision);
     return { kind: "result", result: { kind: "lease-grant", revision, leaseId, ttlMs } };
   },
 });

@@ -1,5 +1,7 @@
-import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_4, CLUSTER_0_8, hasRule } from "../../base/cluster-version.ts";
 import { count, field } from "../arguments/fields.ts";
+import { badRequest } from "../arguments/invalid-reasons.ts";
+import { invalidBackupNameReason, standInName, withReport } from "../watched-backups.ts";
 import { operation } from "./operation.ts";
 
 /** Stores the time that a backup reaches. With 0 it sets a mark in the side log instead. It takes no revision. */
@@ -13,16 +15,45 @@ export const noteBackup = operation({
     backup: field("positiveIfAny", 2, "backup's id"),
     needsFrom: field("positiveIfAny", 3, "revision"),
     mapEpoch: field("positiveIfAny", 4, "epoch"),
+    // It counts only under rules that those releases never follow.
+    name: field("backupName", 5, "backup's name", invalidBackupNameReason),
   },
   result: {},
   access: () => "backup",
   versionNeeded: () => CLUSTER_0_4,
-  apply({ untilMs, ...progress }, draft) {
-    const { sideLog, revision } = draft;
+  apply({ untilMs, name, ...progress }, draft) {
+    const { sideLog, revision, author } = draft;
     if (untilMs === 0) {
       sideLog.mark();
       sideLog.holds.onMark(progress, draft);
-    } else sideLog.noteBackup(untilMs);
+    } else {
+      const principal = author.kind === "principal" ? author.id : "";
+      const report = { name: name ?? standInName(principal), principal, untilMs };
+      const isWatched = hasRule(draft.clusterVersion, "watched-backups");
+      sideLog.noteBackups(isWatched ? withReport(sideLog.watched, report) : [], untilMs);
+    }
     return { kind: "result", result: { kind: "note-backup", revision } };
+  },
+});
+
+/** Stops watching a backup, until it reports again. */
+export const retireBackup = operation({
+  kind: "retire-backup",
+  type: 26,
+  admission: "exempt",
+  fields: { name: field("backupName", 1, "backup's name", invalidBackupNameReason) },
+  result: {},
+  access: () => "admin",
+  versionNeeded: () => CLUSTER_0_8,
+  acts: ({ name }) => [{ what: "setting", detail: `retired the backup ${name}` }],
+  apply({ name }, { sideLog, revision }) {
+    const others = sideLog.watched.filter((one) => one.name !== name);
+    if (others.length === sideLog.watched.length)
+      return {
+        kind: "failure",
+        failure: badRequest(`no backup is called '${name}'; kvadm backup status lists them`),
+      };
+    sideLog.noteBackups(others);
+    return { kind: "result", result: { kind: "retire-backup", revision } };
   },
 });

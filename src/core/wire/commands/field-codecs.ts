@@ -111,6 +111,11 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     (value) => [value],
     ([value]) => ownerField(value).owner,
   ),
+  backupName: codec(
+    [TEXT],
+    (value) => [value],
+    ([value]) => value || undefined,
+  ),
   wideLeaseId: codec(
     [TEXT],
     (value) => [value],

@@ -284,6 +284,24 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
         [{ of: "client" }, client && client.expiryMs / 1000],
       ],
     ),
+    scalar(
+      "kvd_certificate_checksum",
+      "identifies the name of the certificate's issuer (0 without a certificate), and the key of its authority",
+      (["issuer", "authority"] as const).map((of) => [{ of }, measured(`${of}_checksum`)(status)]),
+    ),
+    scalar(
+      "kvd_certificate_fits_address",
+      "1 if the node's certificate is valid for its address",
+      measured("certificate_fits_address")(status),
+    ),
+    scalar(
+      "kvd_backup_until_seconds",
+      "each watched backup has all changes up to this time, seconds since 1970",
+      figuresIn(status.measures, "backup_until_ms:*").map(([backup, untilMs]) => [
+        { backup },
+        untilMs / 1000,
+      ]),
+    ),
     ...GROUP_FIGURES.map(({ name, help, value }) =>
       scalar(
         name,

@@ -4,6 +4,7 @@ import { diskUseOf } from "../../../core/wire/disk-figures.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";
+import { backupAges } from "../../../tools/monitor/backup-findings.ts";
 import { findingsOf } from "../../../tools/monitor/cluster-probe.ts";
 import { copyText } from "../../../tools/monitor/copy-text.ts";
 import { answeredOf, type Finding, worstFirst } from "../../../tools/monitor/findings.ts";
@@ -37,6 +38,11 @@ export function clusterReport({ earlier, later, groups }: PollPair): ClusterRepo
     spareVoters: spareVoters < 0 ? undefined : spareVoters,
     keys: isSharded(later) ? keysOfAll(groups) : keys,
     groups: groups?.groups.map((group) => groupReport(groups.map, group)) ?? [],
+    backups: backupAges(answeredOf(later)).map(({ name, ageMs, isLate }) => ({
+      name,
+      age: showDuration(ageMs),
+      isLate,
+    })),
     revisionsPerSecond: revisions,
     members: nodes.map((node) => memberReport(memberNamed(later, node.name), node)),
     findings: worstFirst([...findingsOf(earlier, later), ...groupFindings(groups)]),

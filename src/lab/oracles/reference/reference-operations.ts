@@ -102,6 +102,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "limit-audit":
     case "set-leader-policy":
     case "note-backup":
+    case "retire-backup":
     case "finish-upgrade":
       return { kind: operation.kind, revision: store.revision };
     case "configure":
@@ -147,6 +148,7 @@ export function keysMaxOf(operation: Operation): number {
     case "limit-audit":
     case "set-leader-policy":
     case "note-backup":
+    case "retire-backup":
     case "finish-upgrade":
     case "change-access":
     case "principal-create":

@@ -13,6 +13,7 @@ import type {
 } from "../../../core/wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
+import { isBackupPrincipal } from "../members/backup-principal.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
 import type { NodeContext } from "../node-context.ts";
 import { HiddenHistory } from "./history-size.ts";
@@ -127,11 +128,14 @@ export class Status {
 
   /** `reportedBackupMs`: how far a backup has come that reports to this node, and not through the log. */
   #figures(reportedBackupMs = 0): readonly Figure[] {
-    const { space, storage, sources } = this.#context;
+    const { space, storage, sources, certificates, roster, self } = this.#context;
     const { home, all, shrinker } = this.#groups;
     const { audit, sideLog } = home.state.machine;
     const { usage } = space;
+    const host = roster.members.find(({ id }) => id === self)?.address.host;
+    const fits = host === undefined ? undefined : certificates?.fits(host);
     const own = knownFigures({
+      certificate_fits_address: fits === undefined ? undefined : Number(fits),
       audit_limit: audit.limit,
       audit_dropped: audit.dropped,
       change_time_ms: Math.max(...all.map(({ state }) => state.machine.wallMs)),
@@ -145,7 +149,21 @@ export class Status {
       disk_used_bytes: usage?.usedBytes,
       disk_usable_bytes: usage?.usableBytes,
     });
-    return [...own, ...space.backups.figures, ...shrinkFigures(shrinker.progress), ...this.#copies()];
+    return [
+      ...own,
+      ...space.backups.figures,
+      ...shrinkFigures(shrinker.progress),
+      ...this.#copies(),
+      ...this.#backups(),
+    ];
+  }
+
+  /** The removal of a member revokes the key of its machine's backup, and so retires that backup. */
+  #backups(): readonly Figure[] {
+    const { sideLog, principals } = this.#groups.home.state.machine;
+    return sideLog.watched
+      .filter(({ principal }) => !isBackupPrincipal(principal) || principals.get(principal) !== undefined)
+      .map(({ name, untilMs }) => [`backup_until_ms:${name}`, untilMs]);
   }
 
   /** A defragmentation also renews the snapshot, if the node keeps one. That is then about as large as the state. */

@@ -59,6 +59,8 @@ const CHECK_SHARE = 0.02;
 const ROUNDS_PER_CHECK = 10;
 
 export interface BackupSettings {
+  /** The cluster watches the backup under this name. */
+  readonly name?: string;
   readonly recipients: readonly string[];
   readonly fullEveryMs: number;
   /** The parts of the rule that this run changes. The directory remembers the others. */
@@ -240,7 +242,7 @@ export class Rounds {
     const limits = { timeoutMs: NODE_TIMEOUT_MS };
     await Promise.allSettled(
       this.#hasSideLog
-        ? [client.operator.noteBackup(until, { signal })]
+        ? [client.operator.noteBackup(until, { signal }, this.#context.settings.name)]
         : this.#answering.map(({ address }) => client.operator.reportBackup(address, until, limits)),
     );
   }

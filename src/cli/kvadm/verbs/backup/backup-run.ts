@@ -1,10 +1,12 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { hostname } from "node:os";
+import { resolve } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/text/size.ts";
 import { HOLD_RENEWAL_MS } from "../../../../core/kv/backup-holds.ts";
+import { BACKUP_NAME_CHARACTERS_MAX, invalidBackupNameReason } from "../../../../core/kv/watched-backups.ts";
 import { diskIdOf, diskSpace } from "../../../../system/io/disk-space.ts";
 import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
@@ -47,6 +49,10 @@ export const runBackup: Command = {
   describe: "save the changes since the last run; the first run, and one a day, saves a full copy",
   options: {
     to: { type: "string", describe: "the backup's directory; it is made if its parent exists" },
+    name: {
+      type: "string",
+      describe: "the name under which the cluster watches this backup [HOST:DIRECTORY]",
+    },
     follow: { type: "boolean", describe: "keep running, and save the changes every few seconds" },
     every: { type: "string", describe: "with --follow: the pause between two rounds [3s]" },
     "encrypt-to": { type: "string", describe: "encrypt the files to these public keys of age: KEY[,KEY...]" },
@@ -77,7 +83,7 @@ async function backUp(run: Run): Promise<Result> {
   if (path === undefined) throw usageError("--to is missing: name the backup's directory");
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
-  const settings = await settingsOf(run);
+  const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
   const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
   try {
@@ -111,6 +117,16 @@ async function backUp(run: Run): Promise<Result> {
   } finally {
     writer.close();
   }
+}
+
+function nameOf({ args }: Run, path: string): string {
+  const place = `${hostname()}:${resolve(path)}`;
+  const half = BACKUP_NAME_CHARACTERS_MAX / 2;
+  const short = place.length <= 2 * half ? place : `${place.slice(0, half - 1)}…${place.slice(-half)}`;
+  const name = args.optionalText("name") ?? short.replaceAll(/[\p{Cc}\p{Cs}]/gu, "?");
+  const invalid = invalidBackupNameReason(name);
+  if (invalid !== undefined) throw usageError(`--name: ${invalid.message}`);
+  return name;
 }
 
 /** Identifies the directory. A copy of it is another backup, so the id cannot come from its files. */

@@ -22,6 +22,7 @@ import {
 import { AT_OPTION } from "../../../shared/syntax/moment-option.ts";
 import { backupChanges } from "./backup-changes.ts";
 import { runBackup } from "./backup-run.ts";
+import { backupStatus, retireBackup } from "./backup-status.ts";
 
 const DIRECTORY = {
   directory: { type: "string", describe: "the directory of kvadm backup run --to" },
@@ -76,11 +77,11 @@ const restoreBackup: Command = {
   run: restore,
 };
 
-/** `kvadm backup run|ls|changes|verify|restore`. */
+/** `kvadm backup run|status|ls|changes|verify|restore|retire`. */
 export const backupCommand: Command = {
   usage: "backup",
   describe: "keep a backup from which any moment can be restored",
-  commands: [runBackup, listBackup, backupChanges, verifyBackup, restoreBackup],
+  commands: [runBackup, backupStatus, listBackup, backupChanges, verifyBackup, restoreBackup, retireBackup],
 };
 
 async function list(run: Run): Promise<Result> {

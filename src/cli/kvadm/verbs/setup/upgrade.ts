@@ -28,6 +28,7 @@ const RELEASE = releaseOf(CLUSTER_LATEST);
 const ENABLED = [
   "a revision of its own for each lease that expires, without making other writes wait",
   "the settings leaders and speed-moves of kvadm config",
+  "a warning for each backup that is late, even while others run",
   `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");

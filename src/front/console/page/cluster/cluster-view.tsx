@@ -23,6 +23,7 @@ export function ClusterView({ report }: { readonly report: ClusterReport }): VNo
       <Findings label="Findings" findings={findings.filter((finding) => !advice.includes(finding))} />
       {report.groups.length > 0 && <Groups groups={report.groups} />}
       {activity}
+      {report.backups.length > 0 && <Backups backups={report.backups} />}
       {advice.length > 0 && (
         <details>
           <summary>{counted(advice.length, "piece")} of advice</summary>
@@ -49,6 +50,35 @@ function Summary({ report }: { readonly report: ClusterReport }): VNode {
         <p class="muted">{outage ?? (ledFor && `elected ${ledFor} ago`)}</p>
       </div>
       <Facts facts={facts} />
+    </section>
+  );
+}
+
+function Backups({ backups }: Pick<ClusterReport, "backups">): VNode {
+  return (
+    <section class="card">
+      <table class="members" aria-label="Backups">
+        <thead>
+          <tr>
+            <th class="name">Backup</th>
+            <th class="role">State</th>
+            <th>Age</th>
+          </tr>
+        </thead>
+        <tbody>
+          {backups.map(({ name, age, isLate }) => (
+            <tr key={name}>
+              <th scope="row" class="name">
+                {name}
+              </th>
+              <td class="role">
+                <span class={`pill ${isLate ? "critical" : "neutral"}`}>{isLate ? "late" : "ok"}</span>
+              </td>
+              <td data-label="Age">{age}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
     </section>
   );
 }

@@ -215,7 +215,11 @@ export class Writes {
     if (operation.kind !== "lease-keep-alive") return undefined;
     const { leaseId, grantedBefore = Number.POSITIVE_INFINITY } = operation;
     if (this.#context.state.machine.expiries.grantRevision(leaseId) < grantedBefore) return undefined;
-    return failure("lease_not_found", "not_applied", `lease ${leaseId} has ended, and another lease has its id`);
+    return failure(
+      "lease_not_found",
+      "not_applied",
+      `lease ${leaseId} has ended, and another lease has its id`,
+    );
   }
 
   #becomeReady(): void {

@@ -177,6 +177,21 @@ t.test("the node's metrics tell how far the last backup reaches, also after a re
   const { spans } = await json("ls @/main");
   const metrics = await (await fetch(`${cluster.urls()[0]}/metrics`)).text();
   t.equal(Number(/^kvd_backup_time_seconds (.*)/m.exec(metrics)?.[1]), Date.parse(spans[0].until) / 1000);
+  t.equal(
+    Number(/^kvd_backup_until_seconds.*\/main"\} (.*)/m.exec(metrics)?.[1]),
+    Date.parse(spans[0].until) / 1000,
+  );
+});
+
+t.test("a late backup is named beside a current one, until it is retired", async (t) => {
+  const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "), "60s");
+  await client.operator.noteBackup(new Date(Date.now() - 3 * 3_600_000), {}, "vault");
+  await client.operator.noteBackup(new Date(), {}, "near");
+  t.match(await kvadm("backup status"), { status: 7, stdout: /^near .* ok\n(.*\n)*vault .* 3h\S* +late$/m });
+  t.match(await kvadm("doctor"), { status: 7, stdout: /the backup vault is 3h.*retire\s+vault/s });
+  t.match(await kvadm("backup retire vaul"), { stderr: /no backup is called 'vaul'/ });
+  t.match(await kvadm("backup retire vault"), { status: 0 });
+  t.match(await kvadm("backup status"), { status: 0 });
 });
 
 t.test("verify names each damaged or missing file, and a restore refuses it or says so", async (t) => {

@@ -1,5 +1,5 @@
-import { toHex } from "../../core/base/bytes.ts";
-import type { Member } from "../../core/paxos/membership/membership.ts";
+import { toHex } from "../../../core/base/bytes.ts";
+import type { Member } from "../../../core/paxos/membership/membership.ts";
 
 const DISK_BYTES = 4;
 

@@ -1,0 +1,55 @@
+import { showDuration } from "../../../../system/text/duration.ts";
+import { printable } from "../../../../system/text/key-text.ts";
+import { backupAges } from "../../../../tools/monitor/backup-findings.ts";
+import { answeredOf } from "../../../../tools/monitor/findings.ts";
+import { pollMembers } from "../../../../tools/monitor/poll.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { tableText } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+
+const NONE =
+  "no backup is watched: none has run yet, all are retired, or the upgrade to 0.8.0 is not finished\n";
+
+export const backupStatus: Command = {
+  usage: "status",
+  describe: "show how old each backup of the cluster is; status 7 if one is late, or if there is none",
+  examples: [["$0 backup status", "a backup is late after 30 minutes"]],
+  run: status,
+};
+
+export const retireBackup: Command = {
+  usage: "retire <name>",
+  describe: "stop the warnings about a backup that has ended on purpose; its files stay",
+  positionals: { name: { type: "string", describe: "as kvadm backup status shows it" } },
+  examples: [["$0 backup retire vault:/srv/kvd", "if it runs again, it is watched again"]],
+  run: retire,
+};
+
+async function status(run: Run): Promise<Result> {
+  const backups = backupAges(
+    answeredOf(await withClient(run, (client) => pollMembers(client, timeoutOf(run)))),
+  );
+  const listed = backups.map(({ name, untilMs, ageMs, isLate }) => {
+    return { name, until: new Date(untilMs).toISOString(), age_ms: ageMs, late: isLate };
+  });
+  const rows = listed.map(({ name, until, age_ms, late }) => [
+    printable(name),
+    until,
+    showDuration(age_ms),
+    late ? "late" : "ok",
+  ]);
+  return {
+    kind: "backup_status",
+    json: { backups: listed },
+    text: rows.length === 0 ? NONE : tableText(run, ["BACKUP", "REACHES", "AGE", "STATE"], rows),
+    status: rows.length === 0 || listed.some(({ late }) => late) ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+  };
+}
+
+async function retire(run: Run): Promise<Result> {
+  const name = run.args.text("name");
+  await withClient(run, (client) => client.operator.retireBackup(name));
+  return { kind: "backup_retired", json: { name }, text: `${printable(name)} is no longer watched\n` };
+}

@@ -1,0 +1,41 @@
+// The cluster remembers how far each of its backups reaches, so that a living backup cannot hide a dead one. A backup is
+// *watched* from its first report until an operator retires it. The list lies in row 0 of the side log.
+
+import type { Failure } from "../base/errors.ts";
+import { listOf, struct, TEXT, WHOLE } from "../base/shape.ts";
+import { badRequest } from "./arguments/invalid-reasons.ts";
+
+export const BACKUP_NAME_CHARACTERS_MAX = 200;
+/** Each is a figure of the status, and released clients accept only 256 figures. */
+const WATCHED_MAX = 32;
+
+export interface WatchedBackup {
+  readonly name: string;
+  /** The principal that has made the last report. Empty in a plain cluster. */
+  readonly principal: string;
+  /** It has all changes up to this wall-clock time. */
+  readonly untilMs: number;
+}
+
+export const WATCHED_BACKUPS = listOf(struct<WatchedBackup>({ name: TEXT, principal: TEXT, untilMs: WHOLE }));
+
+/** A kvadm before 0.8.0 sends no name. Its principal stands in for one, until that reports under a real name. */
+export function standInName(principal: string): string {
+  return `unnamed:${principal || "anonymous"}`.slice(0, BACKUP_NAME_CHARACTERS_MAX);
+}
+
+/** The list is in the order of the last reports. A full one keeps its first backup, whose silence matters most. */
+export function withReport(
+  watched: readonly WatchedBackup[],
+  report: WatchedBackup,
+): readonly WatchedBackup[] {
+  const others = watched.filter(({ name }) => name !== report.name && name !== standInName(report.principal));
+  return [...(others.length < WATCHED_MAX ? others : others.toSpliced(1, 1)), report];
+}
+
+export function invalidBackupNameReason(name: string): Failure | undefined {
+  if (name.length <= BACKUP_NAME_CHARACTERS_MAX && /^[^\p{Cc}\p{Cs}]+$/u.test(name)) return undefined;
+  return badRequest(
+    `a backup's name must have 1 to ${BACKUP_NAME_CHARACTERS_MAX} characters, and no control character`,
+  );
+}

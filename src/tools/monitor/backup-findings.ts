@@ -1,0 +1,73 @@
+import { hasRule } from "../../core/base/cluster-version.ts";
+import { figureOf, figuresIn } from "../../core/base/figures.ts";
+import { showDuration } from "../../system/text/duration.ts";
+import type { Answered, Finding } from "./findings.ts";
+
+/** As in the alerts KvdBackupTooOld and KvdBackupLate. */
+const BACKUP_AGE_MS_MAX = 30 * 60_000;
+/** Whoever runs a backup chooses its name, so the name goes into a command only if a shell takes it as it is. */
+const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
+
+export interface BackupAge {
+  readonly name: string;
+  readonly untilMs: number;
+  /** In whole seconds, by a member's clock. */
+  readonly ageMs: number;
+  readonly isLate: boolean;
+}
+
+/** The watched backups in the order of their names, as the member that has applied the most knows them. */
+export function backupAges(answered: readonly Answered[]): readonly BackupAge[] {
+  const measures = answered.toSorted((one, other) => other.status.applied - one.status.applied)[0]?.status
+    .measures;
+  return figuresIn(measures, "backup_until_ms:*")
+    .map(([name, untilMs]) => {
+      const ageMs = 1_000 * Math.max(1, Math.round(((measures?.wallMs ?? 0) - untilMs) / 1_000));
+      return { name, untilMs, ageMs, isLate: ageMs > BACKUP_AGE_MS_MAX };
+    })
+    .sort((one, other) => one.name.localeCompare(other.name));
+}
+
+export function backupFindings(answered: readonly Answered[]): readonly Finding[] {
+  const watched = backupAges(answered);
+  if (watched.length === 0) return newestBackup(answered);
+  return watched
+    .filter(({ isLate }) => isLate)
+    .map(({ name, ageMs }) => ({
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the backup ${name} is ${showDuration(ageMs)} old`,
+      consequence: "it cannot restore later changes, and it gets a gap once the history has dropped them",
+      remedy: `on its host: journalctl -u kvd-backup; if it has ended on purpose: kvadm backup retire ${PLAIN_WORD.test(name) ? name : "NAME"}`,
+    }));
+}
+
+const NO_BACKUP: Finding = {
+  severity: "advice",
+  subject: "cluster",
+  evidence: "kvadm backup run has never saved this cluster",
+  consequence: "unless you save snapshots, nothing can be restored after the loss of all disks",
+  remedy: "kvadm backup run --to DIR, or systemctl enable --now kvd-backup.timer",
+};
+
+/** For a cluster that watches no backup by name. */
+function newestBackup(answered: readonly Answered[]): readonly Finding[] {
+  const ages = answered.flatMap(({ status: { measures } }) => {
+    const untilMs = figureOf(measures, "backup_until_ms");
+    return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
+  });
+  // A cluster of an earlier version forgets its last backup in a restart.
+  if (ages.length === 0)
+    return answered.some(({ status }) => hasRule(status.clusterVersion, "side-log")) ? [NO_BACKUP] : [];
+  if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
+  return [
+    {
+      severity: "warning",
+      subject: "cluster",
+      evidence: `the last good backup is ${showDuration(Math.min(...ages))} old`,
+      consequence:
+        "later changes cannot be restored, and the backup gets a gap once the history has dropped them",
+      remedy: "on the backup's host: journalctl -u kvd-backup; systemctl status kvd-backup.timer",
+    },
+  ];
+}

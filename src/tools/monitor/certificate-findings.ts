@@ -1,0 +1,50 @@
+import { figureOf } from "../../core/base/figures.ts";
+import type { Answered, Finding } from "./findings.ts";
+
+const OWN_FILES = "or replace the files that its settings name";
+
+/** Finds the members whose certificates a client of the other members would refuse. */
+export function certificateFindings(answered: readonly Answered[]): readonly Finding[] {
+  const certified = answered.filter(({ status }) => figureOf(status.measures, "issuer_checksum"));
+  const alike = (one: Answered): number => certified.filter((other) => haveOneAuthority(one, other)).length;
+  const [model] = certified.toSorted((one, other) => alike(other) - alike(one));
+  if (model === undefined) return [];
+  return answered.flatMap((member) => {
+    const flaw = flawOf(member, model);
+    const consequence =
+      "clients cannot connect to it over TLS; members, kvcli and the library are not affected";
+    return flaw === undefined ? [] : [{ severity: "warning", subject: member.name, consequence, ...flaw }];
+  });
+}
+
+function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "remedy"> | undefined {
+  const {
+    name,
+    status: { measures },
+  } = member;
+  const authority = `where DIR has the authority of ${model.name}`;
+  if (figureOf(measures, "issuer_checksum") === 0)
+    return {
+      evidence: `it has no usable certificate, unlike ${model.name}`,
+      remedy: `kvadm cert renew ${name} --ca DIR, ${authority}; or set its tls.cert and tls.key`,
+    };
+  if (!haveOneAuthority(member, model))
+    return {
+      evidence: `its certificate is from another authority than that of ${model.name}`,
+      remedy: `kvadm cert renew ${name} --force --ca DIR, ${authority}; ${OWN_FILES}`,
+    };
+  if (figureOf(measures, "certificate_fits_address") === 0)
+    return {
+      evidence: "its certificate is not valid for its address",
+      remedy: `kvadm cert renew ${name}; ${OWN_FILES}`,
+    };
+  return undefined;
+}
+
+/** Compares only what both members report. */
+function haveOneAuthority(one: Answered, other: Answered): boolean {
+  return (["issuer_checksum", "authority_checksum"] as const).every((figure) => {
+    const [own, theirs] = [one, other].map(({ status }) => figureOf(status.measures, figure));
+    return own === undefined || theirs === undefined || own === theirs;
+  });
+}

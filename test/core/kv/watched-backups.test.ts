@@ -1,0 +1,21 @@
+import t from "tap";
+import { standInName, type WatchedBackup, withReport } from "../../../src/core/kv/watched-backups.ts";
+
+const namesAfter = (...names: string[]) =>
+  names
+    .map((name, untilMs) => ({ name, principal: "nightly", untilMs }))
+    .reduce<readonly WatchedBackup[]>(withReport, [])
+    .map(({ name }) => name);
+
+t.test("a backup that begins to send its name leaves no late twin", async (t) => {
+  t.same(namesAfter(standInName("other"), standInName("nightly"), "a", "b", "a"), [
+    "unnamed:other",
+    "b",
+    "a",
+  ]);
+});
+
+t.test("many names neither fill the state nor push out the backup that died first", async (t) => {
+  const names = namesAfter("dead", ...Array.from({ length: 99 }, (_, run) => `pod-${run}`));
+  t.same([names.length, names[0], names.at(-1)], [32, "dead", "pod-98"]);
+});
