@@ -1,7 +1,9 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
+import { readContact } from "../../src/node/settings/contact.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
 import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
@@ -26,7 +28,7 @@ t.test(
         mkdirSync(join(directory, "copy"), { recursive: true });
         cpSync(join(directory, "n3/keys"), join(directory, "copy/keys"));
         const contact = readFileSync(join(directory, "n1/contact"), "utf8");
-        writeFileSync(join(directory, "copy/contact"), contact.replace("n1", name));
+        writeFileSync(join(directory, "copy/contact"), [name, ...contact.split(" ").slice(1, 4)].join(" "));
       };
       try {
         t.match(await on("n2", "kvcli", "put a 1"), { status: 0 });
@@ -41,7 +43,23 @@ t.test(
         copyKeys("n3");
         t.match(await on("copy", "kvcli", "get a"), { status: 0 });
         t.match(await on("n3", "kvadm", "member remove n3"), { status: 2, stderr: /on another member/ });
-        t.match(await on("n1", "kvadm", "member remove n3"), { status: 0 });
+        const doctor = await on("n1", "kvadm", `doctor --key-file ${join(directory, "secrets/admin.key")}`);
+        t.match(doctor.stdout, /n1.*secrets, the directory of the admin's key and the authority/);
+        await cluster.kill("n3");
+        t.match(await on("n3", "kvcli", "put a 2"), { status: 0 }, "the others serve while its node is down");
+        const removal = await on("n1", "kvadm", "member remove n3");
+        t.match(removal, { status: 0, stderr: /admin's key and the authority/ });
+        const commands = removal.stderr.match(/^ {2}kvadm .*\n/gm) ?? [];
+        t.equal(commands.length, 4);
+        t.match(
+          readFileSync(join(REPOSITORY, "docs/OPERATIONS.md"), "utf8"),
+          commands.join(" "),
+          "the runbook runs them",
+        );
+        await until(
+          "n1 forgets the address of n3",
+          async () => readContact(join(directory, "n1"))?.others.length === 1,
+        );
         await until(
           "the removed keys are refused",
           async () => (await on("copy", "kvcli", "get a")).status === 5,

@@ -122,6 +122,7 @@ t.test("an alarm of the table is one that a node can raise", async (t) => {
   t.ok(alarms.length >= 8, "the alarms were found");
   const sources = [
     ...sourceFiles("src/node/runtime", [".ts"]),
+    ...sourceFiles("src/node/daemon", [".ts"]),
     ...sourceFiles("src/node/recorder", [".ts"]),
     ...sourceFiles("src/core/paxos", [".ts"]),
     ...sourceFiles("src/front/process", [".ts"]),

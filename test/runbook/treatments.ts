@@ -268,7 +268,20 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
   "kvadm member add n3 10.0.0.3": { kind: "runs", after: joins("n3") },
 
+  "kvadm cluster rotate-key --key-file ...": {
+    kind: "runs",
+    after: async (host) => {
+      assert.equal((await host.run("kvadm key ls")).status, 5, "the old admin key has ended");
+      await done(host, "cp fresh/* prod/");
+    },
+  },
+
   // Users and keys.
+  "kvd init prod/n1.node --add-keys ...": {
+    kind: "seen",
+    by: "test/e2e/secured-cluster.test.ts",
+    as: "--add-keys",
+  },
   "kvadm key create --id db1.example.org": {
     kind: "seen",
     by: "test/e2e/certificates.test.ts",
@@ -277,7 +290,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "curl --cacert prod/ca.crt -H ...": { kind: "runs", before: secure, shows: /"hello"/ },
   "curl --cacert prod/ca.crt --cert ...": { kind: "runs", shows: /"hello"/ },
   "kvadm cert ls": { kind: "runs", shows: /^n1 .*localhost.*^n2 .*localhost.*^n3 .*localhost/ms },
-  "kvadm cert new-authority": { kind: "seen", by: "test/e2e/certificates.test.ts", as: "cert new-authority" },
   "kvadm key rotate admin --data-dir ...": {
     kind: "runs",
     after: async (host) => {
@@ -285,7 +297,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
       await ready(host, ...FOUNDERS);
     },
   },
-  "kvadm cluster rotate-key": { kind: "seen", by: "test/e2e/rights.test.ts", as: '"cluster", "rotate-key"' },
   "kvadm member rotate-key n1": {
     kind: "seen",
     by: "test/e2e/rights.test.ts",
@@ -306,9 +317,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Backup and restore.
   "kvadm backup restore ...": { kind: "runs", before: backUpAndStop },
-  "mv /var/lib/kvd/main /var/lib/kvd/old": RUNS,
+  "mv /var/lib/kvd/main/* ...": RUNS,
   "kvadm snapshot restore kvd.snap --node-file ...": { kind: "runs", after: restoreOthers },
-  "chown -R kvd: ...": { kind: "seen", by: "test/first-hour/story.ts", as: '"A lost cluster"' },
   "kvcli get greeting": {
     kind: "runs",
     before: (host) => ready(host, ...FOUNDERS),

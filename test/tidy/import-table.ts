@@ -51,7 +51,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
-    files: ["src/system/io/kernel/file-lock.ts", "src/system/io/lmdb-engine.ts"],
+    files: ["src/system/files/owner.ts", "src/system/io/kernel/file-lock.ts", "src/system/io/lmdb-engine.ts"],
     outside: ["node:path"],
     // The real side of the seam in `storage/disk.ts`.
     exceptions: {

@@ -12,7 +12,6 @@ import { isForExisting } from "../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
-import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
 import {
   readIfPresent,
   replaceOffline,
@@ -24,6 +23,7 @@ import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
 import type { Result } from "../shared/program/result.ts";
+import { inNodeDirectory } from "../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../shared/settings/existing-node.ts";
 import {
   locationOf,
@@ -61,7 +61,7 @@ export const initCommand: Command = {
     ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
     ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
   ],
-  run: (run) => init(run).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error))),
+  run: init,
 };
 
 async function init(run: Run): Promise<Result> {
@@ -70,6 +70,10 @@ async function init(run: Run): Promise<Result> {
   if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
   if (args.flag("add-keys")) return addKeys(run, file);
   const node = file === undefined ? await newNodeOf(run) : await plannedNew(run, file);
+  return inNodeDirectory(node.directory, () => ensure(run, node));
+}
+
+async function ensure({ args }: Run, node: NewNode): Promise<Result> {
   try {
     return await make(node);
   } catch (error) {
@@ -114,12 +118,10 @@ function unchanged(node: NewNode): Result {
  * directory.
  */
 export async function initMissing(run: Run, file: string): Promise<void> {
-  try {
-    const { directory } = await locationOf(run);
-    if (isMissing(directory)) printResult(run, await make(await plannedNew(run, file)));
-  } catch (error) {
-    throw dataDirectoryProblem(error);
-  }
+  const { directory } = await locationOf(run);
+  if (!isMissing(directory)) return;
+  const node = await plannedNew(run, file);
+  printResult(run, await inNodeDirectory(directory, () => make(node)));
 }
 
 async function make(node: NewNode): Promise<Result> {
@@ -156,8 +158,13 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   if (file === undefined)
     throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
   const node = nodeOf(await plannedNodeOf(run, file), (await locationOf(run)).directory);
-  const { directory, name, keys } = node;
+  const { keys } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
+  return inNodeDirectory(node.directory, () => writeKeys(run, node, keys));
+}
+
+async function writeKeys(run: Run, node: NewNode, keys: NodeKeys): Promise<Result> {
+  const { directory, name } = node;
   const log = await ownLog(node);
   if (secretsPath(directory) !== undefined) {
     if (run.args.flag("if-missing") && hasPairOf(directory, keys)) return unchanged(node);

@@ -4,12 +4,12 @@ import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { isSameAddress, type MovedMember } from "../../node/runtime/members/roster.ts";
 import { formatMoved, parseMoved } from "../../node/settings/moved-text.ts";
-import { dataDirectoryProblem } from "../../node/storage/directory/data-directory-problem.ts";
 import { readMovedMembers, writeMovedMembers } from "../../node/storage/directory/text-files.ts";
 import { readIdentity } from "../../node/storage/offline/offline-log.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import type { Result } from "../shared/program/result.ts";
+import { inNodeDirectory } from "../shared/settings/denied-file.ts";
 import { typedAddress } from "../shared/syntax/member-address.ts";
 import { memberNamed } from "../shared/syntax/named-member.ts";
 
@@ -31,7 +31,7 @@ async function move({ args, terminal }: Run): Promise<Result> {
   const directory = args.optionalText("data-dir") ?? terminal.environment["KVD_SERVER_DATA_DIR"];
   if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
   const path = resolve(directory);
-  try {
+  return inNodeDirectory(path, async () => {
     const { membership } = await readIdentity(path, new SystemCrypto());
     const moved = args.texts("members").map((text) => parseMove(text, membership));
     refuseTaken(moved, membership);
@@ -52,9 +52,7 @@ async function move({ args, terminal }: Run): Promise<Result> {
         },
       ],
     };
-  } catch (error) {
-    throw dataDirectoryProblem(error);
-  }
+  });
 }
 
 function parseMove(text: string, membership: Membership): MovedMember {

@@ -1,7 +1,9 @@
 import { runNode } from "../../node/daemon/run-node.ts";
+import { becomeOwner } from "../../system/files/owner.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
 import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
+import { withDeniedFile } from "../shared/settings/denied-file.ts";
 import { initMissing } from "./init.ts";
 
 /** `kvd start`: runs one node until a signal stops it. */
@@ -30,6 +32,13 @@ async function makeAndStart(run: Run): Promise<ExitCode> {
     // Here --listen names the socket to bind, and not the member's address, which is in the file.
     await initMissing({ ...run, args: run.args.with("listen", undefined) }, run.args.text("init"));
   }
-  const { config } = await configOf(run);
-  return runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]));
+  let directory: string | undefined;
+  try {
+    const { config } = await configOf(run);
+    directory = config.data_dir;
+    becomeOwner(directory);
+    return await runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]));
+  } catch (error) {
+    throw withDeniedFile(error, directory);
+  }
 }

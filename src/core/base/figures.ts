@@ -25,6 +25,8 @@ const FIGURES = {
   data_format: "code",
   /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this figure. */
   engine_mended: "flag",
+  /** Whether its machine has the directory in which `kvadm cluster secure` leaves the admin's key and the authority. */
+  admin_directory: "flag",
   /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not go back a release then. */
   finish_pending: "flag",
   snapshot_slot: "code",

@@ -5,6 +5,7 @@ import { whyUnmended } from "../../system/io/lmdb-engine.ts";
 import type { LoopDelays } from "../../system/io/loop-delays.ts";
 import type { UdpNetwork } from "../../system/io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../system/io/udp-network.ts";
+import { ADMIN_DIRECTORY } from "../settings/admin-directory.ts";
 
 /** Machine and process figures for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
 export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Figures {
@@ -26,6 +27,7 @@ export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Fig
       ["process_heap_bytes", heapUsed],
       ["loop_delay_ms", loop.longestMs],
       ["engine_mended", Number(whyUnmended === undefined)],
+      ["admin_directory", Number(existsSync(ADMIN_DIRECTORY))],
       ["host_load", loadavg()[0] ?? 0],
       ["host_processors", availableParallelism()],
       ["host_memory_bytes", totalmem()],

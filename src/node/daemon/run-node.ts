@@ -103,12 +103,9 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const fatal = failStop(lastWords);
   const hangups = ignoreRotation(log);
   logWarnings(log);
-  const random = new SystemRandom();
-  const crypto = new SystemCrypto();
+  const [random, crypto] = [new SystemRandom(), new SystemCrypto()];
   endOnBugs(records, fatal);
-  const manager = openSdNotify(terminal.environment, process.pid);
-  const report =
-    manager && new ServiceReport({ manager, clock, timers, diskTimeoutMs: config.diskTimeoutMs });
+  const report = serviceReport(terminal, { clock, timers, diskTimeoutMs: config.diskTimeoutMs });
   const keys = keysOf(config);
   const http = httpOf(config.http, keys !== undefined, tlsOf(config));
   const etcd = etcdOf(config.etcd, keys !== undefined, tlsOf(config));
@@ -121,7 +118,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const member = memberNow(storage, moved);
   const network = await bind(config, { storage, member, keys, log });
-  leaveContact(config.data_dir, member, { storage, network, log });
+  const leaveContact = contactWriter(config.data_dir, member, { storage, network, log });
   const localPrincipal = newLocalPrincipal(random);
   const ofNode = { node: member.name, address: reachable(network.local), dataDirectory: config.data_dir };
   const front = await openFront(
@@ -138,7 +135,10 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       marks: openMarks(config.data_dir),
       network,
       frontStream: front?.stream,
-      onNews: () => front?.tellNews(),
+      onNews: () => {
+        front?.tellNews();
+        leaveContact(node.membersToSave);
+      },
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
       clock,
@@ -157,6 +157,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       quarantine: quarantining(lastWords, config.data_dir),
     },
   );
+  leaveContact(node.membersToSave);
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
   paceCollections();
@@ -170,6 +171,14 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   await front?.close();
   await node.stop();
   return finish(lastWords);
+}
+
+function serviceReport(
+  { environment }: Surroundings,
+  deps: Omit<ConstructorParameters<typeof ServiceReport>[0], "manager">,
+): ServiceReport | undefined {
+  const manager = openSdNotify(environment, process.pid);
+  return manager && new ServiceReport({ ...deps, manager });
 }
 
 function endOnBugs(records: NodeRecords, fatal: Fatal): void {
@@ -267,19 +276,26 @@ function warnOfDamage(log: Log, storage: Storage): void {
   }
 }
 
-function leaveContact(
+function contactWriter(
   directory: string,
   { name, address }: Member,
   { storage, network, log }: Pick<NodeDeps, "storage" | "log"> & { readonly network: UdpNetwork },
-): void {
+): (members: readonly Member[] | undefined) => void {
   const local = reachable(network.local);
   const isEverywhere = local.host !== network.local.host && local.port === address.port;
-  survivable(writeContact, undefined, { log, event: "contact_not_written" })(directory, {
-    name,
-    endpoint: formatEndpoint(local),
-    clusterId: toHex(storage.identity.clusterId),
-    address: formatEndpoint(isEverywhere ? address : local),
-  });
+  const write = survivable(writeContact, undefined, { log, event: "contact_not_written" });
+  let written: readonly Member[] | undefined;
+  return (members) => {
+    if (members === undefined || members === written) return;
+    written = members;
+    write(directory, {
+      name,
+      endpoint: formatEndpoint(local),
+      clusterId: toHex(storage.identity.clusterId),
+      address: formatEndpoint(isEverywhere ? address : local),
+      others: members.filter((one) => one.name !== name).map((one) => formatEndpoint(one.address)),
+    });
+  };
 }
 
 function tellStart(log: Log, { name: node }: Member, local: Address): void {

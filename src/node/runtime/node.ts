@@ -185,6 +185,11 @@ export class KvdNode {
     return { get: (id) => principals.resolved(id), timeMs: time.timeMs, ageMs: queries.ageMs };
   }
 
+  /** The same array until the members change. Undefined while the disk is stalled, because the daemon saves it. */
+  get membersToSave(): readonly Member[] | undefined {
+    return this.#groups.home.mayUseFiles ? this.#context.roster.members : undefined;
+  }
+
   /** For the problems that only the daemon or its front can see. */
   get alarms(): AlarmScope {
     return this.#context.alarms;

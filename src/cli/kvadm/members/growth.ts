@@ -5,16 +5,12 @@ import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
+import { ADMIN_DIRECTORY } from "../../../node/settings/admin-directory.ts";
 import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import { Arguments, type Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
-import {
-  ADMIN_DIRECTORY,
-  isOwnAddress,
-  PACKAGED_SETTINGS,
-  SETTINGS_DIRECTORY,
-} from "../../shared/session/local-node.ts";
+import { isOwnAddress, PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
 import { configOf } from "../../shared/settings/config-options.ts";
 import { typedAddress, unreachableReason } from "../../shared/syntax/member-address.ts";
 import { certifiedHost } from "../secrets/certificate-options.ts";

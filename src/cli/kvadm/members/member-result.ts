@@ -20,7 +20,7 @@ export async function withGroupsOf(
   client: Client,
   name: string,
   remove: () => Promise<MemberResult>,
-): Promise<Result> {
+): Promise<MemberResult> {
   const poll = await pollGroups(client, await pollMembers(client, timeoutOf(run)));
   const groups = (poll === undefined ? [] : groupsInUse(poll))
     .filter(({ replicas }) => replicas.some((replica) => replica.name === name))

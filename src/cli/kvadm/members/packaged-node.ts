@@ -1,11 +1,9 @@
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { hasPairOf } from "../../../node/settings/directory-security.ts";
 import type { Finding } from "../../../tools/monitor/findings.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
-import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 
 /** The script of the package that hands a node file to the node when it starts. */
 const FIRST_START = "/usr/lib/kvd/first-start";
@@ -21,13 +19,18 @@ export async function isPackaged(run: Run): Promise<boolean> {
 /** A node takes its node file only when it starts. Until then it looks healthy, but is not the node that the operator expects. */
 export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
   if (!existsSync(SETTINGS_DIRECTORY) || !(await isPackaged(run))) return [];
+  const names = readdirSync(SETTINGS_DIRECTORY).filter((name) => name.endsWith(".node"));
+  if (names.length === 0) return [];
+  // Loaded late, so that `kvadm status` starts without their parsers.
+  const { hasPairOf } = await import("../../../node/settings/directory-security.ts");
+  const { earlierPlanIn } = await import("../../shared/settings/new-node.ts");
   const keysPath = (await accessOf(run)).local?.keysPath;
   const isUsed = (name: string): boolean => {
     const keys = earlierPlanIn(join(SETTINGS_DIRECTORY, name))?.keys;
     return keys !== undefined && keysPath !== undefined && hasPairOf(dirname(keysPath), keys);
   };
-  return readdirSync(SETTINGS_DIRECTORY)
-    .filter((name) => name.endsWith(".node") && !isUsed(name))
+  return names
+    .filter((name) => !isUsed(name))
     .map((name) => ({
       severity: "warning",
       subject: "this host",

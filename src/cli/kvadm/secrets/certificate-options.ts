@@ -3,11 +3,11 @@ import { isIP, isIPv6 } from "node:net";
 import { dirname, join } from "node:path";
 import { domainToASCII } from "node:url";
 import { localError, usageError } from "../../../core/base/program-error.ts";
+import { ADMIN_DIRECTORY } from "../../../node/settings/admin-directory.ts";
 import { AUTHORITY_KEY_FILE, AUTHORITY_VALID_MS, Authority } from "../../../system/certificates/authority.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { ADMIN_DIRECTORY } from "../../shared/session/local-node.ts";
 
 const HOST_NAME = /^(?:\*\.)?[\w-]{1,63}(?:\.[\w-]{1,63})*$/;
 

@@ -1,5 +1,7 @@
 import { rename, rm, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
+import { asOwner } from "../../../system/files/owner.ts";
 
 /** Only its owner may read it. */
 const MODE = 0o600;
@@ -32,7 +34,11 @@ export async function replaceTokenFile(path: string, token: string): Promise<Tok
 
 async function write(path: string, token: string): Promise<void> {
   try {
-    await writeFile(path, `${token}\n`, { flag: "wx", mode: MODE, flush: true });
+    await asOwner(
+      dirname(path),
+      () => writeFile(path, `${token}\n`, { flag: "wx", mode: MODE, flush: true }),
+      "packaged",
+    );
   } catch (error) {
     throw cannotWrite(path, error);
   }

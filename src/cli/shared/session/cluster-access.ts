@@ -22,7 +22,9 @@ interface ClusterAccess {
 export async function accessOf(run: Run): Promise<ClusterAccess> {
   const named = await namedAccessOf(run);
   const local = named.endpoints === undefined ? await localNodeOf(run.terminal) : undefined;
-  return local === undefined ? named : { ...named, endpoints: ["the local node", local.endpoint], local };
+  return local === undefined
+    ? named
+    : { ...named, endpoints: ["the local node", local.endpoints.join()], local };
 }
 
 /**

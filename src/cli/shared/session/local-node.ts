@@ -5,14 +5,13 @@ import type { Terminal } from "../terminal/terminal.ts";
 
 export const SETTINGS_DIRECTORY = "/etc/kvd";
 export const PACKAGED_SETTINGS = `${SETTINGS_DIRECTORY}/kvd.yaml`;
-/** Where `kvadm cluster secure` keeps the first admin's key and the authority, unless it is told otherwise. */
-export const ADMIN_DIRECTORY = `${SETTINGS_DIRECTORY}/admin`;
 const PACKAGED_DIRECTORY = "/var/lib/kvd/main";
 
 /** The node of this machine, for a user who can read its data directory. */
 export interface LocalNode {
   readonly name: string;
-  readonly endpoint: string;
+  /** Its own, and then those of the other members that it knows. */
+  readonly endpoints: readonly string[];
   /** The file with its secrets; undefined for a plain node. */
   readonly keysPath: string | undefined;
 }
@@ -27,10 +26,10 @@ export async function localNodeOf({ environment }: Terminal): Promise<LocalNode 
   const { secretsPath } = await import("../../../node/storage/directory/text-files.ts");
   const contact = readContact(directory);
   if (contact === undefined) return undefined;
-  const { name, endpoint, address } = contact;
+  const { name, endpoint, address, others } = contact;
   // Reports show the address that the client has used, and the member's address tells the reader more than loopback.
   const isHere = address !== endpoint && isOwnAddress(parseEndpoint(address)?.host ?? "");
-  return { name, endpoint: isHere ? address : endpoint, keysPath: secretsPath(directory) };
+  return { name, endpoints: [isHere ? address : endpoint, ...others], keysPath: secretsPath(directory) };
 }
 
 /** Whether this machine has that IP address now. */

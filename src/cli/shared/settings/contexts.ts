@@ -1,7 +1,6 @@
 import { dirname, join } from "node:path";
 import { localError, usageError } from "../../../core/base/program-error.ts";
 import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../../../system/files/text-file.ts";
-import { WholeFile } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { Context, Contexts } from "./context-file.ts";
@@ -37,6 +36,7 @@ export async function writeContexts(
   if (path === undefined)
     throw localError("file", "neither XDG_CONFIG_HOME nor HOME is set, so the context cannot be saved");
   const { formatContexts } = await import("./context-file.ts");
+  const { WholeFile } = await import("../../../system/files/whole-file.ts");
   makeDirectories(dirname(path));
   await WholeFile.save(path, Buffer.from(formatContexts(contexts)), true);
 }

@@ -1,5 +1,6 @@
 import { diskFaultOf } from "../../../core/base/disk-fault.ts";
 import { machineLimitOf, signsOf } from "../../../core/base/machine-limit.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
 
 /**
  * Why a data directory cannot be used:
@@ -84,7 +85,7 @@ export function fileSystemError(path: string, error: unknown): unknown {
  * nothing must then be repaired, removed or replaced.
  */
 export function throwIfRefused(path: string, error: unknown): void {
-  if (error instanceof NoRoomToRepair) throw error;
+  if (error instanceof NoRoomToRepair || error instanceof ProgramError) throw error;
   const limited = limitError(path, error);
   if (limited !== undefined) throw limited;
   const root = error instanceof DataDirectoryError ? error.cause : error;

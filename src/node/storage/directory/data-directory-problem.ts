@@ -18,5 +18,5 @@ const REASONS: Readonly<Record<DataDirectoryCode, Reason>> = {
 /** Converts a data directory error to a program error. Returns any other error unchanged. */
 export function dataDirectoryProblem(error: unknown): unknown {
   if (!(error instanceof DataDirectoryError)) return error;
-  return new ProgramError(error.message, { reason: REASONS[error.code], code: error.code });
+  return new ProgramError(error.message, { reason: REASONS[error.code], code: error.code, cause: error });
 }

@@ -17,7 +17,7 @@ import { ADDED_TABLES, FORMAT_VERSION_CUT_KEYS, GROUPS_DIRECTORY, TAILS_TABLE } 
 import { throwWithReason } from "./failed-commits.ts";
 import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
-import { demandRoomToOpen } from "./room-to-open.ts";
+import { withRoomToOpen } from "./room-to-open.ts";
 import { HISTORY_TABLE, headBytes, joinTail, mayHaveTail, tailKey } from "./row-tails.ts";
 import { Workarounds } from "./unmended-engine.ts";
 
@@ -104,24 +104,25 @@ export class LmdbEnvironment implements Environment {
     this.options = options;
     mapSize ??= mapBytes();
     const ownMapSize = OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize;
-    demandRoomToOpen(options, ownMapSize);
-    this.#root = lmdb.open<Uint8Array, Uint8Array>({
-      path: options.path,
-      noSubdir: false,
-      overlappingSync: false,
-      ...START_AT_ONCE,
-      ...this.#workarounds?.options,
-      encoding: "binary",
-      keyEncoding: "binary",
-      pageSize: PAGE_BYTES,
-      mapSize: ownMapSize,
-      maxDbs: TABLES_MAX,
-      // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
-      // times as long. Scans of such pages take twice as long without it.
-      ...(options.tables.includes("keys") && { noReadAhead: true }),
-      readOnly: options.mode === "read",
-      ...(options.unsafeNoSync === true && { noSync: true }),
-    });
+    this.#root = withRoomToOpen(options, ownMapSize, () =>
+      lmdb.open<Uint8Array, Uint8Array>({
+        path: options.path,
+        noSubdir: false,
+        overlappingSync: false,
+        ...START_AT_ONCE,
+        ...this.#workarounds?.options,
+        encoding: "binary",
+        keyEncoding: "binary",
+        pageSize: PAGE_BYTES,
+        mapSize: ownMapSize,
+        maxDbs: TABLES_MAX,
+        // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
+        // times as long. Scans of such pages take twice as long without it.
+        ...(options.tables.includes("keys") && { noReadAhead: true }),
+        readOnly: options.mode === "read",
+        ...(options.unsafeNoSync === true && { noSync: true }),
+      }),
+    );
     const names = options.tables.concat(options.tables.includes(HISTORY_TABLE) ? TAILS_TABLE : []);
     const missing = names.filter((name) => !this.#openTable(name, options.mode === "create"));
     // A table whose name is damaged must not pass for one that an older format lacks.

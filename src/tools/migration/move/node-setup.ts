@@ -17,6 +17,7 @@ import { dataDirectoryProblem } from "../../../node/storage/directory/data-direc
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
 import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
+import { asOwner } from "../../../system/files/owner.ts";
 import { nearestDirectory } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
@@ -227,15 +228,26 @@ async function writeNode(
   const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
   const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
   // Only an earlier attempt can have left these, and its node has never run.
-  for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
+  await asOwner(
+    directory,
+    async () => {
+      for (const name of namesIn(directory)) await rm(join(directory, name), { recursive: true });
+    },
+    "packaged",
+  );
   // The node must also own the parents that are made for it, or it could not enter them.
   let topmost = directory;
   while (!existsSync(dirname(topmost))) topmost = dirname(topmost);
-  await initDataDirectory(
+  await asOwner(
     directory,
-    { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
-    crypto,
-    { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
+    () =>
+      initDataDirectory(
+        directory,
+        { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
+        crypto,
+        { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
+      ),
+    "packaged",
   ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
   await machine.handOver(topmost);
   const { copies, pem } = prepared.tls;

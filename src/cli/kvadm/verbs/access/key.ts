@@ -19,7 +19,7 @@ import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { isEncrypted } from "../../../shared/session/cluster-access.ts";
+import { accessOf, isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
@@ -244,7 +244,7 @@ async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>): Prom
   const directory = run.args.optionalPath("data-dir");
   if (directory === undefined) return withClient(run, use);
   const { pairs, clusterKeys } = readNodeKeys(join(directory, SECRETS_FILE));
-  const endpoints = await endpointsOf(run);
+  const endpoints = (await endpointsOf(run)).slice(0, (await accessOf(run)).local && 1);
   if (endpoints.length > 1)
     throw usageError("--data-dir needs -E with one address: that of the directory's node");
   let refusal: unknown;

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
@@ -31,6 +31,7 @@ import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
@@ -85,32 +86,38 @@ async function backUp(run: Run): Promise<Result> {
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
-  const writer = await BackupWriter.open(path, SYSTEM_BACKUP_DISK);
+  // Root's key is read outside of this, because the directory's owner may have no right to it.
+  const owners = existsSync(path) && statSync(path).uid !== 0 ? "anybody" : "packaged";
+  const inDirectory = <T>(work: () => Promise<T>): Promise<T> => inNodeDirectory(path, work, owners);
+  const writer = await inDirectory(() => BackupWriter.open(path, SYSTEM_BACKUP_DISK));
   try {
-    warnOfOtherOwner(run, path);
     rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "what was saved before is whole", (job) =>
-      withSource(run, async (source) => {
-        // A line of progress would stay between the results of a run that follows.
-        const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
-        const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(path) };
-        const room = new DiskRoom(base, { diskId: diskIdOf(path), space: () => diskSpace(path), limit });
-        const context = { ...base, settings, room };
-        const rounds = new Rounds(context);
-        const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
-        try {
-          const round = await (args.flag("follow") ? nextWithRoom(rounds, everyMs, context) : rounds.next());
-          if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
-          const first = resultOf(path, round);
-          if (!args.flag("follow")) return first;
-          printResult(run, first);
-          return await follow(run, rounds, everyMs, context).finally(() =>
-            saveLastRound(run, rounds, context),
-          );
-        } finally {
-          renewals.cancel();
-        }
-      }),
+      withSource(run, (source) =>
+        inDirectory(async () => {
+          // A line of progress would stay between the results of a run that follows.
+          const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
+          const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(path) };
+          const room = new DiskRoom(base, { diskId: diskIdOf(path), space: () => diskSpace(path), limit });
+          const context = { ...base, settings, room };
+          const rounds = new Rounds(context);
+          const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
+          try {
+            const round = await (args.flag("follow")
+              ? nextWithRoom(rounds, everyMs, context)
+              : rounds.next());
+            if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
+            const first = resultOf(path, round);
+            if (!args.flag("follow")) return first;
+            printResult(run, first);
+            return await follow(run, rounds, everyMs, context).finally(() =>
+              saveLastRound(run, rounds, context),
+            );
+          } finally {
+            renewals.cancel();
+          }
+        }),
+      ),
     );
   } catch (error) {
     throw explained(error);
@@ -159,15 +166,6 @@ function explained(error: unknown): unknown {
   if (!(error instanceof HistoryGap)) return error;
   const message = `a full copy is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
   return new ProgramError(message, { reason: "refused", code: "compacted" });
-}
-
-/** The files of a backup are for their owner only. So a run by root would break the chain of a timer's next run. */
-function warnOfOtherOwner({ terminal }: Run, path: string): void {
-  const { uid } = statSync(path);
-  if (uid === 0 || uid === process.getuid?.()) return;
-  terminal.err(
-    `warning: '${path}' belongs to another user, who cannot read the files of this run; to give them to that user: chown -R ${uid} '${path}'\n`,
-  );
 }
 
 async function settingsOf({ args }: Run): Promise<BackupSettings> {

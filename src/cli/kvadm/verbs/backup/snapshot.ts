@@ -5,7 +5,6 @@ import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { shownPrincipals } from "../../../../core/kv/state.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
-import { dataDirectoryProblem } from "../../../../node/storage/directory/data-directory-problem.ts";
 import type { SnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
 import {
   type FoundingState,
@@ -25,6 +24,7 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
@@ -166,13 +166,11 @@ async function createNode(
   const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
   const restored = { ...identity, clusterId };
   const changed = !node.ifMissing || isMissing(directory);
-  try {
+  await inNodeDirectory(directory, async () => {
     const secrets = keys && formatNodeKeys(keys);
     if (changed) await initDataDirectory(directory, restored, crypto, { founding, secrets, tls });
     else await ownLog({ ...node, identity: restored });
-  } catch (error) {
-    throw dataDirectoryProblem(error);
-  }
+  });
   const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(
     "\n  ",

@@ -10,6 +10,7 @@ import type { Address } from "../../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
+import { ADMIN_DIRECTORY } from "../../../../node/settings/admin-directory.ts";
 import {
   formatClusterFile,
   type NamedEndpoint,
@@ -36,7 +37,7 @@ import { withoutLocalhost } from "../../../../system/text/listen-address.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
-import { ADMIN_DIRECTORY, SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
+import { SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { differs, findsEarlierFile, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
@@ -397,7 +398,7 @@ function restartAdvice({ member }: Growth, directory: string): readonly string[]
   return [
     `${member.name} will be encrypted, at ${formatEndpoint(member.address)}, after: systemctl restart kvd\n`,
     "then every client but root needs an access key: see kvadm key create --help\n",
-    `${directory} has the admin's key and the authority: keep a copy elsewhere\n`,
+    `${directory} has the admin's key and the authority: move it off this machine once the cluster has grown\n`,
   ];
 }
 

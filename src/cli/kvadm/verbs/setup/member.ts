@@ -31,6 +31,7 @@ import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { refusePlainMove } from "../../members/reachability.ts";
 import { confirmHalfDone } from "../../members/replacement.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
+import { endingCommands, removalAdvice } from "../../secrets/secrets-on-nodes.ts";
 
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
 const WAIT = {
@@ -287,6 +288,7 @@ async function removing(
   await refuseOwnRoot(run, name);
   const { membership, clusterId } = await client.operator.members();
   const member = membership.members.find((one) => one.name === name);
+  const commands = (await isEncrypted(run)) && endingCommands((await client.principals()).principals);
   const result = await withGroupsOf(run, client, name, remove);
   if (member === undefined || run.args.flag("dry-run")) return result;
   const id = backupPrincipalOf(member, clusterId);
@@ -296,7 +298,12 @@ async function removing(
     if (!(error instanceof KvdError)) throw error;
     print(run, { note: `warning: the key of its backup may be left: kvadm key revoke ${id}\n` });
   }
-  return result;
+  if (!commands) return result;
+  return {
+    ...result,
+    json: { ...result.json, secret_commands: commands },
+    text: [result.text, { note: removalAdvice(name, commands) }],
+  };
 }
 
 /** The rights of a member's root end in the middle of that member's removal, so it could not finish the command. */

@@ -15,6 +15,7 @@ import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
+import { secretsOnNodes } from "../../secrets/secrets-on-nodes.ts";
 
 /** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {
@@ -112,6 +113,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
       return [
         ...here,
         ...findings,
+        ...(await secretsOnNodes(run, members)),
         ...(members.length > 1 ? await apiServerFindings() : []),
         ...(serves ? await kubeadmFindings(client, timeoutOf(run)) : []),
       ];

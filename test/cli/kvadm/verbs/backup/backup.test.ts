@@ -724,11 +724,13 @@ t.test("a cluster that was made anew under the same id gets a full copy", async 
 });
 
 t.test(
-  "root is warned that the directory's owner cannot read what it writes",
+  "root continues its own backup in another user's directory, and gives that user the new files",
   { skip: process.getuid?.() !== 0 && "needs root" },
   async (t) => {
     t.match(await backup("run --to @/owned"), { status: 0, stderr: /^$/ });
     fs.chownSync(join(root, "owned"), 1234, 1234);
-    t.match(await backup("run --to @/owned"), { status: 0, stderr: /another user.* chown -R 1234 / });
+    t.match(await backup("run --to @/owned --full-every 1ms"), { status: 0, stderr: /^$/ });
+    const names = fs.readdirSync(join(root, "owned"), { recursive: true, encoding: "utf8" });
+    t.same(new Set(names.map((name) => fs.statSync(join(root, "owned", name)).uid)), new Set([0, 1234]));
   },
 );

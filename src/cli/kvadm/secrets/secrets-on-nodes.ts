@@ -1,0 +1,64 @@
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { figureOf } from "../../../core/base/figures.ts";
+import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
+import { ADMIN_DIRECTORY } from "../../../node/settings/admin-directory.ts";
+import { ADMIN_KEY_FILE, FOUNDER, freeId } from "../../../node/settings/cluster-secrets.ts";
+import { AUTHORITY_KEY_FILE } from "../../../system/certificates/authority.ts";
+import type { Finding } from "../../../tools/monitor/findings.ts";
+import type { PolledMember } from "../../../tools/monitor/poll.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+import { localNodeOf } from "../../shared/session/local-node.ts";
+
+// The admin's key and the authority outlast the membership of a machine on which they lie.
+
+/** Only advice, because a cluster that has grown from one node begins like this. */
+export async function secretsOnNodes(
+  run: Run,
+  members: readonly PolledMember[],
+): Promise<readonly Finding[]> {
+  const places = members
+    .filter(({ status }) => figureOf(status?.measures, "admin_directory") === 1)
+    .map(({ name }) => ({ name, directory: ADMIN_DIRECTORY }));
+  const local = await localNodeOf(run.terminal);
+  if (local?.keysPath !== undefined && places.every(({ name }) => name !== local.name)) {
+    const keyFile = (await accessOf(run)).keyFile?.[1];
+    const directory = [ADMIN_DIRECTORY, ...(keyFile ? [resolve(dirname(keyFile))] : [])].find((one) =>
+      [ADMIN_KEY_FILE, AUTHORITY_KEY_FILE].some((file) => existsSync(join(one, file))),
+    );
+    if (directory !== undefined) places.push({ name: local.name, directory });
+  }
+  return places.map(({ name, directory }) => ({
+    severity: "advice",
+    subject: name,
+    evidence: `its machine has ${directory}, the directory of the admin's key and the authority`,
+    consequence: `they are lost with that machine, and whoever reads its disk is an admin, even after ${name} is removed`,
+    remedy: `copy the directory to a machine that is no node, and then delete it on ${name}`,
+  }));
+}
+
+/** The commands that end all that a removed machine may hold. The authority comes first, because it can certify an admin. */
+export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "role">[]): readonly string[] {
+  const founders = principals.filter(
+    ({ id, role }) => role === "admin" && id.replace(/-\d+$/, "") === FOUNDER,
+  );
+  const id = founders.at(-1)?.id;
+  const key =
+    id === undefined ? `create --id ${freeId(principals.map((one) => one.id))} --role admin` : `rotate ${id}`;
+  return [
+    "kvadm cert new-authority --ca fresh",
+    "kvadm cert renew --ca fresh --force",
+    `kvadm key ${key} --ca fresh --out fresh/admin.key --cert fresh/admin.pem`,
+    "kvadm cluster rotate-key --key-file fresh/admin.key",
+  ];
+}
+
+export function removalAdvice(name: string, commands: readonly string[]): string {
+  return (
+    `kvadm: if others may read the disk of ${name}, run: kvadm cluster rotate-key\n` +
+    `kvadm: if it ever held the admin's key and the authority, as a first machine does in ${ADMIN_DIRECTORY}, both still work. ` +
+    "These commands end them; clients of TLS then need fresh/ca.crt and new certificates:\n" +
+    commands.map((command) => `  ${command}\n`).join("")
+  );
+}

@@ -1,0 +1,81 @@
+import { realpathSync, type Stats } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { KvdError } from "../../../core/base/errors.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
+import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
+import { asOwner, entriesBelow, type Owners, ownAccount, statsOf } from "../../../system/files/owner.ts";
+import { Interrupted, quoteWord } from "../program/error-report.ts";
+import { hintedMessage } from "../program/hints.ts";
+
+/** Runs `work` as the owner of a node's directory. Its failure names a file that this user may not use, and the remedy. */
+export function inNodeDirectory<T>(directory: string, work: () => Promise<T>, owners?: Owners): Promise<T> {
+  return asOwner(
+    directory,
+    () => work().catch((error: unknown) => Promise.reject(withDeniedFile(error, directory))),
+    owners,
+  );
+}
+
+/** Adds to an error the file that this user may not use, and the command that mends it. The exit status stays. */
+export function withDeniedFile(error: unknown, directory: string | undefined): unknown {
+  const problem = dataDirectoryProblem(error);
+  if (
+    !(problem instanceof Error) ||
+    problem instanceof KvdError ||
+    problem instanceof Interrupted ||
+    process.geteuid?.() === 0
+  )
+    return problem;
+  const denied = deniedPathOf(error);
+  const root = directory && resolve(directory);
+  const isOutside = denied !== undefined && !(root && `${denied}/`.startsWith(`${root}/`));
+  const advice = isOutside ? outsideAdvice(denied) : root && insideAdvice(root);
+  if (!advice) return problem;
+  const { reason, code } =
+    problem instanceof ProgramError ? problem : ({ reason: "local", code: "local" } as const);
+  // Without a refusal among its causes, the error may have another reason.
+  return new ProgramError(denied ? advice : `${advice}\n${hintedMessage(problem)}`, { reason, code });
+}
+
+/** The path that the system has refused, if that has caused the error. */
+function deniedPathOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { code, path, cause } = error as NodeJS.ErrnoException;
+  return code === "EACCES" && path !== undefined ? resolve(path) : deniedPathOf(cause);
+}
+
+function insideAdvice(directory: string): string | undefined {
+  // The slash leads through a link to another disk.
+  const entries = [...entriesBelow(`${directory}/`)];
+  const [path, stats] = entries.find(([, one]) => !isUsable(one)) ?? [];
+  if (path === undefined || stats === undefined) return undefined;
+  const [user, whole] = [userName(), quoteWord(realpathSync(directory))];
+  const start = `the user ${user} may not use '${resolve(path)}'`;
+  if (stats.uid === process.geteuid?.()) return `${start}; run: chmod -R u+rwX ${whole}`;
+  const chown = `chown -R ${user}${ownAccount() ? ":" : ""} ${whole}`;
+  return stats.uid === 0
+    ? `${start}; as root, run: ${chown}`
+    : `${start}; run kvd as its owner, or else as root: ${chown}`;
+}
+
+function isUsable(stats: Stats): boolean {
+  const needed = stats.isDirectory() ? 0o7 : 0o6;
+  const shift = stats.uid === process.geteuid?.() ? 6 : process.getgroups?.().includes(stats.gid) ? 3 : 0;
+  return ((stats.mode >> shift) & needed) === needed;
+}
+
+/** For settings and certificates, which stay root's. */
+function outsideAdvice(path: string): string | undefined {
+  const group = userName() === "kvd" ? "kvd" : process.getegid?.();
+  let closed = path;
+  while (statsOf(closed) === undefined) closed = dirname(closed);
+  const [start, file] = [`the user ${userName()} may not read '${path}'`, quoteWord(path)];
+  if (closed === path) return `${start}; as root, run: chgrp ${group} ${file} && chmod g+r ${file}`;
+  // An open directory has refused a new file, which is another problem.
+  if (statsOf(`${closed}/.`) !== undefined) return undefined;
+  return `${start}, because '${closed}' is closed to it; move the file, or run as root: chmod a+x ${quoteWord(closed)}`;
+}
+
+function userName(): string {
+  return ownAccount()?.username ?? `${process.geteuid?.()}`;
+}

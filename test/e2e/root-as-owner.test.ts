@@ -1,0 +1,101 @@
+import { execFileSync } from "node:child_process";
+import {
+  chmodSync,
+  chownSync,
+  lchownSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { withDeniedFile } from "../../src/cli/shared/settings/denied-file.ts";
+import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { runProgram } from "./programs.ts";
+import { withDirectory } from "./with-cluster.ts";
+
+const USER = 54_321;
+const AS_ROOT = { timeout: 300_000, skip: process.getuid?.() !== 0 && "needs root" };
+
+function run(program: "kvd" | "kvadm", line: string) {
+  return runProgram(program, line.split(" "), { timeoutMs: 120_000, environment: { KVD_TIMEOUT: "60s" } });
+}
+
+function makeUsers(directory: string): void {
+  mkdirSync(directory, 0o700);
+  chownSync(directory, USER, USER);
+}
+
+function plant(target: string, path: string): void {
+  rmSync(path, { force: true });
+  symlinkSync(target, path);
+  lchownSync(path, USER, USER);
+}
+
+t.test("what root's verbs write belongs to the node's user, and no link leads them elsewhere", AS_ROOT, (t) =>
+  withDirectory(async (top) => {
+    chmodSync(top, 0o755);
+    const cluster = await DevCluster.up({ dir: join(top, "nodes"), nodes: 1 });
+    const where = `-E ${cluster.endpoints()[0]}`;
+    const roots = join(top, "roots");
+    try {
+      await run("kvadm", `snapshot save ${top}/snap ${where}`);
+      mkdirSync(join(roots, "empty"), { recursive: true, mode: 0o700 });
+      writeFileSync(join(roots, "file"), "root's");
+      // The user cannot reach the second one.
+      for (const home of [join(top, "home"), join(roots, "home")]) {
+        for (const directory of [home, join(home, "backup")]) makeUsers(directory);
+        mkdirSync(join(home, "mounted"));
+        const ended = [
+          await run("kvd", `init --single --data-dir ${home}/main`),
+          await run("kvd", `move n1=127.0.0.1:1 --data-dir ${home}/main`),
+          await run("kvadm", `snapshot restore ${top}/snap --single --data-dir ${home}/mounted`),
+          await run("kvadm", `backup run --to ${home}/backup ${where}`),
+        ];
+        rmSync(`${home}/main/log/lock.mdb`);
+        for (const one of [...ended, await run("kvadm", `inspect ${home}/main`)]) t.match(one, { status: 0 });
+        t.equal(execFileSync("find", [home, "!", "-uid", `${USER}`], { encoding: "utf8" }), "");
+
+        plant(join(roots, "empty"), `${home}/link`);
+        plant(join(roots, "file"), `${home}/main/log/lock.mdb`);
+        t.match(await run("kvd", `init --single --data-dir ${home}/link`), { status: 9 });
+        t.match(await run("kvadm", `inspect ${home}/main`), { status: 9 });
+        t.same(
+          [readdirSync(join(roots, "empty")), readFileSync(join(roots, "file"), "utf8")],
+          [[], "root's"],
+        );
+      }
+    } finally {
+      await cluster.down();
+    }
+  }),
+);
+
+t.test("a refusal names the file, and a command that mends it", AS_ROOT, (t) =>
+  withDirectory(async (top) => {
+    chmodSync(top, 0o755);
+    makeUsers(join(top, "main"));
+    const refusalOf = (path: string): string => {
+      process.setegid?.(USER);
+      process.seteuid?.(USER);
+      try {
+        return readFileSync(path, "utf8");
+      } catch (error) {
+        return String(withDeniedFile(error, join(top, "main")));
+      } finally {
+        process.seteuid?.(0);
+        process.setegid?.(0);
+      }
+    };
+    for (const path of [join(top, "main/keys"), join(top, "kvd.yaml")]) {
+      writeFileSync(path, "", { mode: 0o600 });
+      const [what, command = "false"] = refusalOf(path).split("as root, run: ");
+      t.match(what, path);
+      execFileSync("sh", ["-c", command]);
+      t.equal(refusalOf(path), "");
+    }
+  }),
+);
