@@ -1,9 +1,7 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { timeOutage } from "../../test/torture/leader.ts";
 import type { Cluster } from "../systems/cluster.ts";
 
 const STEADY_MS = 300;
-/** Spreads the faults over the period of the heartbeats. */
-const JITTER_MS = 100;
 
 /** Something that happens to the leader. */
 export interface Fault {
@@ -27,14 +25,19 @@ export async function measureOutage(cluster: Cluster, fault = KILL): Promise<num
   await cluster.leader();
   generator.send("probe", { endpoints: system.endpoints.join(",") });
   await generator.read();
-  await sleep(STEADY_MS + Math.random() * JITTER_MS);
-  const leader = await cluster.leader();
-  await fault.prepare?.(cluster);
-  const hitMs = performance.now();
-  await fault.begin(cluster, leader);
-  generator.mark();
-  await generator.read();
-  const outageMs = performance.now() - hitMs;
-  await fault.end(cluster, leader);
-  return outageMs;
+  const { gapMs } = await timeOutage({
+    steadyMs: STEADY_MS,
+    async find() {
+      const leader = await cluster.leader();
+      await fault.prepare?.(cluster);
+      return leader;
+    },
+    hit: (leader) => fault.begin(cluster, leader),
+    nextWrite() {
+      generator.mark();
+      return generator.read();
+    },
+    heal: (leader) => fault.end(cluster, leader),
+  });
+  return gapMs;
 }

@@ -61,10 +61,18 @@ export function udpSendsOf(pid: number): number {
   return parseUdpSends(readFileSync(`/proc/${pid}/net/snmp`, "latin1"));
 }
 
-/** Resident memory: all of it, and the part that is not mapped from files. */
-export function memoryOf(pid: number): { readonly residentMiB: number; readonly anonymousMiB: number } {
-  const mib = (field: string): number => Number(statusField(pid, field)) / 1024;
-  return { residentMiB: mib("VmRSS"), anonymousMiB: mib("RssAnon") };
+/** Resident memory: all of it, the part that is not mapped from files, and the most so far. All are 0 for a process that is ending. */
+export function memoryOf(
+  pid: number | undefined,
+): Readonly<Record<"residentMiB" | "anonymousMiB" | "peakMiB", number>> {
+  const status = readFileSync(`/proc/${pid}/status`, "latin1");
+  const mib = (field: string): number => (statusBytes(status, field) || 0) / 2 ** 20;
+  return { residentMiB: mib("VmRSS"), anonymousMiB: mib("RssAnon"), peakMiB: mib("VmHWM") };
+}
+
+/** A field of /proc/PID/status, which counts in KiB, in bytes. Source: proc(5). */
+export function statusBytes(status: string, field: string): number {
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? Number.NaN) * 1024;
 }
 
 /** The processes that a process's main thread has started. */

@@ -1,22 +1,21 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import { CACHE, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
 import { EtcdCluster } from "./etcd-cluster.ts";
+import { buildWithEtcdClient, ETCD_PACKAGES, hasEtcdPackages } from "./go-client.ts";
 import type { Certificates } from "./kvd.ts";
 import type { Peer } from "./peer.ts";
-import { isInstalled, outputOf, scratchDirectory } from "./processes.ts";
+import { outputOf, scratchDirectory } from "./processes.ts";
 
-const GOPATH = "/usr/share/gocode";
 export const ETCD_GENERATOR = join(CACHE, "etcd-generator");
 /** etcd keeps all history by default, and a long run would exceed its default quota. */
 const QUOTA_BYTES = 8 * 2 ** 30;
 
 export const ETCD: Peer = {
   name: "etcd",
-  packages: "etcd-server golang-go golang-etcd-server-dev",
-  isInstalled: () => ["etcd", "go"].every(isInstalled) && existsSync(join(GOPATH, "src/go.etcd.io/etcd")),
+  packages: ETCD_PACKAGES,
+  isInstalled: hasEtcdPackages,
 
   async prepare() {
     const source = join(REPOSITORY, "bench/load/etcd-generator.go");
@@ -61,11 +60,4 @@ async function isEtcdLeader(url: string): Promise<boolean> {
 export async function etcdMetric(url: string, name: string): Promise<number> {
   const metrics = await (await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(2000) })).text();
   return Number(present(new RegExp(`^${name} (.+)$`, "m").exec(metrics)?.[1], `etcd has the series ${name}`));
-}
-
-/** Compiles a Go program against Debian's sources of etcd. */
-export async function buildWithEtcdClient(source: string, program: string): Promise<void> {
-  await outputOf(["go", "build", "-o", program, source], {
-    env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
-  });
 }

@@ -1,11 +1,11 @@
-import { Endpoint } from "../core/transport/endpoint.ts";
 import { OneFounding } from "./oracles/protocol/one-founding.ts";
 import { demand } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
-import { genesisOf, Member } from "./world/member.ts";
+import { genesisOf, type Member } from "./world/member.ts";
 import { Scheduler, type SeededRun } from "./world/scheduler.ts";
 import { SeededRandom } from "./world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "./world/simulated-network.ts";
+import { wiredMembers } from "./world/wiring.ts";
 
 /** How long members come, go and lose their disks. A cluster is founded within its first second or two. */
 const TROUBLE_MS = 5_000;
@@ -105,21 +105,9 @@ export class FoundingTrial {
     const random = this.#random;
     const [scheduler, trace] = [this.#scheduler, this.#trace];
     const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
-    const genesis = genesisOf(count, false);
-    const clusterId = random.bytes(32);
-    return genesis.members.map(
-      (_, index) =>
-        new Member(index, genesis, clusterId, {
-          scheduler,
-          network,
-          trace,
-          crypto,
-          oracle: this.#foundings,
-          random: random.fork(),
-          openTransport: (options, deps) => new Endpoint(options, deps),
-          onDown: (member) => this.#startWithin(member, DOWN_MS_MAX),
-        }),
-    );
+    const world = { scheduler, network, trace, crypto, random, oracle: this.#foundings };
+    const onDown = (member: Member): void => this.#startWithin(member, DOWN_MS_MAX);
+    return [...wiredMembers(genesisOf(count, false), { ...world, onDown })];
   }
 }
 

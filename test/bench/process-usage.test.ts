@@ -5,6 +5,7 @@ import {
   parseCpuUs,
   parseMachineCpuUs,
   parseUdpSends,
+  statusBytes,
   usageOf,
 } from "../../bench/cluster/process-usage.ts";
 
@@ -39,4 +40,11 @@ t.test("this process's own usage can be read", async (t) => {
   t.ok(usage.cpuUs > 0);
   t.ok(Number.isInteger(usage.bytesWritten));
   t.ok(machineCpuUs() >= usage.cpuUs);
+});
+
+t.test("memory is reported in bytes", async (t) => {
+  const status = "Name:\tnode\nVmRSS:\t  1024 kB\nRssAnon:\t      10 kB\n";
+  t.equal(statusBytes(status, "VmRSS"), 2 ** 20);
+  t.equal(statusBytes(status, "RssAnon"), 10_240);
+  t.ok(Number.isNaN(statusBytes(status, "VmSwap")));
 });

@@ -1,12 +1,10 @@
-import { execFileSync } from "node:child_process";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../tidy/source-files.ts";
 import { type Bench, lastLine, TIMEOUT_MS } from "./bench.ts";
 import type { Daemon } from "./daemon.ts";
+import { failingDiskLibrary } from "./failing-disk.ts";
 import { Deviation, type Fault } from "./fault.ts";
 
-const SOURCE = join(REPOSITORY, "test", "disk-faults", "failing-disk.c");
 const WRITES = 20;
 
 /** A disk that fails, or takes long, while a node runs on it. */
@@ -98,13 +96,6 @@ function failsAs(
       return `ended after ${seconds} s: ${said.slice(0, 90)}; ${await bench.returns(node)}`;
     },
   };
-}
-
-/** Compiles `failing-disk.c` into the directory, and returns the path for LD_PRELOAD. */
-export function failingDiskLibrary(directory: string): string {
-  const library = join(directory, "failing-disk.so");
-  if (!existsSync(library)) execFileSync("cc", ["-O1", "-shared", "-fPIC", "-o", library, SOURCE, "-ldl"]);
-  return library;
 }
 
 /** The disk of a daemon that was started with a library which can make it fail. */

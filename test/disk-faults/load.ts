@@ -2,18 +2,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/open.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { Ledger } from "../endurance/ledger.ts";
 
 const WRITERS = 3;
 const PAUSE_MS = 20;
 const TIMEOUT_MS = 180_000;
 const BASE_KEYS = 300;
 const BASE_BYTES = 700;
-
-/** A key may hold any number from the last one that was acknowledged to the last one that was tried. */
-interface Written {
-  acknowledged: number;
-  tried: number;
-}
 
 /**
  * A load whose valid values are always known. Some keys are written only once. Each writer counts upwards in its own
@@ -22,7 +17,8 @@ interface Written {
 export class Load {
   readonly #client: Client;
   readonly #base = new Map<string, string>();
-  readonly #counters = new Map<string, Written>();
+  readonly #ledger = new Ledger();
+  #tried = 0;
   #isHeld = true;
   #running: Promise<unknown> = Promise.resolve();
   #failure: unknown;
@@ -33,8 +29,7 @@ export class Load {
       const value = Buffer.from(random.bytes(BASE_BYTES)).toString("base64").slice(0, BASE_BYTES);
       this.#base.set(`base/${String(index).padStart(4, "0")}`, value);
     }
-    for (let index = 0; index < WRITERS; index++)
-      this.#counters.set(`count/${index}`, { acknowledged: 0, tried: 0 });
+    for (const [key, value] of this.#base) this.#ledger.put(key, value);
   }
 
   /** A key that was written once, and its value. */
@@ -51,7 +46,7 @@ export class Load {
   begin(): void {
     if (!this.#isHeld) return;
     this.#isHeld = false;
-    this.#running = Promise.all([...this.#counters].map(([key, written]) => this.#count(key, written)));
+    this.#running = Promise.all(Array.from({ length: WRITERS }, (_, index) => this.#count(`count/${index}`)));
     this.#running.catch((error: unknown) => {
       this.#failure ??= error;
     });
@@ -68,38 +63,20 @@ export class Load {
 
   /** Waits until this many further writes are acknowledged. */
   async further(count: number): Promise<void> {
-    const goal = this.#acknowledged + count;
-    while (this.#acknowledged < goal && this.#failure === undefined) await sleep(PAUSE_MS);
+    const goal = this.#ledger.changes + count;
+    while (this.#ledger.changes < goal && this.#failure === undefined) await sleep(PAUSE_MS);
   }
 
   /** Finds what is wrong with these contents of a replica; undefined when nothing is. */
   faultIn(contents: ReadonlyMap<string, string>): string | undefined {
-    for (const [key, value] of this.#base) {
-      const found = contents.get(key);
-      if (found === undefined) return `${key} is gone`;
-      if (found !== value) return `${key} holds what was never written`;
-    }
-    for (const [key, { acknowledged, tried }] of this.#counters) {
-      const found = Number(contents.get(key) ?? 0);
-      if (!(found >= acknowledged && found <= tried))
-        return `${key} holds ${found}: ${acknowledged} was acknowledged, ${tried} tried`;
-    }
-    return undefined;
+    return this.#ledger.faultsIn(contents)[0];
   }
 
-  get #acknowledged(): number {
-    let sum = 0;
-    for (const { acknowledged } of this.#counters.values()) sum += acknowledged;
-    return sum;
-  }
-
-  async #count(key: string, written: Written): Promise<void> {
+  async #count(key: string): Promise<void> {
     while (!this.#isHeld) {
-      written.tried++;
-      const value = String(written.tried);
+      const value = String(++this.#tried);
       try {
-        await this.#client.put(key, value, { timeoutMs: TIMEOUT_MS });
-        written.acknowledged = written.tried;
+        await this.#ledger.change(key, value, () => this.#client.put(key, value, { timeoutMs: TIMEOUT_MS }));
       } catch (error) {
         // Without an answer the value may be there or not, until the next one replaces it.
         if (!(error instanceof KvdError)) throw error;

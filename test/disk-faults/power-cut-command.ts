@@ -16,6 +16,7 @@ import { type Client, openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { Ledger } from "../endurance/ledger.ts";
 import { CannotRunError, type Faults, FLAG, inScratchDirectory, runCheck, whole } from "../long-check.ts";
 import { Backups, doorsOf, PLAIN_USAGE } from "../packaged-cluster.ts";
 import { until } from "../until.ts";
@@ -45,9 +46,6 @@ const START_ARGUMENTS = ["--history-age", "5s"];
 
 const ioctl = koffi.load(null).func("int ioctl(int, unsigned long, void *)");
 const run = (program: string, ...args: string[]) => execFileSync(program, args, { stdio: "pipe" });
-
-/** For each key, the values that it may hold; undefined stands for an absent key. */
-type Allowed = Map<string, (string | undefined)[]>;
 
 class Disk {
   readonly path: string;
@@ -97,7 +95,7 @@ class Disk {
 type Change = (key: string, value: string | undefined) => Promise<unknown>;
 
 /** Writers through the library and the door, until the cut. */
-async function startWriters(cluster: DevCluster, random: SeededRandom, allowed: Allowed) {
+async function startWriters(cluster: DevCluster, random: SeededRandom, ledger: Ledger) {
   const [client, doors] = [await openClient(cluster.access), doorsOf(cluster)];
   const ways: readonly Change[] = [
     (key, value) => (value === undefined ? client.delete(key) : client.put(key, value)),
@@ -111,7 +109,7 @@ async function startWriters(cluster: DevCluster, random: SeededRandom, allowed: 
   ];
   const tally: Tally = { acknowledged: 0, failures: [] };
   const writers = Array.from({ length: WRITERS }, (_, writer) =>
-    write(random.pick(ways), writer, random.fork(), { allowed, tally }),
+    write(random.pick(ways), writer, random.fork(), { ledger, tally }),
   );
   const close = async (): Promise<void> => {
     for (const one of [client, ...doors]) one.close();
@@ -130,20 +128,18 @@ async function write(
   change: Change,
   writer: number,
   random: SeededRandom,
-  { allowed, tally }: { readonly allowed: Allowed; readonly tally: Tally },
+  { ledger, tally }: { readonly ledger: Ledger; readonly tally: Tally },
 ): Promise<void> {
   for (; ; tally.acknowledged++) {
     const key = `${random.below(KEYS_EACH)}/${writer}`;
     const word = `${random.below(2 ** 30)} `;
     const value = random.isLucky(0.1) ? undefined : word.padEnd(random.pick(VALUE_BYTES), word);
-    allowed.set(key, [...(allowed.get(key) ?? [undefined]), value]);
     try {
-      await change(key, value);
+      await ledger.change(key, value, () => change(key, value));
     } catch (error) {
       tally.failures.push(`a write of ${key} failed: ${error}`);
       return;
     }
-    allowed.set(key, [value]);
   }
 }
 
@@ -161,16 +157,14 @@ function beginShrink(client: Client, cluster: DevCluster): Promise<unknown> {
 }
 
 /** From now on, each key must keep what it holds. */
-async function compare(client: Client, allowed: Allowed): Promise<Faults> {
+async function compare(client: Client, ledger: Ledger): Promise<Faults> {
   const found = new Map<string, string>();
   for await (const { key, record } of client.scan())
     found.set(Buffer.from(key).toString(), Buffer.from(record.value).toString());
-  const faults = [];
-  for (const key of new Set([...allowed.keys(), ...found.keys()])) {
-    const value = found.get(key);
-    if (!allowed.get(key)?.includes(value)) faults.push(`${key} holds ${value?.slice(0, 20) ?? "nothing"}`);
-    allowed.set(key, [value]);
-  }
+  const known = new Set(ledger.keys());
+  const strangers = [...found.keys()].filter((key) => !known.has(key));
+  const faults = [...ledger.faultsIn(found), ...strangers.map((key) => `${key} was never written`)];
+  for (const key of known) ledger.settle(key, found.get(key));
   return faults;
 }
 
@@ -183,7 +177,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom, isPlain:
     startArguments: START_ARGUMENTS,
   });
   const backups = new Backups(cluster);
-  const allowed: Allowed = new Map();
+  const ledger = new Ledger();
   const wrongPages: string[] = [];
   let lostUnsynced = 0;
   const start = (): void => {
@@ -205,7 +199,7 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom, isPlain:
     await backups.start();
     run("sync", "-f", disk.path);
     for (let round = 1; round <= cuts; round++) {
-      const { client, tally, close } = await startWriters(cluster, random, allowed);
+      const { client, tally, close } = await startWriters(cluster, random, ledger);
       await sleep(random.below(LOAD_MS_MAX));
       if (round % 2 === 1) await beginShrink(client, cluster).then(() => sleep(random.below(COPY_MS_MAX)));
       const failed = [...tally.failures];
@@ -214,9 +208,9 @@ async function cutPower(disk: Disk, cuts: number, random: SeededRandom, isPlain:
       if (round % 4 === 0) await sleep(random.below(START_MS_MAX)).then(cut);
       await cluster.waitForLeader();
       const reader = await openClient(cluster.access);
-      const faults = await compare(reader, allowed).finally(() => reader.close());
+      const faults = await compare(reader, ledger).finally(() => reader.close());
       console.log(
-        `cut ${round}: ${tally.acknowledged} changes were acknowledged, ${failed.length} failed before the cut, ${allowed.size} keys compared`,
+        `cut ${round}: ${tally.acknowledged} changes were acknowledged, ${failed.length} failed before the cut, ${ledger.keys().length} keys compared`,
       );
       if (failed.length + faults.length + wrongPages.length > 0) return [...failed, ...faults, ...wrongPages];
       await backups.start();

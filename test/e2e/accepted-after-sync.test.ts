@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { peerMessages } from "./peer-messages.ts";
 import { parseTrace, STRACE_ARGUMENTS, type TracedCall } from "./syscall-trace.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";

@@ -6,7 +6,7 @@ import type { GetReply } from "../../src/client/replies.ts";
 import { present } from "../../src/core/base/assert.ts";
 import type { KvdError } from "../../src/core/base/errors.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster } from "./with-cluster.ts";
 

@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import t from "tap";
+import { memoryOf } from "../../bench/cluster/process-usage.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { holdIdleConnections } from "../torture/idle-connections.ts";
 import { sendRaw } from "./raw-http.ts";
@@ -118,7 +118,7 @@ const RISE_KIB_MAX = 96 * 1024;
 
 function residentKib(cluster: DevCluster): number {
   const [node] = cluster.list();
-  return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${node?.pid}/status`, "utf8"))?.[1]);
+  return 1024 * memoryOf(node?.pid).residentMiB;
 }
 
 function open(url: string, sent: string): Promise<Socket> {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { withClient, withDirectory } from "./with-cluster.ts";
 
 t.test(

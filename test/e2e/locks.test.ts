@@ -4,7 +4,7 @@ import type { Client } from "../../src/client/client.ts";
 import type { Lock } from "../../src/client/locks/lock.ts";
 import { openClient } from "../../src/client/open.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { ChildLines } from "./child-lines.ts";
 import { withCluster } from "./with-cluster.ts";
 

@@ -7,7 +7,7 @@ import { slot } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import { DevCluster, type DevNode } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { until } from "../until.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";

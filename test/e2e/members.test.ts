@@ -6,7 +6,7 @@ import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { pollMembers } from "../../src/tools/monitor/poll.ts";
 import { runAt } from "../cli/run-at.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { until } from "../until.ts";
 import { Increments } from "./increments.ts";
 import { runProgram } from "./programs.ts";

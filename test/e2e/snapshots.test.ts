@@ -4,7 +4,7 @@ import t from "tap";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { statusOf } from "../endurance/replicas.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";
 

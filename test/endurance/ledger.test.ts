@@ -40,3 +40,17 @@ t.test("deleting an absent key changes nothing", async (t) => {
   ledger.delete("a");
   t.equal(ledger.changes, 0);
 });
+
+t.test("a key may hold what was acknowledged last, or what was tried after that", async (t) => {
+  const ledger = new Ledger();
+  const lost = (tag: string) =>
+    t.rejects(ledger.change("k", tag, () => Promise.reject(new Error("no answer"))));
+  await lost("1");
+  await ledger.change("k", "2", async () => {});
+  await lost("3");
+  t.same(
+    ["1", "2", "3", "4"].map((tag) => ledger.faultsIn(new Map([["k", tag]])).length),
+    [1, 0, 0, 1],
+  );
+  t.same(ledger.faultsIn(new Map()), ["k must hold 2, and holds nothing"]);
+});

@@ -20,6 +20,8 @@ const DOUBTFUL: Expected = { kind: "doubtful" };
  */
 export class Ledger {
   readonly #entries = new Map<string, Expected>();
+  /** By key: what was sent since its last acknowledgement. Undefined stands for a delete. */
+  readonly #tried = new Map<string, readonly (string | undefined)[]>();
   #changes = 0;
   #doubtful = 0;
 
@@ -35,7 +37,7 @@ export class Ledger {
   }
 
   keys(): readonly string[] {
-    return [...this.#entries.keys()];
+    return [...new Set([...this.#entries.keys(), ...this.#tried.keys()])];
   }
 
   /** How many keys are there. */
@@ -61,6 +63,32 @@ export class Ledger {
     if (this.of(key).kind !== "present") return;
     this.#changes += 1;
     this.#entries.set(key, ABSENT);
+  }
+
+  /** Makes a change, which is a delete if there is no tag. Unless `send` succeeds, the key may or may not have changed. */
+  async change(key: string, tag: string | undefined, send: () => Promise<unknown>): Promise<void> {
+    this.#tried.set(key, [...(this.#tried.get(key) ?? []), tag]);
+    await send();
+    this.settle(key, tag);
+  }
+
+  /** From now on the key must hold this, whatever was tried before. */
+  settle(key: string, tag: string | undefined): void {
+    this.#tried.delete(key);
+    if (tag === undefined) this.delete(key);
+    else this.put(key, tag);
+  }
+
+  /** Compares the tags of a whole store, but not its versions. Keys that the ledger does not know are left out. */
+  faultsIn(contents: ReadonlyMap<string, string>): readonly string[] {
+    return this.keys().flatMap((key) => {
+      const [expected, found] = [this.of(key), contents.get(key)];
+      const tag = expected.kind === "present" ? expected.tag : undefined;
+      if (expected.kind === "doubtful" || found === tag || this.#tried.get(key)?.includes(found)) return [];
+      return [
+        `${key} must hold ${tag?.slice(0, 20) ?? "nothing"}, and holds ${found?.slice(0, 20) ?? "nothing"}`,
+      ];
+    });
   }
 
   doubt(key: string): void {

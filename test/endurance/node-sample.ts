@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { memoryOf } from "../../bench/cluster/process-usage.ts";
 
-const KIB = 1024;
+const MIB = 2 ** 20;
 const BLOCK_BYTES = 512;
 
 /** The resources that one daemon uses at one moment. Sizes are in bytes. */
@@ -34,10 +35,10 @@ export async function sampleNode(node: {
   const response = await fetch(`${node.url}/metrics`, { signal: AbortSignal.timeout(10_000) });
   const text = await response.text();
   const figure = (name: string): number => metricIn(text, name);
-  const status = readFileSync(`/proc/${node.pid}/status`, "latin1");
+  const memory = memoryOf(node.pid);
   return {
-    rss: statusBytes(status, "VmRSS"),
-    anonymous: statusBytes(status, "RssAnon"),
+    rss: memory.residentMiB * MIB,
+    anonymous: memory.anonymousMiB * MIB,
     heapUsed: figure("nodejs_heap_size_used_bytes"),
     external: figure("nodejs_external_memory_bytes"),
     descriptors: readdirSync(`/proc/${node.pid}/fd`).length,
@@ -55,11 +56,6 @@ export async function sampleNode(node: {
 export function metricIn(text: string, name: string): number {
   const line = text.split("\n").find((each) => each.startsWith(`${name} `));
   return line === undefined ? Number.NaN : Number(line.slice(name.length + 1));
-}
-
-/** A field of /proc/PID/status, which counts in KiB, in bytes. Source: proc(5). */
-export function statusBytes(status: string, field: string): number {
-  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1] ?? Number.NaN) * KIB;
 }
 
 /** The disk space that each part of a data directory takes. */

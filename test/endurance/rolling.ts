@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { quantile } from "../quantile.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import type { Load } from "./load.ts";
-import { type LoadReport, quantile, type Slowest } from "./load-report.ts";
+import type { LoadReport, Slowest } from "./load-report.ts";
 import { statusOf } from "./replicas.ts";
 
 /** How long the load goes on between one node and the next, besides the wait until the node keeps up. */

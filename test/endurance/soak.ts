@@ -1,9 +1,10 @@
 import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { quantile } from "../quantile.ts";
 import { type Course, coursesOf } from "./flatness.ts";
 import { Load } from "./load.ts";
-import { type LoadEnd, quantile } from "./load-report.ts";
+import type { LoadEnd } from "./load-report.ts";
 import { type NodeSample, sampleNode } from "./node-sample.ts";
 import { differenceOfReplicas } from "./replicas.ts";
 

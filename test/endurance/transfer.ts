@@ -4,10 +4,10 @@ import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/failover.ts";
+import { quantile } from "../quantile.ts";
+import { servingLeader } from "../torture/leader.ts";
 import { until } from "../until.ts";
 import type { Load } from "./load.ts";
-import { quantile } from "./load-report.ts";
 import { filesOf } from "./node-sample.ts";
 import { statusOf } from "./replicas.ts";
 

@@ -1,10 +1,11 @@
 import { execFileSync, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { memoryOf } from "../../bench/cluster/process-usage.ts";
 import type { Client } from "../../src/client/client.ts";
 import { encode } from "../../src/system/etcd-protocol/codec.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
@@ -71,7 +72,7 @@ async function digestOf(client: Client): Promise<string> {
 /** The memory of a process without the files that it has mapped; 0 once it has ended. */
 function memoryMib(pid: number | undefined): number {
   try {
-    return Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
+    return memoryOf(pid).anonymousMiB;
   } catch {
     return 0;
   }

@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { SOURCES } from "../../bench/systems/go-client.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../bench/systems/host-network.ts";
-import { SOURCES } from "../front/etcd/go-tests/suites.ts";
 import {
   CannotRunError,
   type Faults,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { ETCD, GO_ENV } from "../../bench/systems/go-client.ts";
 import { outputOf } from "../../bench/systems/processes.ts";
-import { ETCD, GO_ENV } from "../front/etcd/go-tests/suites.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { PYTHON } from "./etcd3gw.ts";
 import { AUTHORITY, KvdCluster } from "./kvd-cluster.ts";

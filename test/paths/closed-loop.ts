@@ -1,4 +1,4 @@
-import { quantile } from "../endurance/load-report.ts";
+import { quantile } from "../quantile.ts";
 
 const OUTSTANDING = 64;
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "./failover.ts";
+import { servingLeader } from "./leader.ts";
 
 const OUTSTANDING = 64;
 const VALUE_BYTES = 200;

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { servingLeader, timeOutage } from "./leader.ts";
 
 const WRITERS = 8;
 /** How long the load runs before each kill, and after each restart. */
@@ -47,7 +48,6 @@ export async function measureFailover(
   const results: FailoverTrial[] = [];
   try {
     for (let index = 1; index <= trials; index++) {
-      await sleep(LOAD_MS);
       const trial = await oneTrial(cluster, load);
       results.push(trial);
       report(trial, index);
@@ -61,34 +61,17 @@ export async function measureFailover(
 }
 
 async function oneTrial(cluster: DevCluster, load: Load): Promise<FailoverTrial> {
-  const leader = await servingLeader(cluster);
   const failedBefore = load.failed;
-  const killedMs = performance.now();
-  const gone = cluster.kill(leader);
-  while (load.lastInvokedMs <= killedMs) {
-    if (performance.now() - killedMs > TIMEOUT_MS)
-      throw new Error(`no write was acknowledged for ${TIMEOUT_MS} ms`);
-    await sleep(1);
-  }
-  const gapMs = performance.now() - killedMs;
-  await gone;
-  await cluster.restart(leader);
-  return { leader, gapMs, failedWrites: load.failed - failedBefore };
-}
-
-/** The name of the node that leads and serves. */
-export async function servingLeader(cluster: DevCluster): Promise<string> {
-  const client = await openClient(cluster.access);
-  try {
-    for (let attempt = 0; attempt < 100; attempt++) {
-      for (const endpoint of cluster.addresses()) {
-        const status = await client.status(endpoint, { timeoutMs: 500 }).catch(() => undefined);
-        if (status?.role === "leader" && status.serving) return status.name;
-      }
-      await sleep(50);
-    }
-    throw new Error("no node leads");
-  } finally {
-    client.close();
-  }
+  const outage = await timeOutage({
+    steadyMs: LOAD_MS,
+    find: () => servingLeader(cluster),
+    hit: (leader) => cluster.kill(leader),
+    async nextWrite() {
+      for (const sinceMs = performance.now(); load.lastInvokedMs <= sinceMs; await sleep(1))
+        if (performance.now() - sinceMs > TIMEOUT_MS)
+          throw new Error(`no write was acknowledged for ${TIMEOUT_MS} ms`);
+    },
+    heal: (leader) => cluster.restart(leader),
+  });
+  return { ...outage, failedWrites: load.failed - failedBefore };
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
+import { memoryOf } from "../../bench/cluster/process-usage.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 
 /** Descriptors that this process needs for itself. */
@@ -31,8 +32,7 @@ export async function holdIdleConnections(
 ): Promise<IdleConnections> {
   const [node] = cluster.list();
   const url = new URL(node?.url ?? "");
-  const residentKib = (): number =>
-    Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${node?.pid}/status`, "utf8"))?.[1]);
+  const residentKib = (): number => 1024 * memoryOf(node?.pid).residentMiB;
   const own = descriptorLimit("self") - DESCRIPTORS_KEPT;
   const beforeKib = residentKib();
   const sockets: Socket[] = [];

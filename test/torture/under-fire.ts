@@ -1,16 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { memoryOf } from "../../bench/cluster/process-usage.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { slot } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { quantile } from "../endurance/load-report.ts";
-import { servingLeader } from "./failover.ts";
+import { quantile } from "../quantile.ts";
 import { sendGarbled } from "./garbled-client.ts";
 import type { BarrageResult } from "./hostile-datagrams.ts";
 import { barrage, Recorder, Sink } from "./hostile-datagrams.ts";
+import { servingLeader } from "./leader.ts";
 import { NodeCaller } from "./node-caller.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -149,8 +150,7 @@ async function openVictim(cluster: DevCluster, address: Address): Promise<Victim
 }
 
 function residentBytes(pid: number): number {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return 1024 * Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1]);
+  return memoryOf(pid).anonymousMiB * 2 ** 20;
 }
 
 function faultsOf(cluster: DevCluster): readonly string[] {

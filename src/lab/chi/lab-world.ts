@@ -2,17 +2,18 @@ import { present, unreachable } from "../../core/base/assert.ts";
 import { nodeId } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
-import { Endpoint } from "../../core/transport/endpoint.ts";
 import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
 import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import { Trace } from "../trace.ts";
+import { openEndpoint } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";
-import { Member } from "../world/member.ts";
+import type { Member } from "../world/member.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
+import { wiredMembers } from "../world/wiring.ts";
 import { type Answer, type ChiWorld, HAND_OVER_MS, TIMEOUT_MS } from "./chi-world.ts";
 import { leaderAmong } from "./leader-among.ts";
 import { NodeCaller } from "./node-caller.ts";
@@ -124,28 +125,21 @@ export class LabWorld implements ChiWorld {
 
   #makeMembers(): ReadonlyMap<string, Member> {
     const { crypto, members } = this.#options;
-    const genesis = genesisOf(members);
-    const clusterId = this.#random.bytes(32);
-    return new Map(
-      members.map((name, index) => [
-        name,
-        new Member(index, genesis, clusterId, {
-          scheduler: this.#scheduler,
-          network: this.#network,
-          trace: this.#trace,
-          crypto,
-          oracle: this.#slots,
-          random: this.#random.fork(),
-          openTransport: (options, deps) => new Endpoint(options, deps),
-          onDown: () => this.#onDown(name),
-          onCrash: () => this.#protocol.onDeath(index),
-          onStep: (_, step) => {
-            this.#options.observer?.onStep(this.#scheduler.nowMs, name, step);
-            this.#protocol.onStep(index, step);
-          },
-        }),
-      ]),
-    );
+    const world = {
+      scheduler: this.#scheduler,
+      network: this.#network,
+      trace: this.#trace,
+      random: this.#random,
+    };
+    const wired = wiredMembers(genesisOf(members), { ...world, crypto, oracle: this.#slots }, (index) => ({
+      onDown: ({ name }) => this.#onDown(name),
+      onCrash: () => this.#protocol.onDeath(index),
+      onStep: (name, step) => {
+        this.#options.observer?.onStep(this.#scheduler.nowMs, name, step);
+        this.#protocol.onStep(index, step);
+      },
+    }));
+    return new Map(Array.from(wired, (member) => [member.name, member]));
   }
 
   #kill(member: Member): void {
@@ -185,7 +179,7 @@ export class LabWorld implements ChiWorld {
     const local = { host: "10.0.1.1", port: CLIENT_PORT + this.#asked };
     return new NodeCaller(address, {
       network: this.#network.open({ host: this.#asker, local }),
-      openTransport: this.#trace.observed("client", (options, deps) => new Endpoint(options, deps)),
+      openTransport: this.#trace.observed("client", openEndpoint),
       clock: this.#asker,
       timers: this.#asker,
       random: this.#random.fork(),

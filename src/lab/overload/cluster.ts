@@ -3,21 +3,21 @@ import { Intake } from "../../core/admission/intake.ts";
 import { present } from "../../core/base/assert.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
 import type { MessageStream } from "../../core/base/seams.ts";
-import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
 import { decodeCall, isCall } from "../../core/wire/port-codec.ts";
 import { CallStream } from "../../front/port/call-stream.ts";
 import { libraryOn } from "../../front/port/library.ts";
 import { Trace } from "../trace.ts";
-import { credentialsOf, keysOfNodes } from "../world/encrypted-transport.ts";
+import { credentialsOf, keysOfNodes, openEndpoint } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";
-import { genesisOf, Member, type MemberOptions } from "../world/member.ts";
+import { genesisOf, type Member, type MemberOptions } from "../world/member.ts";
 import { MemoryStream } from "../world/memory-stream.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
 import { type TransportWatcher, watchedTransport } from "../world/watched-transport.ts";
+import { wiredMembers } from "../world/wiring.ts";
 
 /**
  * What a node spends on each message that it sends or receives. A request is only copied, a member's message is also
@@ -31,8 +31,6 @@ const STREAM_SHARE = 0.25;
 const FRONT_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
 const CLIENT_PORT_FIRST = 20_000;
-
-export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
 
 type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
   Pick<TransportWatcher, "isSwallowed"> & { readonly size?: number };
@@ -63,13 +61,13 @@ export class SlowCluster {
     const random = new SeededRandom(run.seed);
     const trace = new Trace(crypto, () => scheduler.nowMs);
     const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
-    const [genesis, clusterId] = [genesisOf(size, true), random.bytes(32)];
-    const shared = { scheduler, network, trace, crypto, ...options, onDown: () => undefined };
-    this.members = keysOfNodes(size, crypto).map((keys, index) => {
-      const charge = (payload: Uint8Array): void => member.host.processor.charge(costMsOf(payload));
+    const keys = keysOfNodes(size, crypto);
+    const world = { scheduler, network, trace, crypto, random, ...options };
+    const wired = wiredMembers(genesisOf(size, true), world, (index, member) => {
+      const charge = (payload: Uint8Array): void => member().host.processor.charge(costMsOf(payload));
       const openSlowEndpoint: TransportFactory = (options, { handler, ...services }) => {
         const judge: typeof handler.judge = (...hello) => {
-          member.host.processor.charge(KEY_EXCHANGE_MS);
+          member().host.processor.charge(KEY_EXCHANGE_MS);
           return handler.judge(...hello);
         };
         return openEndpoint(options, { ...services, handler: { ...handler, judge } });
@@ -79,13 +77,9 @@ export class SlowCluster {
         onQueued: charge,
         isSwallowed,
       });
-      const member: Member = new Member(index, genesis, clusterId, {
-        ...shared,
-        keys,
-        openTransport,
-        openFront: (host) => this.#openFront(host),
-        random: random.fork(),
-      });
+      return { keys: keys[index], openTransport, openFront: (host) => this.#openFront(host) };
+    });
+    this.members = Array.from(wired, (member) => {
       member.start();
       return member;
     });

@@ -3,11 +3,11 @@ import type { Requester, RequestOptions } from "../../client/options.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeReply, encodeReply } from "../../core/wire/client-codec.ts";
 import { failureOfTrial } from "../founding-trial.ts";
-import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
+import { credentialsOf, FOUNDER, openEndpoint } from "../world/encrypted-transport.ts";
 import type { Member } from "../world/member.ts";
 import type { SeededRun } from "../world/scheduler.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
-import { failureOf, openEndpoint, SlowCluster, type SlowFront } from "./cluster.ts";
+import { failureOf, SlowCluster, type SlowFront } from "./cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**

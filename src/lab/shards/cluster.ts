@@ -16,11 +16,12 @@ import { Trace } from "../trace.ts";
 import { credentialsOf, FOUNDER, keysOfNodes } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
 import { clientHost } from "../world/host.ts";
-import { genesisOf, Member, withJoiners } from "../world/member.ts";
+import { genesisOf, type Member, withJoiners } from "../world/member.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { SimulatedNetwork } from "../world/simulated-network.ts";
 import { keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
+import { wiredMembers } from "../world/wiring.ts";
 import { Ledger } from "./ledger.ts";
 
 /** How often replicas are compared, and a wait checks its condition. */
@@ -62,7 +63,6 @@ export class ShardedCluster {
     const openTransport = transportOf(plan.transport);
     const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);
     const everybody = withJoiners(genesis, plan.joiners, plan.isOneHost);
-    const clusterId = random.bytes(32);
     const world = { genesis, scheduler, network, trace, crypto, onDown, keeping: keepingOf(plan) };
     this.#options = options;
     this.trace = trace;
@@ -76,20 +76,17 @@ export class ShardedCluster {
       onPart: (group, part) => this.#onPart(group, part),
     });
     this.keys = plan.transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
-    this.members = everybody.members.map((_, index) => {
-      const member: Member = new Member(index, everybody, clusterId, {
-        ...world,
-        random: random.fork(),
-        openTransport,
-        keys: this.keys[index],
-        clockRate: plan.clockRates[index],
-        electionTimeoutMs: plan.electionTimeoutsMs[index],
-        sizes: plan.sizes,
-        onStep: (_name, step) => this.#onStep(member, step),
-        onCrash: () => {
-          for (const protocol of this.#protocols.values()) protocol.onDeath(index);
-        },
-      });
+    const wired = wiredMembers(everybody, { ...world, random, openTransport }, (index, member) => ({
+      keys: this.keys[index],
+      clockRate: plan.clockRates[index],
+      electionTimeoutMs: plan.electionTimeoutsMs[index],
+      sizes: plan.sizes,
+      onStep: (_name, step) => this.#onStep(member(), step),
+      onCrash: () => {
+        for (const protocol of this.#protocols.values()) protocol.onDeath(index);
+      },
+    }));
+    this.members = Array.from(wired, (member) => {
       member.storage.pace = plan.pace;
       scheduler.after(random.below(300), () => member.start());
       return member;

@@ -1,6 +1,5 @@
 import { present } from "../../core/base/assert.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
-import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
 import type { Step } from "../../node/runtime/step.ts";
@@ -14,14 +13,15 @@ import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceObserver } from "../trace.ts";
 import { Clients } from "../workload/clients.ts";
 import { LARGE_PREFIX } from "../workload/large-delete.ts";
-import { keysOfNodes, openEncrypted } from "../world/encrypted-transport.ts";
-import { genesisOf, Member, withJoiners } from "../world/member.ts";
+import { keysOfNodes, openEncrypted, openEndpoint } from "../world/encrypted-transport.ts";
+import { genesisOf, type Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
 import { amongOldMembers } from "../world/old-release.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
 import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
+import { wiredMembers } from "../world/wiring.ts";
 
 /** How often the status of every member is checked. */
 const INSPECT_EVERY_MS = 250;
@@ -47,7 +47,7 @@ const WAKING_MS_MAX = 500;
 
 /** How members and clients open their transports in a world of this kind. */
 export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
-  return kind === "encrypted" ? openEncrypted : (options, deps) => new Endpoint(options, deps);
+  return kind === "encrypted" ? openEncrypted : openEndpoint;
 }
 
 export interface SwarmWorldOptions extends SeededRun {
@@ -162,22 +162,17 @@ export class SwarmWorld {
 
   #makeMembers(everybody: Membership, genesis: Membership): readonly Member[] {
     const { crypto } = this.#options;
-    const clusterId = this.random.bytes(32);
     const { transport, upgradeAtMs } = this.plan;
     const open = transportOf(transport);
     const openTransport =
       upgradeAtMs > 0 ? amongOldMembers(open, () => this.scheduler.nowMs < upgradeAtMs) : open;
     const keys = transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
-    return everybody.members.map(({ address }, index) => {
-      const member = new Member(index, everybody, clusterId, {
-        genesis,
-        scheduler: this.scheduler,
-        network: this.#network,
-        trace: this.trace,
-        crypto,
-        oracle: this.slots,
+    const { scheduler, trace, random } = this;
+    const world = { genesis, scheduler, network: this.#network, trace, crypto, random, oracle: this.slots };
+    const wired = wiredMembers(everybody, world, (index) => {
+      const { address } = present(everybody.members[index], `there is a member ${index}`);
+      return {
         onLog: (event, fields) => this.cluster.answers.compactions.onLog(event, fields),
-        random: this.random.fork(),
         openTransport: this.deliveries.tap(openTransport, address),
         keys: keys[index],
         clockRate: this.plan.clockRates[index],
@@ -197,7 +192,9 @@ export class SwarmWorld {
           this.cluster.onStep(index, step);
           if (step.effects.notices.some(({ kind }) => kind === "membership-settled")) this.#dismiss();
         },
-      });
+      };
+    });
+    return Array.from(wired, (member) => {
       member.storage.pace = this.plan.pace;
       return member;
     });

@@ -12,6 +12,8 @@ const KEY_LIFETIME = { packets: 200, ms: 3000 };
 /** The admin with which an encrypted cluster begins. */
 export const FOUNDER = "founder";
 
+export const openEndpoint: TransportFactory = (options, services) => new Endpoint(options, services);
+
 /** Opens a real endpoint. Its links are encrypted with the keys of its node, or the credentials of its client. */
 export const openEncrypted: TransportFactory = (options, deps) =>
   new Endpoint(options, { ...deps, keyLifetime: KEY_LIFETIME });

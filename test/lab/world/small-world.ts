@@ -1,11 +1,11 @@
-import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import type { DiskRecord } from "../../../src/lab/oracles/disk-record.ts";
 import { SlotOracle } from "../../../src/lab/oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceEvent } from "../../../src/lab/trace.ts";
-import { genesisOf, Member, withJoiners } from "../../../src/lab/world/member.ts";
+import { genesisOf, type Member, withJoiners } from "../../../src/lab/world/member.ts";
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
+import { wiredMembers } from "../../../src/lab/world/wiring.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const settle = (): Promise<void> =>
@@ -39,23 +39,17 @@ export class SmallWorld {
     const genesis = genesisOf(count, false);
     const oracle = new SlotOracle(crypto, () => this.members.map(({ disk }) => disk));
     const everybody = withJoiners(genesis, joiners, false);
-    this.members = everybody.members.map(
-      (_, index) =>
-        new Member(index, everybody, new Uint8Array(32), {
-          genesis,
-          scheduler,
-          network: this.network,
-          trace,
-          crypto,
-          oracle,
-          random: random.fork(),
-          openTransport: (options, deps) => new Endpoint(options, deps),
-          onDown: (member) => {
-            this.onDown(member);
-            if (this.restarts) scheduler.after(100, () => member.start());
-          },
-          onCrash: (node, disk) => this.crashes.push({ node, disk }),
-        }),
+    const world = { genesis, scheduler, network: this.network, trace, crypto, oracle, random };
+    this.members = Array.from(
+      wiredMembers(everybody, {
+        ...world,
+        clusterId: new Uint8Array(32),
+        onDown: (member) => {
+          this.onDown(member);
+          if (this.restarts) scheduler.after(100, () => member.start());
+        },
+        onCrash: (node, disk) => this.crashes.push({ node, disk }),
+      }),
     );
   }
 

@@ -1,7 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, statSync } from "node:fs";
+import { mkdtempSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { memoryOf } from "../../../bench/cluster/process-usage.ts";
 import { type CommandLine, isInstalled, outputOf, startChild } from "../../../bench/systems/processes.ts";
 import { EtcdSource } from "../../../src/tools/migration/import/source.ts";
 import { onlyChildOf } from "../../hosts/only-child.ts";
@@ -98,12 +99,12 @@ async function largeTrip(store: MovingStore): Promise<Faults> {
 }
 
 async function peakMebibytes(pid: number | undefined, work: Promise<unknown>): Promise<number> {
-  let kibibytes = 0;
+  let peakMiB = 0;
   const timer = setInterval(() => {
-    kibibytes = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? kibibytes);
+    peakMiB = Math.max(peakMiB, memoryOf(pid).peakMiB);
   }, SAMPLE_MS);
   await work.finally(() => clearInterval(timer));
-  return Math.round(kibibytes / 1024);
+  return Math.round(peakMiB);
 }
 
 async function digestOf(urls: readonly string[]): Promise<string> {

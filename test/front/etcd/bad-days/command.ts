@@ -2,8 +2,8 @@ import { copyFileSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { REPOSITORY } from "../../../../bench/systems/checkout.ts";
-import { buildWithEtcdClient, ETCD } from "../../../../bench/systems/etcd.ts";
 import { EtcdCluster } from "../../../../bench/systems/etcd-cluster.ts";
+import { buildWithEtcdClient, ETCD_PACKAGES, hasEtcdPackages } from "../../../../bench/systems/go-client.ts";
 import {
   endChild,
   isInstalled,
@@ -41,8 +41,8 @@ interface Site {
 
 await runCheck({ usage: USAGE, options: { only: TEXTS } }, async ({ only }) => {
   for (const name of only) if (!(name in STORIES)) throw new UsageError(`there is no story ${name}`);
-  if (!ETCD.isInstalled() || !isInstalled("etcdctl"))
-    throw new CannotRunError(`skipped: this needs Debian's ${ETCD.packages} etcd-client`);
+  if (!hasEtcdPackages() || !isInstalled("etcdctl"))
+    throw new CannotRunError(`skipped: this needs Debian's ${ETCD_PACKAGES} etcd-client`);
   const program = join(scratchDirectory(), "client");
   await buildWithEtcdClient(join(REPOSITORY, "test/front/etcd/bad-days/client.go"), program);
   console.log((await outputOf(["etcd", "--version"])).split("\n")[0]);

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ETCD, GO_ENV, SOURCES } from "../../../../bench/systems/go-client.ts";
 import { isInstalled, outputOf } from "../../../../bench/systems/processes.ts";
 import {
   CannotRunError,
@@ -11,7 +12,7 @@ import {
 } from "../../../long-check.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
 import { Runner } from "./runner.ts";
-import { DIFFERENCES, ETCD, GO_ENV, LEFT_OUT, type Reasons, SOURCES, SUITES } from "./suites.ts";
+import { DIFFERENCES, LEFT_OUT, type Reasons, SUITES } from "./suites.ts";
 
 const USAGE = `npm run check -- etcd-go-tests [--only PATTERN] [--lanes 2]
 

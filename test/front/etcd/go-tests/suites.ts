@@ -1,8 +1,3 @@
-/** Debian installs Go's libraries without modules. */
-export const GO_ENV = { GOPATH: "/usr/share/gocode", GO111MODULE: "off", GOFLAGS: "" };
-export const ETCD = "go.etcd.io/etcd";
-export const SOURCES = `${GO_ENV.GOPATH}/src/${ETCD}`;
-
 /** A package of etcd's integration tests, and its files about keys, leases, watches, locks, elections and users. */
 export interface Suite {
   readonly name: string;

@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join, resolve } from "node:path";
+import { GO_ENV } from "../../../../bench/systems/go-client.ts";
 import { isInstalled, outputOf } from "../../../../bench/systems/processes.ts";
 import { CannotRunError, inScratchDirectory, runCheck, TEXT, UsageError } from "../../../long-check.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
-import { GO_ENV } from "../go-tests/suites.ts";
 import { newDoor } from "../new-stores.ts";
 
 const USAGE = `npm run check -- kube-storage-tests [--gopath DIR] [--only PATTERN]

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
-import { failingDiskLibrary } from "../../../disk-faults/failing-faults.ts";
+import { failingDiskLibrary } from "../../../disk-faults/failing-disk.ts";
 import { CannotRunError, inScratchDirectory, runCheck } from "../../../long-check.ts";
 import { until } from "../../../until.ts";
 import { type Prometheus, promtoolProblems, startPrometheus } from "./prometheus.ts";

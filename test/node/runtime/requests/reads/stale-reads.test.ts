@@ -12,10 +12,11 @@ import type { Reply } from "../../../../../src/core/wire/reply-messages.ts";
 import { SlotOracle } from "../../../../../src/lab/oracles/protocol/slot-oracle.ts";
 import { Trace } from "../../../../../src/lab/trace.ts";
 import { Host } from "../../../../../src/lab/world/host.ts";
-import { Member } from "../../../../../src/lab/world/member.ts";
+import type { Member } from "../../../../../src/lab/world/member.ts";
 import { Scheduler } from "../../../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../../../src/lab/world/simulated-network.ts";
+import { wiredMembers } from "../../../../../src/lab/world/wiring.ts";
 import { SNAPSHOT_PERIOD } from "../../../../../src/node/runtime/state/snapshots/snapshot-maker.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 
@@ -44,24 +45,9 @@ class StaleWorld {
     const { scheduler, crypto } = this;
     this.network = new SimulatedNetwork({ scheduler, random: this.random.fork(), trace }, CALM);
     const oracle = new SlotOracle(crypto, () => this.members.map(({ disk }) => disk));
-    const clusterId = this.random.bytes(32);
-    this.members = NAMES.map(
-      (_, index) =>
-        new Member(index, genesis(), clusterId, {
-          scheduler,
-          network: this.network,
-          trace,
-          crypto,
-          oracle,
-          random: this.random.fork(),
-          openTransport: (options, deps) => new Endpoint(options, deps),
-          clockRate: 1,
-          keeping: { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD },
-          onDown: () => undefined,
-          onCrash: () => undefined,
-          onStep: () => undefined,
-        }),
-    );
+    const world = { scheduler, network: this.network, trace, crypto, oracle, random: this.random };
+    const keeping = { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD };
+    this.members = [...wiredMembers(genesis(), { ...world, keeping })];
     const random = this.random.fork();
     this.asker = new Host({
       name: "asker",
