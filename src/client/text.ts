@@ -30,7 +30,10 @@ export function text(source: MaybeWithValue): string | undefined {
   }
 }
 
-/** The value parsed as JSON; undefined if there is none. Throws `bad_request` for other text. Nothing checks the type. */
+/**
+ * Parses the value as JSON, or returns undefined if the key has none. Throws `bad_request` if the value is not JSON.
+ * `Value` only tells the compiler what you expect.
+ */
 export function json<Value = unknown>(source: WithValue): Value;
 export function json<Value = unknown>(source: MaybeWithValue): Value | undefined;
 export function json(source: MaybeWithValue): unknown {

@@ -18,8 +18,8 @@ export type Target = (
   | { readonly kind: "node"; readonly address: Address }
 ) & {
   /**
-   * The group; home by default. A function finds it in the map for each attempt, and the request then waits for a move.
-   * Otherwise `moved` ends the request.
+   * The group to ask; home by default. If its shards have moved, a fixed group fails the request with `moved`. A function is
+   * called with the newest map for each attempt, so the request follows the shards.
    */
   readonly group?: GroupId | ((map: ShardMap) => GroupId);
   /** Restricts a range or a watch to these shards. */

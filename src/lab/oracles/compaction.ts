@@ -29,7 +29,7 @@ export class Compactions {
   readonly #model: Model;
   /** The highest revision that a client has asked for, and that had to wait for a backup. */
   #deferred = 0;
-  /** The highest revision that a leader had the right to take from a backup. */
+  /** A forced compaction may discard changes that a backup has not saved. Up to this revision, such a loss is no fault. */
   #enforced = 0;
 
   constructor(model: Model) {

@@ -135,15 +135,18 @@ export class BackupTrial {
   #harm(fault: Fault): void {
     const { folders } = this.#directory();
     const { name, files } = this.#random.pick(folders.slice(-2));
-    const disk = new TrialDisk(this.#volume);
-    this.#reachedMs = undefined;
-    if (fault === "oldest folder removed") return disk.remove(`${PATH}/${folders[0]?.name}`);
+    if (fault === "oldest folder removed") return this.#harmedDisk().remove(`${PATH}/${folders[0]?.name}`);
     if (files.size > 0) this.#harmFile(fault, name, this.#random.pick([...files]));
   }
 
-  #harmFile(fault: Fault, name: string, file: string): void {
-    const [disk, path] = [new TrialDisk(this.#volume), `${PATH}/${name}/${file}`];
+  /** After any harm, the backup need not reach as far as before. */
+  #harmedDisk(): TrialDisk {
     this.#reachedMs = undefined;
+    return new TrialDisk(this.#volume);
+  }
+
+  #harmFile(fault: Fault, name: string, file: string): void {
+    const [disk, path] = [this.#harmedDisk(), `${PATH}/${name}/${file}`];
     const bytes = disk.read(path);
     disk.remove(path);
     if (fault === "cut file") disk.overwrite(path, [bytes.subarray(0, this.#random.below(bytes.length))]);

@@ -35,7 +35,7 @@ export class KnownPrincipals {
   readonly #startEnd: Slot;
   /** Used while there is no state. */
   readonly #copy: Pick<PrincipalsCopy, "get">;
-  /** The rights of an epoch follow from this table, at any cluster time between two ends of a key's grace. */
+  /** The present epoch lasts while this table is unchanged, and the cluster time stays between `fromMs` and `untilMs`. */
   #basis: { table: object; changes: number; fromMs: number; untilMs: number } | undefined;
   #epoch = 0;
 

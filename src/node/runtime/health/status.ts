@@ -1,9 +1,6 @@
-import { CLUSTER_AUTOMATIC_MAX, CLUSTER_LATEST } from "../../../core/base/cluster-version.ts";
 import { type Figure, figureOf, knownFigures } from "../../../core/base/figures.ts";
-import { formatBallot, HOME_GROUP, slot } from "../../../core/base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
+import { formatBallot } from "../../../core/base/ids.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
-import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-figures.ts";
 import type {
   LeadingStatus,
@@ -16,6 +13,7 @@ import type { Groups } from "../groups/groups.ts";
 import { isBackupPrincipal } from "../members/backup-principal.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
 import type { NodeContext } from "../node-context.ts";
+import { hasUnappliedFinish } from "../requests/writes/upgrade.ts";
 import { HiddenHistory } from "./history-size.ts";
 
 /** Builds the status of a node: its disk, its groups and its links. */
@@ -142,7 +140,7 @@ export class Status {
       data_format: storage.format,
       links: sources.count,
       backup_until_ms: Math.max(sideLog.backupUntilMs ?? 0, reportedBackupMs) || undefined,
-      finish_pending: this.#hasUnappliedFinish() ? 1 : undefined,
+      finish_pending: hasUnappliedFinish(home.context) ? 1 : undefined,
       disk_unused_bytes: shrinker.unusedBytes,
       disk_expendable_bytes: this.#expendableBytes(),
       disk_available_bytes: usage && space.availableBytes,
@@ -172,22 +170,6 @@ export class Status {
     const hiddenBytes = this.#hidden.bytes(context);
     const snapshotBytes = snapshots.usage.usedBytes - (snapshots.isKept ? state.bytes - hiddenBytes : 0);
     return Math.max(0, Math.round(context.storage.logBytes() + hiddenBytes + snapshotBytes));
-  }
-
-  /** A later leader may still choose a finish that was proposed without a quorum, and a node that went back would stop at it. */
-  #hasUnappliedFinish(): boolean {
-    const { state, consensus } = this.#groups.home;
-    if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
-    const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_AUTOMATIC_MAX);
-    const { end } = consensus.view;
-    const log = this.#context.storage.logReader(HOME_GROUP);
-    for (let at = Math.max(state.applied, end - IN_FLIGHT_SLOTS_MAX); at < end; at++) {
-      const entry = log.read(slot(at));
-      const batch =
-        typeof entry === "object" && entry.value.kind === "batch" && decodeBatch(entry.value.bytes);
-      if (typeof batch === "object" && (batch.clusterVersion ?? 0) > unfinished) return true;
-    }
-    return false;
   }
 
   /** A member may fetch the snapshots of several groups at once. */

@@ -48,8 +48,7 @@ export async function applyObjects(cluster: Cluster, plan: ObjectPlan): Promise<
   const results = plan.isRescue ? await rescue(cluster, plan, write) : [...plan.puts, ...plan.left];
   // The audit trail keeps every delete of a range, with its principal.
   if (mark !== undefined) await client.deleteRange({ prefix: mark.put, signal });
-  const outcome = outcomeOf(results, plan.wish);
-  return { ...outcome, isIncomplete: outcome.isIncomplete || obstacles.length > 0 };
+  return outcomeOf(results, plan.wish, obstacles);
 }
 
 /** Returns what has become of each object. */

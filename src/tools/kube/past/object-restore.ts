@@ -128,22 +128,27 @@ async function planOf(
 ): Promise<ObjectPlan> {
   await review(cluster);
   const rounds = roundsOf(chosen.filter(({ reason }) => reason === undefined));
-  const outcome = outcomeOf([...rounds.flat(), ...chosen.filter(({ reason }) => reason !== undefined)], wish);
-  const obstacles = wish.asManifests ? [] : await obstaclesOf(cluster, outcome.puts);
+  const candidates = [...rounds.flat(), ...chosen.filter(({ reason }) => reason !== undefined)];
+  const puts = candidates.filter(({ reason }) => reason === undefined);
+  const obstacles = wish.asManifests ? [] : await obstaclesOf(cluster, puts);
   return {
-    ...outcome,
-    isIncomplete: outcome.isIncomplete || obstacles.length > 0,
+    ...outcomeOf(candidates, wish, obstacles),
     obstacles,
     wish,
     restore,
     rounds,
     review,
     isRescue: false,
-    warnings: [...(await warningsOf(cluster, outcome.puts, wish)), ...obstacles],
+    warnings: [...(await warningsOf(cluster, puts, wish)), ...obstacles],
   };
 }
 
-export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests }: Wish): Outcome {
+/** What a restore puts back and what it leaves. Any obstacle makes it incomplete. */
+export function outcomeOf(
+  candidates: readonly Candidate[],
+  { scope, asManifests }: Wish,
+  obstacles: ObjectPlan["obstacles"] = [],
+): Outcome {
   const puts = candidates.filter(({ reason }) => reason === undefined);
   const left = candidates.filter(({ reason }) => reason !== undefined);
   const targets = new Set(scope.targets.map(pathOf));
@@ -158,7 +163,11 @@ export function outcomeOf(candidates: readonly Candidate[], { scope, asManifests
   const lacksManifest = asManifests === true && puts.some(({ old }) => old.apiVersion === undefined);
   const isAskedFor = ({ name }: Candidate): boolean => scope.readsValues || targets.has(pathOf(name));
   const isInDoubt = halfwayRecords(puts).some(isAskedFor) || (scope.doubt !== undefined && puts.length > 0);
-  return { puts, left, isIncomplete: lacksManifest || isInDoubt || left.some(isMissed) };
+  return {
+    puts,
+    left,
+    isIncomplete: obstacles.length > 0 || lacksManifest || isInDoubt || left.some(isMissed),
+  };
 }
 
 export function countsOf({ puts, left }: Outcome): Readonly<Record<"put" | "deleted" | "leave", number>> {

@@ -53,9 +53,13 @@ export async function* shortagesIn(
 }
 
 /** Whether the API server encrypts Pods. It may then be unable to read a placeholder, so none is written. */
-async function encryptsPods(registry: Registry, namespace?: string): Promise<boolean> {
-  for await (const { record } of objectsOf(registry, { folder: PODS, namespace }))
-    return objectIn(record) === undefined;
+async function encryptsPods(registry: Registry, namespace: string | undefined): Promise<boolean> {
+  // If encryption was turned on lately, only the Pods that were written since show it. So this looks at two.
+  for (const place of [undefined, namespace])
+    for await (const { record } of objectsOf(registry, { folder: PODS, namespace: place })) {
+      if (objectIn(record) === undefined) return true;
+      break;
+    }
   return false;
 }
 
@@ -66,10 +70,7 @@ export async function blindRescuesAmong(
 ): Promise<readonly Candidate[]> {
   const blind: Candidate[] = [];
   for (const one of puts.filter(({ name }) => name.folder === NAMESPACES)) {
-    // If encryption was turned on lately, only the Pods that were written since show it.
-    const hidesPods =
-      one.fate === "terminating" &&
-      ((await encryptsPods(registry)) || (await encryptsPods(registry, one.name.name)));
+    const hidesPods = one.fate === "terminating" && (await encryptsPods(registry, one.name.name));
     const hidesDeletion = one.fate === "changed" && one.current?.encryptionKey !== undefined;
     if (hidesPods || hidesDeletion) blind.push(one);
   }
@@ -78,7 +79,6 @@ export async function blindRescuesAmong(
 
 export async function wakeControllers(cluster: Cluster, namespaces: readonly string[]): Promise<void> {
   const { client, signal } = cluster;
-  if (await encryptsPods(cluster)) return;
   const plain: string[] = [];
   for (const namespace of namespaces) if (!(await encryptsPods(cluster, namespace))) plain.push(namespace);
   for await (const { controller, missing } of shortagesIn(cluster, plain)) {

@@ -69,7 +69,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
   const begun = machine.journal();
   const hasReturned = begun?.stage === "returned";
   // Such a machine restores nothing more, and its etcdutl may have been borrowed from an image.
-  const restorer = hasReturned ? "" : await restorerOf(tool);
+  const restorer = hasReturned ? undefined : await restorerOf(tool);
   const journal = begun !== undefined && "open" in begun ? begun : await returningOf(move, begun, force);
   const { member, members } = journal;
   if (journal.stage === "closed" && existsSync(databasePath(member))) {
@@ -81,7 +81,8 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
   const path = machine.fileForEtcd();
   const saver = present(members[0], "a cluster has a member").name;
   const saves = saver === member.name;
-  const check = () => (journal === begun ? undefined : rehearse(move, journal, { restorer, force }));
+  const check = () =>
+    restorer === undefined || journal === begun ? undefined : rehearse(move, journal, { restorer, force });
   const meetingOptions = meetingOf(move, members, member, "back to etcd");
   if (isDryRun) {
     await Meeting.tryPort(meetingOptions);
@@ -102,7 +103,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
             "old_file",
             `the file of ${saver} ends at revision ${revision}, but kvd has gone on to ${journal.revision}`,
           );
-        await restore(move, journal, { restorer, path });
+        await restore(move, journal, { restorer: present(restorer, "it has not returned yet"), path });
         await machine.record({ ...journal, stage: "returned", revision });
       }
       meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, { file: path });
@@ -136,16 +137,18 @@ async function awaitOthers(
   members: Returning["members"],
   isRepeated: boolean,
 ): Promise<readonly string[]> {
-  const silent: string[] = [];
+  const gather = (names: readonly string[]) =>
+    meeting.gather("restored the file", (note) => note.isDone, names);
   const all = members.map(({ name }) => name);
-  for (const names of isRepeated ? all.map((name) => [name]) : [all])
-    await meeting
-      .gather("restored the file", (note) => note.isDone, names)
-      .catch((error: unknown) => {
-        if (!(isRepeated && error instanceof ProgramError && error.code === "unreached")) throw error;
-        silent.push(...names);
-      });
-  return silent;
+  if (!isRepeated) return gather(all).then(() => []);
+  const waits = await Promise.allSettled(all.map((name) => gather([name])));
+  for (const wait of waits)
+    if (
+      wait.status === "rejected" &&
+      !(wait.reason instanceof ProgramError && wait.reason.code === "unreached")
+    )
+      throw wait.reason;
+  return all.filter((_, index) => waits[index]?.status === "rejected");
 }
 
 function adviceAt(stage: Journal["stage"] | undefined): string {

@@ -161,7 +161,7 @@ export class Reads {
     this.#answerInTime(read, floor.isConfirmed);
   }
 
-  /** Leaves a read of keys to a later iteration if this one has taken long enough, or if a delete is in its way. */
+  /** Answers a read now, unless a large delete of its keys is under way, or this iteration has used up its time. Then the read waits. */
   #answerInTime(read: WaitingRead, isConfirmed: boolean): void {
     const { clock, state, replies } = this.#context;
     const { kind, timeoutMs } = read.request;

@@ -1,12 +1,5 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
-import {
-  CLUSTER_0_3,
-  CLUSTER_AUTOMATIC_MAX,
-  CLUSTER_LATEST,
-  type ClusterVersion,
-  laterVersion,
-  releaseOf,
-} from "../../../../core/base/cluster-version.ts";
+import { CLUSTER_LATEST, type ClusterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import {
@@ -16,11 +9,10 @@ import {
   HOME_STAMP_MS,
   OVERLAY_BYTES_MAX,
   PRINCIPALS_MAX,
-  VALUE_BYTES_MAX_BEFORE_UPGRADE,
 } from "../../../../core/base/limits.ts";
 import type { Principal } from "../../../../core/kv/access/principal.ts";
 import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
-import { badRequest, tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import { tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../../core/kv/command.ts";
 import {
   addsExpiries,
@@ -43,6 +35,7 @@ import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
 import { EtcdUpkeep } from "./etcd-upkeep.ts";
 import { LeaseEnds } from "./lease-ends.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
+import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
 
 /** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
 const EXECUTED_RECORDS_MAX = 2_000_000;
@@ -110,7 +103,7 @@ export class Writes {
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
     const refusal =
-      (isFinish ? this.#unfinishableReason() : this.#otherLeaseReason(command.operation)) ??
+      (isFinish ? unfinishableReason(this.#context) : this.#otherLeaseReason(command.operation)) ??
       admissionRefusal(command, {
         commandBytes: bytes.length,
         timeMs: this.#iterationTimeMs,
@@ -120,7 +113,7 @@ export class Writes {
         results: machine.tableSize,
         expiries: machine.expiries.size,
         principals: machine.principals.used,
-        clusterVersion: isFinish ? this.#context.disks.commonVersion : this.#usableVersion(),
+        clusterVersion: isFinish ? this.#context.disks.commonVersion : usableVersion(this.#context),
         noSpace: this.#spaceRefusal(),
       });
     // Until it has applied its log, a new leader offers clients its wall clock. A new deadline would be too far again.
@@ -250,7 +243,7 @@ export class Writes {
     const { clock, state, time } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
     // Record an upgrade now, so that older nodes are refused.
-    if (this.#usableVersion() > state.machine.clusterVersion) return true;
+    if (usableVersion(this.#context) > state.machine.clusterVersion) return true;
     // A restored group can be read by the clock only from its first batch on.
     if (!state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
@@ -326,7 +319,7 @@ export class Writes {
       stampBallot,
       commands,
       ...this.#bindingsOf(admitted),
-      ...this.#raisedVersion(commands),
+      ...raisedVersion(this.#context, commands),
       ...sourcesOf(admitted),
     };
     return { batch, origins, bytes: encodeBatch(batch, encoded) };
@@ -343,41 +336,6 @@ export class Writes {
       })),
     );
     return { bindings };
-  }
-
-  /** The cluster version that this batch begins, if any. */
-  #raisedVersion(commands: readonly Command[]): Pick<Batch, "clusterVersion"> {
-    const current = this.#context.state.machine.clusterVersion;
-    if (current === CLUSTER_LATEST) return {};
-    let clusterVersion = this.#usableVersion();
-    // A member may have been added since a command was admitted. It must not get in with an earlier version.
-    for (const { operation } of commands)
-      clusterVersion = laterVersion(clusterVersion, versionNeeded(operation));
-    return clusterVersion > current ? { clusterVersion } : {};
-  }
-
-  /** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
-  #usableVersion(): ClusterVersion {
-    const { group, state, disks } = this.#context;
-    const { clusterVersion, hasBegun } = state.machine;
-    if (group !== HOME_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
-    const { commonVersion } = disks;
-    // A cluster that has not begun is new, also a restored one, and has no release to go back to.
-    if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
-    return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
-  }
-
-  /** A member without a link may have gone back since its last hello, and could then never join again. */
-  #unfinishableReason(): Failure | undefined {
-    const { group, self, roster, peers } = this.#context;
-    if (group !== HOME_GROUP) return badRequest("only home finishes an upgrade; the other groups follow it");
-    const absent = roster.members.find(({ id }) => id !== self && peers.linkTo(id) === undefined);
-    return (
-      absent &&
-      badRequest(
-        `the leader cannot reach ${absent.name}, so it does not know its release: start or remove it`,
-      )
-    );
   }
 }
 
@@ -441,25 +399,6 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     );
   }
   return undefined;
-}
-
-function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failure {
-  const release = `kvd ${releaseOf(needed)}`;
-  if (kind === "finish-upgrade")
-    return badRequest(`a member does not run ${release} yet; kvadm upgrade status names it`);
-  if (needed > CLUSTER_AUTOMATIC_MAX)
-    return badRequest(
-      `this request needs the rules of ${release}, and the cluster can still go back to an earlier release; ` +
-        "upgrade all members, and then run kvadm upgrade finish",
-    );
-  const what =
-    needed === CLUSTER_0_3
-      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else`
-      : "something";
-  return badRequest(
-    `this request has ${what} that is new in ${release}, ` +
-      "and a member runs an earlier version or has not connected yet; kvadm upgrade status names it",
-  );
 }
 
 function overloaded(message: string): Failure {

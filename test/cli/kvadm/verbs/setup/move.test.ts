@@ -16,9 +16,9 @@ import { until } from "../../../../until.ts";
 
 const skip = !(isInstalled("etcd") && isInstalled("etcdctl")) && "needs etcd and etcdctl";
 const WAIT_MS = 180_000;
-const MEMBERS = [0, 1];
+const MEMBERS = [0, 1, 2];
 
-t.test("two members with passwords move to kvd and back", { skip, timeout: 900_000 }, async (t) => {
+t.test("three members with passwords move to kvd and back", { skip, timeout: 900_000 }, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
   const etcd = await EtcdCluster.up({ dir, members: MEMBERS.length, flags: ["--bcrypt-cost=4"] });
   const home = (member: number) => join(dir, `kvd-${member}`);
@@ -68,7 +68,7 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   };
   const [port] = await freePorts(1);
   const planning = ["plan", ...sources, "--user=root:secret", `--port=${port}`, `--out=${plan}`];
-  describe(0);
+  for (const member of MEMBERS) describe(member);
   describe(1, "--warp-drive=on");
   t.match(await kvadm(...planning), {
     status: 5,
@@ -100,7 +100,7 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   t.match(await on(0, "run"), { status: 8, stderr: /n0.node' is of another node or another plan/ });
   copyFileSync(join(dir, "n0.node"), join(plan, "n0.node"));
 
-  t.match(await onAll("run"), [/1 keys at revision 2 are verified/, /are verified/]);
+  t.match(await onAll("run"), [/1 keys at revision 2 are verified/, /are verified/, /are verified/]);
   t.equal(await get(), "on etcd");
   const fence = join(etcd.dataDir(1), "proxy");
   const findings = () => machineFindings(Date.now(), new Machine(directoryServices(home(1))));
@@ -113,7 +113,7 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   await asRoot(0, (client) => client.call("Auth.RoleAdd", { name: "kvd-backup-00000000" }));
   t.match(await on(0, "abort"), { status: 8, stderr: /users or roles have changed/ }, "whatever its name");
   await asRoot(0, (client) => client.call("Auth.RoleDelete", { role: "kvd-backup-00000000" }));
-  t.match(await on(0, "abort"), { status: 0, stdout: /no write is lost/ });
+  for (const member of [0, 2]) t.match(await on(member, "abort"), { status: 0, stdout: /no write is lost/ });
   t.match(await on(1, "abort"), { status: 8, stderr: /no majority answers/ });
   t.match(await on(1, "abort", "--force"), { status: 0 });
   t.strictSame(files(), before, "etcd's files are untouched");
@@ -128,14 +128,16 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
     WAIT_MS,
   );
   t.notMatch((await on(0, "back", "--dry-run")).stderr, "kvd-backup");
-  // Each member in turn fails to make etcd's directory, after its rehearsal has passed.
-  for (const member of MEMBERS) {
+  // The member that saves the file, and then another, fails to make etcd's directory after its rehearsal has passed.
+  for (const member of [0, 1]) {
     const failing = `case "$*" in *rehearsal*) ;; *--name=n${member}*) exit 1 ;; esac`;
     const restorer = isInstalled("etcdutl") ? "etcdutl" : "etcdctl";
     writeFileSync(join(dir, "restorer"), `#!/bin/sh\n${failing}\nexec ${restorer} "$@"`, { mode: 0o755 });
     t.match(await Promise.all(MEMBERS.map((one) => on(one, "back", `--etcdutl=${dir}/restorer`))), [
       { stderr: member === 0 ? /the door is closed: repeat/ : /etcd has the data here: repeat/ },
       { stderr: /the door is closed: repeat/ },
+      // It may have restored the file before it hears of the failure, but it must not leave as if all were done.
+      { stderr: /(?:the door is closed|etcd has the data here): repeat/ },
     ]);
   }
   await onAll("back");
@@ -143,7 +145,7 @@ t.test("two members with passwords move to kvd and back", { skip, timeout: 900_0
   writeFileSync(join(home(1), "etcd.db"), "");
   t.match(await on(1, "back", "--timeout=1s", "--etcdutl=/missing"), {
     status: 0,
-    stderr: /no answer from n0/,
+    stderr: /no answer from n0, n2/,
   });
   await etcd.startAll();
   t.equal(await get(), "on kvd");

@@ -1,0 +1,89 @@
+// A node's part in an upgrade (`core/base/cluster-version.ts`). The cluster version rises with a batch that names it. The leader
+// refuses each command that needs a later version than it may use. The one exception is `finish-upgrade`, which it admits
+// once it has a link to every member, and each has announced the release.
+
+import {
+  CLUSTER_0_3,
+  CLUSTER_AUTOMATIC_MAX,
+  CLUSTER_LATEST,
+  type ClusterVersion,
+  laterVersion,
+  releaseOf,
+} from "../../../../core/base/cluster-version.ts";
+import type { Failure } from "../../../../core/base/errors.ts";
+import { HOME_GROUP, slot } from "../../../../core/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../../core/base/limits.ts";
+import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import { type Batch, type Command, type Operation, versionNeeded } from "../../../../core/kv/command.ts";
+import { decodeBatch } from "../../../../core/wire/commands/command-codec.ts";
+import type { GroupContext } from "../../group-context.ts";
+
+/** The cluster version that this batch begins, if any. */
+export function raisedVersion(
+  context: GroupContext,
+  commands: readonly Command[],
+): Pick<Batch, "clusterVersion"> {
+  const current = context.state.machine.clusterVersion;
+  if (current === CLUSTER_LATEST) return {};
+  let clusterVersion = usableVersion(context);
+  // A member may have been added since a command was admitted. It must not get in with an earlier version.
+  for (const { operation } of commands)
+    clusterVersion = laterVersion(clusterVersion, versionNeeded(operation));
+  return clusterVersion > current ? { clusterVersion } : {};
+}
+
+/** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
+export function usableVersion(context: GroupContext): ClusterVersion {
+  const { group, state, disks } = context;
+  const { clusterVersion, hasBegun } = state.machine;
+  if (group !== HOME_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
+  const { commonVersion } = disks;
+  // A cluster that has not begun is new, also a restored one, and has no release to go back to.
+  if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
+  return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
+}
+
+/** A member without a link may have gone back since its last hello, and could then never join again. */
+export function unfinishableReason(context: GroupContext): Failure | undefined {
+  const { group, self, roster, peers } = context;
+  if (group !== HOME_GROUP) return badRequest("only home finishes an upgrade; the other groups follow it");
+  const absent = roster.members.find(({ id }) => id !== self && peers.linkTo(id) === undefined);
+  return (
+    absent &&
+    badRequest(`the leader cannot reach ${absent.name}, so it does not know its release: start or remove it`)
+  );
+}
+
+/** A later leader may still choose a finish that was proposed without a quorum, and a node that went back would stop at it. */
+export function hasUnappliedFinish({ state, consensus, storage }: GroupContext): boolean {
+  if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
+  const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_AUTOMATIC_MAX);
+  const { end } = consensus.view;
+  const log = storage.logReader(HOME_GROUP);
+  for (let at = Math.max(state.applied, end - IN_FLIGHT_SLOTS_MAX); at < end; at++) {
+    const entry = log.read(slot(at));
+    const batch = typeof entry === "object" && entry.value.kind === "batch" && decodeBatch(entry.value.bytes);
+    if (typeof batch === "object" && (batch.clusterVersion ?? 0) > unfinished) return true;
+  }
+  return false;
+}
+
+/** The refusal of an operation that needs a later cluster version. */
+export function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failure {
+  const release = `kvd ${releaseOf(needed)}`;
+  if (kind === "finish-upgrade")
+    return badRequest(`a member does not run ${release} yet; kvadm upgrade status names it`);
+  if (needed > CLUSTER_AUTOMATIC_MAX)
+    return badRequest(
+      `this request needs the rules of ${release}, and the cluster can still go back to an earlier release; ` +
+        "upgrade all members, and then run kvadm upgrade finish",
+    );
+  const what =
+    needed === CLUSTER_0_3
+      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or something else`
+      : "something";
+  return badRequest(
+    `this request has ${what} that is new in ${release}, ` +
+      "and a member runs an earlier version or has not connected yet; kvadm upgrade status names it",
+  );
+}
