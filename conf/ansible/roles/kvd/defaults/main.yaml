@@ -1,0 +1,4 @@
+# "With Ansible" in OPERATIONS.md describes these, and kvd_package, kvd_settings, kvd_name and kvd_address.
+kvd_group: kvd
+kvd_secrets: "{{ inventory_dir }}/prod"
+kvd_tries: 30

@@ -1,0 +1,20 @@
+- name: Look for existing nodes
+  ansible.builtin.stat: { path: /var/lib/kvd/main/log }
+  delegate_to: "{{ item }}"
+  loop: "{{ groups[kvd_group] }}"
+  register: kvd_logs
+
+- name: Refuse to found a second cluster
+  ansible.builtin.fail:
+    msg: >-
+      There is a node on {{ kvd_taken | join(', ') }}, but {{ kvd_key_file }} is missing.
+      Set kvd_secrets to the directory with that cluster's admin.key, ca.crt and ca.key.
+  vars: { kvd_taken: "{{ kvd_logs.results | selectattr('stat.exists') | map(attribute='item') }}" }
+  when: kvd_taken | length > 0
+
+- name: Create the authority, the admin's key and the node files
+  ansible.builtin.command: >-
+    kvadm cluster new {% for node in kvd_nodes.values() %}{{ (node.name ~ '=' ~ node.address) | quote }} {% endfor %}
+    --out {{ kvd_secrets | quote }}
+  delegate_to: localhost
+  become: false

@@ -1,0 +1,14 @@
+# The name and the address of each host's node.
+kvd_nodes: >-
+  {%- set nodes = {} -%}
+  {%- for host in groups[kvd_group] -%}
+  {%- set _ = nodes.update({host: {
+    'name': hostvars[host].kvd_name | default(host),
+    'address': hostvars[host].kvd_address | default(hostvars[host].ansible_host) | default(host)}}) -%}
+  {%- endfor -%}
+  {{ nodes }}
+kvd_node: "{{ kvd_nodes[inventory_hostname] }}"
+kvd_node_file: "{{ kvd_secrets }}/{{ kvd_node.name }}.node"
+kvd_key_file: "{{ kvd_secrets }}/admin.key"
+kvd_access: >-
+  --endpoints {{ kvd_nodes.values() | map(attribute='address') | join(',') | quote }} --key-file {{ kvd_key_file | quote }}
