@@ -6,6 +6,8 @@ const { tmpdir } = require("node:os");
 const { join } = require("node:path");
 const { compile } = require("./code-cache.js");
 
+// A hardened system gives root a mask that would hide the cache from those users.
+process.umask(0o022);
 const folder = join(__dirname, "..", "build", "programs", "cli");
 for (const name of readdirSync(folder)) compile(join(folder, name));
 compile(require.resolve("protobufjs/dist/minimal/protobuf.js"));

@@ -7,6 +7,16 @@ import { join } from "node:path";
 const COMMON_LIBRARY = /^(?:lib(?:c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic)|ld-linux[\w-]*)\.so\.\d+$/;
 /** The last numbers of GLIBC_2.36 and GLIBCXX_3.4.30, which Debian 12 has. */
 const DEBIAN_12 = { glibc: 36, glibcxx: 30 };
+/** By major version, the first month without fixes. */
+const END_OF_LIFE = {
+  20: "2026-05",
+  21: "2024-06",
+  22: "2027-05",
+  23: "2025-06",
+  24: "2028-05",
+  25: "2026-06",
+  26: "2029-05",
+};
 const LICENCES = ["LICENSE", "share/doc/nodejs/LICENSE", "share/doc/nodejs/copyright"];
 
 const outputOf = (program, ...words) =>
@@ -51,6 +61,13 @@ export function bundledNode(path) {
   const licence = LICENCES.map((name) => join(binary, "../..", name)).find(existsSync);
   if (licence === undefined) throw refusal(`its licence is not in ${join(binary, "../../LICENSE")}`);
   return { binary, licence, version };
+}
+
+/** Undefined while this version of Node gets security fixes, or if its end is not known here. */
+export function endOfLifeWarning(version, nowMs) {
+  const end = END_OF_LIFE[Number.parseInt(version, 10)];
+  if (end === undefined || nowMs < Date.parse(end)) return undefined;
+  return `the bundled Node ${version} has had no security fixes since ${end}. Name the current LTS version with --node or KVD_NODE`;
 }
 
 /** The Debian packages that these binaries need. What is compiled here may need this machine's libraries. */

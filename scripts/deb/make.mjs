@@ -7,7 +7,8 @@ import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
-import { bundledNode, libraryPackages } from "./bundled-node.mjs";
+import { bundledNode, endOfLifeWarning, libraryPackages } from "./bundled-node.mjs";
+import { packagedDocuments } from "./documents.mjs";
 import { copyModule, productionModules } from "./production-modules.mjs";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -86,7 +87,9 @@ function putPrograms() {
 }
 
 function putNode({ binary, licence }) {
-  put("usr/lib/kvd/node", fs.readFileSync(binary), 0o755);
+  // SELinux takes a file below /usr/lib for a library, and would deny V8 its executable memory.
+  put("usr/libexec/kvd/node", fs.readFileSync(binary), 0o755);
+  fs.symlinkSync("../../libexec/kvd/node", join(STAGE, "usr/lib/kvd/node"));
   put("usr/lib/kvd/node.LICENSE", fs.readFileSync(licence));
 }
 
@@ -100,13 +103,15 @@ function putModules() {
 function putService() {
   put("usr/lib/kvd/back-off.conf", source("systemd/back-off.conf"));
   for (const unit of UNITS) put(`usr/lib/systemd/system/${unit}`, source(`systemd/${unit}`));
-  put("etc/default/kvd-backup", source("scripts/deb/default-backup"));
+  put("usr/share/kvd/etc/default/kvd-backup", source("scripts/deb/default-backup"));
   put("usr/lib/sysusers.d/kvd.conf", source("systemd/kvd.sysusers"));
   put("usr/lib/tmpfiles.d/kvd.conf", source("systemd/kvd.tmpfiles"));
   for (const script of ["first-start", "schedule-backup"])
     put(`usr/lib/kvd/${script}`, source(`scripts/deb/${script}`), 0o755);
-  put("etc/kvd/kvd.yaml", source("conf/kvd.yaml"));
-  put("etc/default/kvd", source("scripts/deb/default"));
+  // postinst copies the settings there.
+  fs.mkdirSync(join(STAGE, "etc/kvd"), { recursive: true });
+  put("usr/share/kvd/etc/kvd/kvd.yaml", source("conf/kvd.yaml"));
+  put("usr/share/kvd/etc/default/kvd", source("scripts/deb/default"));
   put("usr/share/lintian/overrides/kvd", source("scripts/deb/lintian-overrides"));
 }
 
@@ -124,13 +129,9 @@ function putHelp() {
     put(`usr/share/zsh/vendor-completions/_${program}`, zsh);
     put(`usr/share/fish/vendor_completions.d/${program}.fish`, completion("fish"));
   }
-  for (const name of fs.readdirSync(join(ROOT, "docs"), { recursive: true })) {
-    const isFile = fs.statSync(join(ROOT, "docs", name)).isFile();
-    if (isFile) put(`usr/share/doc/kvd/${name}`, source(`docs/${name}`));
-  }
-  for (const name of ["README.md", "SECURITY.md"]) put(`usr/share/doc/kvd/${name}`, source(name));
-  for (const name of ["prometheus-alerts.yaml", "grafana-dashboard.json"])
-    put(`usr/share/kvd/${name}`, source(`conf/${name}`));
+  for (const [name, content] of packagedDocuments(ROOT)) put(`usr/share/doc/kvd/${name}`, content);
+  for (const name of ["prometheus-alerts.yaml", "grafana-dashboard.json", "ansible"])
+    fs.cpSync(join(ROOT, "conf", name), join(STAGE, "usr/share/kvd", name), { recursive: true });
   put("usr/share/doc/kvd/changelog.gz", zipped(source("CHANGELOG.md")));
   const date = new Date(epoch * 1000).toUTCString().replace("GMT", "+0000");
   const entry = `kvd (${VERSION}) unstable; urgency=medium\n\n  * See changelog.gz.\n\n -- ${MAINTAINER}  ${date}\n`;
@@ -206,7 +207,6 @@ function putControl() {
   const text = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`);
   const sum = (path) => createHash("md5").update(fs.readFileSync(path)).digest("hex");
   put("DEBIAN/control", text.join(""));
-  put("DEBIAN/conffiles", "/etc/default/kvd\n/etc/default/kvd-backup\n/etc/kvd/kvd.yaml\n");
   put("DEBIAN/md5sums", files.map((path) => `${sum(path)}  ${relative(STAGE, path)}\n`).join(""));
   for (const script of ["postinst", "prerm", "postrm"])
     put(`DEBIAN/${script}`, source(`scripts/deb/${script}`), 0o755);
@@ -224,7 +224,7 @@ function writeDebianPackage() {
 
 /** Adds an installer and a short path to the programs. */
 function writeTarball() {
-  for (const name of ["control", "conffiles", "md5sums"]) fs.rmSync(join(STAGE, "DEBIAN", name));
+  for (const name of ["control", "md5sums"]) fs.rmSync(join(STAGE, "DEBIAN", name));
   fs.renameSync(join(STAGE, "DEBIAN"), join(STAGE, "scripts"));
   put("install", source("scripts/deb/install"), 0o755);
   fs.symlinkSync("usr/bin", join(STAGE, "bin"));
@@ -250,6 +250,8 @@ function writeTarball() {
 if (values.tarball && !NODE) throw new Error("the tarball brings its own Node: leave out --node system");
 if (ARCHITECTURE === undefined) throw new Error(`there is no package for ${process.arch}`);
 execFileSync(process.execPath, [join(ROOT, "scripts/engine/build.mjs"), "--required"], { stdio: "inherit" });
+const warning = NODE && endOfLifeWarning(NODE.version, Date.now());
+if (warning) console.error(`package: warning: ${warning}`);
 fs.rmSync(STAGE, { recursive: true, force: true });
 putPrograms();
 if (NODE) putNode(NODE);

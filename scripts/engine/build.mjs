@@ -4,7 +4,13 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { binaryIn, compile, patchedSource, patchParts } from "./compile.mjs";
+
+// This is the first step of every build, so it is the first to miss the modules.
+const { binaryIn, compile, patchedSource, patchParts } = await import("./compile.mjs").catch((error) => {
+  if (error.code !== "ERR_MODULE_NOT_FOUND") throw error;
+  console.error("kvd cannot be built, because its dependencies are not installed: run npm ci first.");
+  process.exit(1);
+});
 
 const ROOT = join(import.meta.dirname, "../..");
 const TARGET = join(ROOT, "build/programs/engine");

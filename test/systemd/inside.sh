@@ -325,7 +325,7 @@ step "other Nodes"
 runs_on() { equal "$(readlink "/proc/$(property kvd MainPID)/exe")" "$1"; }
 check "the package installs" dpkg -i ./kvd.deb
 check "it starts" systemctl start kvd
-check "on its own Node" runs_on /usr/lib/kvd/node
+check "on its own Node" runs_on /usr/libexec/kvd/node
 if [ -x /usr/bin/node ]; then
   check "the package for the system's Node replaces it" dpkg -i ./kvd-system-node.deb
   check "and runs on that" runs_on /usr/bin/node

@@ -128,6 +128,10 @@ t.test("the sandbox is as tight as a network daemon gets", { skip }, async (t) =
   }
 });
 
+t.test("no unit needs user namespaces, which hardened systems forbid", async (t) => {
+  for (const unit of [...UNITS, "kvd-backup.service"]) t.notMatch(textOf(unit), /^PrivateUsers=/m, unit);
+});
+
 t.test("a node that fails comes back, but not one that an operator must look at", async (t) => {
   t.equal(valueFor("Restart"), "on-failure");
   t.equal(valueFor("RestartPreventExitStatus"), "2 7 8 11");

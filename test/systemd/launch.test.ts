@@ -42,6 +42,20 @@ t.test("/etc/default/kvd names the Node, whichever editor has saved it", async (
   t.strictSame(run(`KVD_NODE="${node}"  \t`), done, "blanks and no line end");
 });
 
+t.test("/etc/default/kvd is read as systemd reads it, and is never run", async (t) => {
+  const { node, run } = installed(t);
+  const texts = [
+    `; the operator's Node (new)\nKVD_NODE="${node}"\n  ;KVD_NODE=/old\n`,
+    `  KVD_NODE = ${node}  \n`,
+    `KVD_NODE=/old\nKVD_NODE='${node}'\nKVD_NODES=3\n`,
+    `KVD_NODE=${node.replace("my node", "my\\ no\\\nde")}\n`,
+    `NOTE=two words; $(echo run >&2)\nexit 3\nKVD_NODE=${node}\n`,
+    `export KVD_NODE="${node}"\n`,
+  ];
+  for (const text of texts)
+    t.strictSame(run(text), { status: 0, stdout: "LIB/bin/kvcli get a b\n", stderr: "" }, text);
+});
+
 t.test("the package's own Node runs the programs, unless KVD_NODE names another", async (t) => {
   const { root, node, run } = installed(t);
   writeFileSync(join(root, "lib/node"), "#!/bin/sh\necho bundled\n", { mode: 0o755 });

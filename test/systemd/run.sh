@@ -22,6 +22,7 @@ make_clone() {
   dpkg-deb -x "$1" "$2.tree"
   mkdir -p "$(dirname "$2")"
   mv "$2.tree/usr/lib/kvd" "$2"
+  mv "$2.tree/usr/libexec/kvd/node" "$2/node"
   rm -rf "$2.tree"
   cp -a "$REPOSITORY/systemd" "$REPOSITORY/conf" "$REPOSITORY/docs" "$2"
   cp -a "$REPOSITORY/build/man" "$2/build/man"

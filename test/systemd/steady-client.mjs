@@ -1,12 +1,13 @@
 // A client that retries, as a service's would: changes one counter after the other until it is told to stop by SIGTERM,
 // then says how many changes, how many failures, and the longest wait. Every change must be there exactly once.
-import { openClient } from "/usr/lib/kvd/build/src/client/open.js";
+// An argument names another library than that of the installed package.
+const { openClient } = await import(process.argv[2] ?? "/usr/lib/kvd/build/src/client/open.js");
 
 const endpoints = process.env.KVD_ENDPOINTS.split(",").map((text) => {
   const [host, port] = text.split(":");
   return { host, port: Number(port) };
 });
-const client = await openClient({ endpoints, timeoutMs: 30_000 });
+const client = await openClient({ endpoints, keyFile: process.env.KVD_KEY_FILE, timeoutMs: 30_000 });
 const key = `steady/${process.pid}`;
 let isStopped = false;
 process.on("SIGTERM", () => {
