@@ -52,6 +52,10 @@ const PROGRAMS = {
     ],
     paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
     "first-hour": ["test/first-hour/command.ts", "follows the README on stock Debian 12 and 13 (as root)"],
+    "second-day": [
+      "test/second-day/command.ts",
+      "founds, grows and upgrades a cluster with Ansible (as root)",
+    ],
     hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
     "etcd-sites": ["test/etcd-sites/command.ts", "moves real and drawn sites of etcd, and back (as root)"],
     kubeadm: ["test/kubeadm/command.ts", "moves and undoes under a kubeadm cluster with Pods (as root)"],

@@ -79,6 +79,19 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run check -- first-hour
+  second-day:
+    runs-on: ubuntu-22.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container ansible-core
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" npm run check -- second-day
   etcd:
     runs-on: ubuntu-24.04
     # These checks expect Debian's packages of etcd and Patroni.

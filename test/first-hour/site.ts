@@ -1,4 +1,5 @@
 import { strict as assert } from "node:assert";
+import { execFileSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,22 +17,32 @@ const SHELL = "export KVD_TIMEOUT=60s; cd /mnt";
 const DOCTOR = `kvadm doctor > /tmp/findings || [ $? = 7 ]; grep '^[a-z]' /tmp/findings
 ! grep -E '^(warning|critical)' /tmp/findings | grep -qvE 'recent commits took|recently stalled'`;
 
-interface SiteOptions {
+export interface SiteOptions {
   readonly base: string;
   readonly directory: string;
   /** Each machine gets these files in /mnt, where its commands run. */
   readonly packages: readonly string[];
+  readonly names: readonly string[];
+  /** Each machine gets a new ext4 file system at /disks/NAME for each of these names. */
+  readonly disks?: readonly string[];
 }
 
-/** The README's machines: n1 to n3, at 10.0.0.1 to 10.0.0.3 on a bridge of their own. */
+/** The README's machines, at 10.0.0.1 and the following addresses on a bridge of their own. */
 export class Site {
+  readonly network: HostNetwork;
+  readonly directory: string;
+  readonly names: readonly string[];
   readonly #machines = new Map<string, Machine>();
   #writes = 0;
 
-  constructor(network: HostNetwork, { base, directory, packages }: SiteOptions) {
-    for (const [index, name] of NAMES.entries()) network.add(name, `10.0.0.${index + 1}`);
-    for (const name of NAMES) {
-      this.#machines.set(name, new Machine(network, name, { base, directory: join(directory, name) }));
+  constructor(network: HostNetwork, { base, directory, packages, names, disks = [] }: SiteOptions) {
+    this.network = network;
+    this.directory = directory;
+    this.names = names;
+    for (const [index, name] of names.entries()) network.add(name, `10.0.0.${index + 1}`);
+    for (const name of names) {
+      const flags = disks.map((disk) => `--bind=${this.#newDisk(`${name}-${disk}`)}:/disks/${disk}`);
+      this.#machines.set(name, new Machine(network, name, { base, directory: join(directory, name), flags }));
       for (const path of packages) cpSync(path, join(directory, name, "upper/mnt", basename(path)));
     }
   }
@@ -44,11 +55,17 @@ export class Site {
     for (const machine of this.#machines.values()) await machine.powerOff();
   }
 
+  /** Ends all processes of a machine at once, and boots it again. */
+  async cutPower(name: string): Promise<void> {
+    await this.#machine(name).kill();
+    await this.#machine(name).boot();
+  }
+
   /** The commands that open a shell on each machine. */
   entrances(): string {
     const entrance = (name: string) =>
       `nsenter --target ${this.#machine(name).pid} --all env -i TERM=xterm HOME=/root bash -l`;
-    return NAMES.map((name) => `${name}: ${entrance(name)}`).join("\n");
+    return this.names.map((name) => `${name}: ${entrance(name)}`).join("\n");
   }
 
   /** Runs a script as root, and returns its output. Rejects with that output if one of its commands fails. */
@@ -82,8 +99,12 @@ export class Site {
   }
 
   copy(from: string, path: string, to: string, target = path): void {
-    const rootOf = (name: string): string => `/proc/${this.#machine(name).pid}/root`;
-    cpSync(join(rootOf(from), path), join(rootOf(to), target), { recursive: true });
+    cpSync(join(this.rootOf(from), path), join(this.rootOf(to), target), { recursive: true });
+  }
+
+  /** Where this host sees the files of a running machine. */
+  rootOf(name: string): string {
+    return `/proc/${this.#machine(name).pid}/root`;
   }
 
   /** Repeats a script until it succeeds. After five minutes it rejects with the last failure. */
@@ -100,19 +121,29 @@ export class Site {
 
   /** These machines are the voters, apt and doctor have no complaint, and each machine's backup saves a new write. */
   async expectSound(names: readonly string[]): Promise<void> {
-    await this.eventually("n1", `test "$(kvadm member ls | grep -c ' voter ')" = ${names.length}`);
+    const [first = ""] = names;
+    await this.eventually(first, `test "$(kvadm member ls | grep -c ' voter ')" = ${names.length}`);
     const key = `written/${++this.#writes}/`;
-    await this.run("n1", `kvcli set ${key} yes`);
+    await this.run(first, `kvcli set ${key} yes`);
     for (const name of names) {
       assert.equal(await this.run(name, "apt-get -qq check; dpkg --audit"), "");
       await this.eventually(name, backupHas(key));
     }
-    process.stdout.write(await this.eventually("n1", DOCTOR));
+    process.stdout.write(await this.eventually(first, DOCTOR));
   }
 
   async journals(): Promise<string> {
     const journal = async (name: string) => this.run(name, "journalctl -n 30 -u kvd -u kvd-backup");
-    return (await Promise.all(NAMES.map((name) => journal(name).catch(String)))).join("\n");
+    return (await Promise.all(this.names.map((name) => journal(name).catch(String)))).join("\n");
+  }
+
+  /** Returns the mount point. The mount and its loop device end with the network's namespaces. */
+  #newDisk(name: string): string {
+    const path = join(this.directory, name);
+    const script = 'mkdir "$0"; truncate -s 8G "$0.img"; mkfs.ext4 -q "$0.img"; mount -o loop "$0.img" "$0"';
+    const [program = "", ...args] = this.network.at("bridge", ["sh", "-ec", script, path]);
+    execFileSync(program, args);
+    return path;
   }
 
   #machine(name: string): Machine {
