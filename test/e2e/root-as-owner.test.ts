@@ -13,6 +13,7 @@ import {
 import { join } from "node:path";
 import t from "tap";
 import { withDeniedFile } from "../../src/cli/shared/settings/denied-file.ts";
+import { SYSTEM_FILES } from "../../src/node/storage/directory/files.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
@@ -82,7 +83,7 @@ t.test("a refusal names the file, and a command that mends it", AS_ROOT, (t) =>
       process.setegid?.(USER);
       process.seteuid?.(USER);
       try {
-        return readFileSync(path, "utf8");
+        return SYSTEM_FILES.exists(path) ? readFileSync(path, "utf8") : "lost";
       } catch (error) {
         return String(withDeniedFile(error, join(top, "main")));
       } finally {
@@ -97,5 +98,7 @@ t.test("a refusal names the file, and a command that mends it", AS_ROOT, (t) =>
       execFileSync("sh", ["-c", command]);
       t.equal(refusalOf(path), "");
     }
+    mkdirSync(join(top, "main/state-1"), 0o700);
+    t.match(refusalOf(join(top, "main/state-1/data.mdb")), /state-1'; as root, run: chown/);
   }),
 );

@@ -129,8 +129,8 @@ export async function initDataDirectory(
  */
 function makeDirectory(path: string, disk: Disk): string | undefined {
   const missing: string[] = [];
-  for (let at = path; !disk.exists(at); at = dirname(at)) missing.unshift(at);
   try {
+    for (let at = path; !disk.exists(at); at = dirname(at)) missing.unshift(at);
     for (const directory of missing) disk.makeDirectory(directory);
   } catch (error) {
     throw unmakeable(path, error);

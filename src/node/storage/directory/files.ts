@@ -14,7 +14,15 @@ const { O_CREAT, O_DSYNC, O_RDONLY, O_WRONLY } = fs.constants;
 
 /** The machine's file system. Only the owner may use the files that it makes. */
 export const SYSTEM_FILES: Files = {
-  exists: (path) => fs.existsSync(path),
+  exists(path) {
+    try {
+      return fs.statSync(path, { throwIfNoEntry: false }) !== undefined;
+    } catch (error) {
+      // A file in a closed directory must not count as lost, or the node would replace it.
+      if ((error as NodeJS.ErrnoException).code === "EACCES") throw error;
+      return false;
+    }
+  },
   isDirectory: (path) => fs.statSync(path).isDirectory(),
   list: (path) => fs.readdirSync(path),
   makeDirectory: (path) => fs.mkdirSync(path, { mode: 0o700 }),
