@@ -16,8 +16,9 @@ import {
   type Stats,
   statSync,
 } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { userInfo } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import { localError } from "../../core/base/program-error.ts";
@@ -51,7 +52,24 @@ export async function asOwner<T>(directory: string, work: () => Promise<T>, owne
   }
 }
 
-/** The same for the rest of the process, and for its children. */
+/**
+ * Opens a new file, which belongs to the package's user if its directory does. No other work of the process runs under
+ * that identity.
+ */
+export async function createFile(path: string, mode: number): Promise<FileHandle> {
+  if (process.geteuid?.() !== 0 || ownerOf(resolve(dirname(path)), "packaged") === undefined)
+    return open(path, "wx", mode);
+  const end = actAsOwner(dirname(path), "packaged");
+  let made: number;
+  try {
+    made = openSync(path, "wx", mode);
+  } finally {
+    end();
+  }
+  return open(`/proc/self/fd/${made}`, "w").finally(() => closeSync(made));
+}
+
+/** Like `asOwner`, for the rest of the process, and for its children. */
 export function becomeOwner(directory: string): void {
   const end = actAsOwner(directory);
   if (!isActing) return;

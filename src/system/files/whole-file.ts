@@ -3,7 +3,7 @@ import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import { hinted, localError } from "../../core/base/program-error.ts";
-import { asOwner } from "./owner.ts";
+import { createFile } from "./owner.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
 const MODE = 0o600;
@@ -27,9 +27,7 @@ export class WholeFile {
 
   static async create(path: string, mayReplace: boolean): Promise<WholeFile> {
     if (!mayReplace) refuseExisting(path);
-    const part = await local(path, () =>
-      asOwner(dirname(path), () => open(partPathOf(path), "wx", MODE), "packaged"),
-    );
+    const part = await local(path, () => createFile(partPathOf(path), MODE));
     return new WholeFile(path, mayReplace, part);
   }
 
