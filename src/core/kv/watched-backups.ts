@@ -24,12 +24,19 @@ export function standInName(principal: string): string {
   return `unnamed:${principal || "anonymous"}`.slice(0, BACKUP_NAME_CHARACTERS_MAX);
 }
 
-/** The list is in the order of the last reports. A full one keeps its first backup, whose silence matters most. */
+/**
+ * The list is in the order of the last reports. A full one keeps its first backup, whose silence matters most. Cloned machines may
+ * share a host name. So the same name from another principal is another backup, for as long as that principal `exists`.
+ */
 export function withReport(
   watched: readonly WatchedBackup[],
   report: WatchedBackup,
+  exists: (principal: string) => boolean,
 ): readonly WatchedBackup[] {
-  const others = watched.filter(({ name }) => name !== report.name && name !== standInName(report.principal));
+  const isReplaced = ({ name, principal }: WatchedBackup): boolean =>
+    name === standInName(report.principal) ||
+    (name === report.name && (principal === report.principal || !exists(principal)));
+  const others = watched.filter((one) => !isReplaced(one));
   return [...(others.length < WATCHED_MAX ? others : others.toSpliced(1, 1)), report];
 }
 

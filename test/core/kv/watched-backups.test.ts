@@ -4,7 +4,7 @@ import { standInName, type WatchedBackup, withReport } from "../../../src/core/k
 const namesAfter = (...names: string[]) =>
   names
     .map((name, untilMs) => ({ name, principal: "nightly", untilMs }))
-    .reduce<readonly WatchedBackup[]>(withReport, [])
+    .reduce<readonly WatchedBackup[]>((watched, report) => withReport(watched, report, () => true), [])
     .map(({ name }) => name);
 
 t.test("a backup that begins to send its name leaves no late twin", async (t) => {
@@ -18,4 +18,19 @@ t.test("a backup that begins to send its name leaves no late twin", async (t) =>
 t.test("many names neither fill the state nor push out the backup that died first", async (t) => {
   const names = namesAfter("dead", ...Array.from({ length: 99 }, (_, run) => `pod-${run}`));
   t.same([names.length, names[0], names.at(-1)], [32, "dead", "pod-98"]);
+});
+
+t.test("two principals with one name are two backups, unless the first is gone", async (t) => {
+  const [first, second] = [
+    { name: "vm:/b", principal: "a", untilMs: 1 },
+    { name: "vm:/b", principal: "b", untilMs: 2 },
+  ];
+  t.same(
+    withReport([first], second, () => true),
+    [first, second],
+  );
+  t.same(
+    withReport([first], second, () => false),
+    [second],
+  );
 });

@@ -30,7 +30,8 @@ export const noteBackup = operation({
       const principal = author.kind === "principal" ? author.id : "";
       const report = { name: name ?? standInName(principal), principal, untilMs };
       const isWatched = hasRule(draft.clusterVersion, "watched-backups");
-      sideLog.noteBackups(isWatched ? withReport(sideLog.watched, report) : [], untilMs);
+      const exists = (id: string): boolean => draft.principals.get(id) !== undefined;
+      sideLog.noteBackups(isWatched ? withReport(sideLog.watched, report, exists) : [], untilMs);
     }
     return { kind: "result", result: { kind: "note-backup", revision } };
   },

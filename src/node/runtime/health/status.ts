@@ -156,11 +156,15 @@ export class Status {
     ];
   }
 
-  /** The removal of a member revokes the key of its machine's backup, and so retires that backup. */
+  /**
+   * The removal of a member revokes the key of its machine's backup, and so retires that backup. Of several backups with one
+   * name, the oldest comes last, and so gives the figure its value.
+   */
   #backups(): readonly Figure[] {
     const { sideLog, principals } = this.#groups.home.state.machine;
     return sideLog.watched
       .filter(({ principal }) => !isBackupPrincipal(principal) || principals.get(principal) !== undefined)
+      .sort((one, other) => other.untilMs - one.untilMs)
       .map(({ name, untilMs }) => [`backup_until_ms:${name}`, untilMs]);
   }
 
