@@ -68,7 +68,7 @@ const PROGRAMS = {
       "makes faults, which etcd's alerts have to notice",
     ],
     "etcd-programs": ["test/etcd-programs/command.ts", "runs Kubernetes, Patroni and other clients of etcd"],
-    systemd: ["test/systemd/run.sh", "installs, upgrades and purges the Debian package (as root)"],
+    systemd: ["test/systemd/command.ts", "installs, upgrades and purges the Debian package (as root)"],
     containers: ["test/containers/run.sh", "runs the compose file with podman (as root)"],
   },
   bench: {

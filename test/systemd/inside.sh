@@ -1,5 +1,5 @@
 #!/bin/bash
-# What run.sh has done inside of the booted system; ends with status 0 when all of it came out as it should.
+# What an operator does on the booted machine; ends with status 0 when all of it came out as it should.
 set -u
 cd /kvd-test || exit 2
 export TERM=dumb SYSTEMD_PAGER=cat DEBIAN_FRONTEND=noninteractive
@@ -238,7 +238,7 @@ check "its settings are gone" not test -e /etc/kvd/kvd.yaml
 check "the data stays still" test -e /var/lib/kvd/n1/log/data.mdb
 check "and so does the backup" test -n "$(ls /var/backups/kvd)"
 check "no unit has failed on the way" equal "$(systemctl list-units --failed --plain --no-legend 'kvd*')" ""
-check "no link to a unit is left" equal "$(find /etc/systemd -name 'kvd*' ! -name kvd-test.service)" ""
+check "no link to a unit is left" equal "$(find /etc/systemd -name 'kvd*')" ""
 check "it installs again" dpkg -i ./kvd.deb
 check "and a purge that is asked for it takes the data" env KVD_PURGE_DATA=yes dpkg -P kvd
 check "which is gone" not test -e /var/lib/kvd
