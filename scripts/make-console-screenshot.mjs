@@ -9,9 +9,9 @@ import { fileURLToPath } from "node:url";
 import { openClient } from "../build/src/client/open.js";
 import { formatToken, newToken, verifierOf } from "../build/src/system/io/principal-token.js";
 import { DevCluster } from "../build/src/tools/dev/cluster.js";
-import { openBrowser } from "../build/test/e2e/browser.js";
-import { withDirectory } from "../build/test/e2e/with-cluster.js";
-import { replay } from "../build/test/tools/kube/recorded.js";
+import { withDirectory } from "../build/test/framework/clusters/with-cluster.js";
+import { replay } from "../build/test/framework/etcd/recorded-kubernetes.js";
+import { openBrowser } from "../build/test/framework/processes/browser.js";
 
 const [gallery, ...chosen] = process.argv.slice(2);
 const PICTURE = fileURLToPath(new URL("../docs/console.png", import.meta.url));

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { openBrowser } from "../build/test/e2e/browser.js";
+import { openBrowser } from "../build/test/framework/processes/browser.js";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const browser = await openBrowser();

@@ -12,64 +12,100 @@ const ROOT = join(import.meta.dirname, "..");
 /** For each name: the program, and its line in the list. */
 const PROGRAMS = {
   check: {
-    torture: ["test/torture/command.ts", "kills and pauses nodes under load, and checks every answer"],
-    failover: ["test/torture/failover-command.ts", "measures how long writes stop when the leader dies"],
+    torture: ["test/checks/torture/command.ts", "kills and pauses nodes under load, and checks every answer"],
+    failover: [
+      "test/checks/torture/failover-command.ts",
+      "measures how long writes stop when the leader dies",
+    ],
     hardship: [
-      "test/torture/hardship-command.ts",
+      "test/checks/torture/hardship-command.ts",
       "a long catch-up, hostile datagrams, or many clients at once",
     ],
-    "disk-faults": ["test/disk-faults/command.ts", "fills, damages and removes the storage of one node"],
+    "disk-faults": [
+      "test/checks/disk-faults/command.ts",
+      "fills, damages and removes the storage of one node",
+    ],
     "power-cut": [
-      "test/disk-faults/power-cut-command.ts",
+      "test/checks/disk-faults/power-cut-command.ts",
       "shuts the file system of a node down under load (as root)",
     ],
-    engine: ["test/engine/command.ts", "stresses the storage engine, and counts its pages"],
+    engine: ["test/checks/engine/command.ts", "stresses the storage engine, and counts its pages"],
     "backup-month": [
-      "test/endurance/backup-month-command.ts",
+      "test/checks/endurance/backup-month-command.ts",
       "a shortened month of backups on disks that are 83 % full (as root)",
     ],
-    soak: ["test/endurance/soak-command.ts", "an hour of mixed load, during which no resource may grow"],
-    rolling: ["test/endurance/rolling-command.ts", "restarts and upgrades one node at a time under load"],
-    transfer: ["test/endurance/transfer-command.ts", "sends a large snapshot while both sides are killed"],
-    reshard: ["test/endurance/reshard-command.ts", "moves a million keys between groups under load"],
-    undo: ["test/endurance/undo-command.ts", "deletes a million keys, and times their diff and restore"],
-    applications: ["test/applications/command.ts", "runs the packed library under PM2, Jest, Bun and others"],
-    mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
-    seeds: ["test/lab/seeds-command.ts", "replaces the kept seeds that no longer reach their cases"],
-    fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],
+    soak: [
+      "test/checks/endurance/soak-command.ts",
+      "an hour of mixed load, during which no resource may grow",
+    ],
+    rolling: [
+      "test/checks/endurance/rolling-command.ts",
+      "restarts and upgrades one node at a time under load",
+    ],
+    transfer: [
+      "test/checks/endurance/transfer-command.ts",
+      "sends a large snapshot while both sides are killed",
+    ],
+    reshard: ["test/checks/endurance/reshard-command.ts", "moves a million keys between groups under load"],
+    undo: [
+      "test/checks/endurance/undo-command.ts",
+      "deletes a million keys, and times their diff and restore",
+    ],
+    applications: [
+      "test/checks/applications/command.ts",
+      "runs the packed library under PM2, Jest, Bun and others",
+    ],
+    mutants: ["test/checks/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
+    seeds: ["test/checks/seeds/command.ts", "replaces the kept seeds that no longer reach their cases"],
+    fuzz: ["test/checks/fuzz/command.ts", "gives damaged input to every decoder"],
     "etcd-bad-days": [
-      "test/front/etcd/bad-days/command.ts",
+      "test/checks/etcd-bad-days/command.ts",
       "puts etcd and the door through the same outages",
     ],
     "etcd-compare": [
-      "test/front/etcd/compare/command.ts",
+      "test/checks/etcd-compare/command.ts",
       "gives etcd and the door the same random requests",
     ],
-    "etcd-go-tests": ["test/front/etcd/go-tests/command.ts", "runs etcd's own Go tests against the door"],
+    "etcd-go-tests": ["test/checks/etcd-go-tests/command.ts", "runs etcd's own Go tests against the door"],
     "kube-storage-tests": [
-      "test/front/etcd/kube-tests/command.ts",
+      "test/checks/kube-storage-tests/command.ts",
       "runs Kubernetes' storage tests on the door",
     ],
-    paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
-    "first-hour": ["test/first-hour/command.ts", "follows the README on stock Debian 12 and 13 (as root)"],
+    paths: ["test/checks/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
+    "first-hour": [
+      "test/checks/first-hour/command.ts",
+      "follows the README on stock Debian 12 and 13 (as root)",
+    ],
     "second-day": [
-      "test/second-day/command.ts",
+      "test/checks/second-day/command.ts",
       "founds, grows and upgrades a cluster with Ansible (as root)",
     ],
-    hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
-    "etcd-sites": ["test/etcd-sites/command.ts", "moves real and drawn sites of etcd, and back (as root)"],
-    kubeadm: ["test/kubeadm/command.ts", "moves and undoes under a kubeadm cluster with Pods (as root)"],
+    hosts: [
+      "test/checks/hosts/command.ts",
+      "operates the Debian package on several booted systems (as root)",
+    ],
+    "etcd-sites": [
+      "test/checks/etcd-sites/command.ts",
+      "moves real and drawn sites of etcd, and back (as root)",
+    ],
+    kubeadm: [
+      "test/checks/kubeadm/command.ts",
+      "moves and undoes under a kubeadm cluster with Pods (as root)",
+    ],
     "etcd-move": [
-      "test/tools/migration/command.ts",
+      "test/checks/etcd-move/command.ts",
       "moves random and large stores from etcd to kvd and back",
     ],
     "etcd-metrics": [
-      "test/front/etcd/metrics/command.ts",
+      "test/checks/etcd-metrics/command.ts",
       "makes faults, which etcd's alerts have to notice",
     ],
-    "etcd-programs": ["test/etcd-programs/command.ts", "runs Kubernetes, Patroni and other clients of etcd"],
-    systemd: ["test/systemd/command.ts", "installs, upgrades and purges the Debian package (as root)"],
-    containers: ["test/containers/run.sh", "runs the compose file with podman (as root)"],
+    "etcd-programs": [
+      "test/checks/etcd-programs/command.ts",
+      "runs Kubernetes, Patroni and other clients of etcd",
+    ],
+    systemd: ["test/checks/systemd/command.ts", "installs, upgrades and purges the Debian package (as root)"],
+    containers: ["test/checks/containers/run.sh", "runs the compose file with podman (as root)"],
   },
   bench: {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],

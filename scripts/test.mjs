@@ -12,6 +12,8 @@ import { TestProcess } from "./test-runner/test-process.mjs";
 /** More than the cores, because tests of real clusters mostly wait. */
 const LANES = Math.min(availableParallelism() + 2, 8);
 
+const SLOWEST_SHOWN = 20;
+
 const allowsSkips = !process.argv.includes("--no-skips");
 const words = process.argv.slice(2).filter((word) => word !== "--no-skips");
 const files = chosenFiles(words);
@@ -46,13 +48,18 @@ async function lane() {
       tests.end();
     }
     // This also ends the clusters that the files of the job shared.
-    if (job.some(sharesClusters)) tests.end();
+    if (job.some(sharesClusters)) await tests.finish();
   }
-  tests.end();
+  await tests.finish();
 }
 
 await Promise.all(Array.from({ length: LANES }, lane));
 saveSeconds(results);
+if (results.length > SLOWEST_SHOWN)
+  for (const { file, seconds } of results
+    .toSorted((one, other) => other.seconds - one.seconds)
+    .slice(0, SLOWEST_SHOWN))
+    console.log(`slowest: ${file} ${seconds} s`);
 const skipped = results.flatMap(({ file, skips }) => skips.map((skip) => `skipped: ${file}: ${skip}`));
 const failed = results
   .filter(({ isPassed, skips }) => !isPassed || (!allowsSkips && skips.length > 0))

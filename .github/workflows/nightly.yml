@@ -16,6 +16,8 @@ jobs:
       matrix:
         command:
           - sh -c '.ci/install-programs && npm test -- --all --no-skips'
+          - sh -c '.ci/install-programs && npx c8 node scripts/test.mjs --all'
+          - npm audit
           - bin/kvlab run --seeds "${DAY}000..${DAY}499"
           - bin/kvlab run --shards --seeds "${DAY}500..${DAY}699"
           - npm run check -- torture --seed "$DAY"
@@ -32,7 +34,7 @@ jobs:
           - npm run check -- paths
           - npm run check -- soak --seed "$DAY"
           - npm run check -- rolling --seed "$DAY"
-          - sh -c 'git fetch --unshallow && npm run check -- rolling --from ea25902f'
+          - sh -c 'git fetch --unshallow && npm run check -- rolling --from e7db7d7e'
           - npm run check -- transfer --seed "$DAY"
           - npm run check -- reshard --seed "$DAY"
           - npm run check -- backup-month

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { type ProcessUsage, usageOf } from "../../test/framework/processes/process-usage.ts";
+import { outputOf } from "../../test/framework/processes/processes.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { outputOf } from "../systems/processes.ts";
-import { type ProcessUsage, usageOf } from "./process-usage.ts";
 import type { Window } from "./window.ts";
 
 const POLL_MS = 100;

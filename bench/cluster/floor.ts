@@ -13,7 +13,7 @@ import { SIZES } from "../../src/node/storage/sizes.ts";
 import { lmdb } from "../../src/system/io/lmdb-engine.ts";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
-import { scratchDirectory } from "../systems/processes.ts";
+import { scratchDirectory } from "../../test/framework/processes/processes.ts";
 
 export const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));
 /** About a put's datagram: a key of 16 bytes, a value of 256 and what is around them. */

@@ -1,4 +1,4 @@
-import { timeOutage } from "../../test/torture/leader.ts";
+import { timeOutage } from "../../test/framework/clusters/leader.ts";
 import type { Cluster } from "../systems/cluster.ts";
 
 const STEADY_MS = 300;

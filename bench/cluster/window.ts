@@ -1,5 +1,3 @@
-import type { Load, LoadResult, Timing } from "../load/load.ts";
-import type { Cluster } from "../systems/cluster.ts";
 import {
   idleCpuUs,
   machineCpuUs,
@@ -7,7 +5,9 @@ import {
   stolenCpuUs,
   threadCpuUs,
   usageOf,
-} from "./process-usage.ts";
+} from "../../test/framework/processes/process-usage.ts";
+import type { Load, LoadResult, Timing } from "../load/load.ts";
+import type { Cluster } from "../systems/cluster.ts";
 
 const WARM_UP_MS_MAX = 1000;
 

@@ -2,17 +2,22 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { present } from "../../src/core/base/assert.ts";
+import { usageOf } from "../../test/framework/processes/process-usage.ts";
+import {
+  type CommandLine,
+  endChild,
+  outputOf,
+  startChild,
+} from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { type Figures, figuresOf, median } from "../cluster/cell.ts";
 import { LOAD_OPTIONS, loadsOf, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
-import { usageOf } from "../cluster/process-usage.ts";
 import { measureWindow, rateOf, timingOf, type Window } from "../cluster/window.ts";
 import { commandLine, runCommand } from "../command-line.ts";
 import type { Load } from "../load/load.ts";
 import { Report } from "../report/report.ts";
-import { REPOSITORY } from "../systems/checkout.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
-import { type CommandLine, endChild, outputOf, startChild } from "../systems/processes.ts";
 
 await runCommand(async () => {
   const options = commandLine(

@@ -1,3 +1,5 @@
+import { enterNetwork } from "../../test/framework/machines/network.ts";
+import { builtCheckout } from "../../test/framework/processes/checkout.ts";
 import { measureFloor } from "../cluster/floor.ts";
 import {
   DISK_OPTIONS,
@@ -14,10 +16,8 @@ import { measureRounds } from "../cluster/rounds.ts";
 import { commandLine, runCommand, whole } from "../command-line.ts";
 import { cellTable, floorTable, ratioTable } from "../report/cell-tables.ts";
 import { Report } from "../report/report.ts";
-import { builtCheckout } from "../systems/checkout.ts";
 import { limitDisks } from "../systems/disk-limit.ts";
 import { startKvd } from "../systems/kvd.ts";
-import { enterNetwork } from "../systems/network.ts";
 
 const TWO_SIDES = "name two commits or directories, such as: npm run bench -- compare HEAD~1 .";
 

@@ -1,26 +1,27 @@
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
-import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
+import { enterNetwork, isInside, onClientHost } from "../../test/framework/machines/network.ts";
+import { builtCheckout } from "../../test/framework/processes/checkout.ts";
 import {
   deviceBytesWritten,
   memoryOf,
   threadWakeUps,
   udpSendsOf,
   usageOf,
-} from "../cluster/process-usage.ts";
+} from "../../test/framework/processes/process-usage.ts";
+import { type CommandLine, outputOf } from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
+import { mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { type BystanderResult, USERS_LOADS, type UsersLoad } from "../load/etcd-users.ts";
 import type { LoadResult, Timing } from "../load/load.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
-import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD, ETCD_GENERATOR, startEtcd } from "../systems/etcd.ts";
 import { Generator } from "../systems/generator.ts";
 import { type Kvd, prepareKvd } from "../systems/kvd.ts";
-import { enterNetwork, isInside, onClientHost } from "../systems/network.ts";
-import { type CommandLine, outputOf } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const NAMES = USERS_LOADS.map(({ name }) => name);

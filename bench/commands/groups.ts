@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { GROUPS_MAX } from "../../src/core/base/limits.ts";
+import { activityOf, memoryOf } from "../../test/framework/processes/process-usage.ts";
 import { OUTSTANDING_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
-import { activityOf, memoryOf } from "../cluster/process-usage.ts";
 import { measureRounds } from "../cluster/rounds.ts";
 import { choices, commandLine, positive, runCommand, whole, wholes } from "../command-line.ts";
 import { prefixFor } from "../load/keys.ts";

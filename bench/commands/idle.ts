@@ -5,18 +5,24 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-quiescence.ts";
+import { enterNetwork } from "../../test/framework/machines/network.ts";
+import { builtCheckout } from "../../test/framework/processes/checkout.ts";
+import {
+  activityOf,
+  childrenOf,
+  memoryOf,
+  threadWakeUps,
+} from "../../test/framework/processes/process-usage.ts";
+import { isInstalled, outputOf } from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { median } from "../cluster/cell.ts";
 import { ECHO_PROGRAM } from "../cluster/floor.ts";
-import { activityOf, childrenOf, memoryOf, threadWakeUps } from "../cluster/process-usage.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { startApiServer } from "../systems/api-server.ts";
-import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
 import { prepareKvd, startKvd } from "../systems/kvd.ts";
-import { enterNetwork } from "../systems/network.ts";
-import { isInstalled, outputOf } from "../systems/processes.ts";
 
 const PARTS = ["nodes", "commands", "kubernetes"] as const;
 const MTU = 1500;

@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { present } from "../../src/core/base/assert.ts";
+import { memoryOf } from "../../test/framework/processes/process-usage.ts";
+import { isInstalled } from "../../test/framework/processes/processes.ts";
 import { median } from "../cluster/cell.ts";
-import { memoryOf } from "../cluster/process-usage.ts";
 import { choices, commandLine, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { type ApiServer, MAPS, startApiServer } from "../systems/api-server.ts";
@@ -9,7 +10,6 @@ import type { Cluster } from "../systems/cluster.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
 import { type Certificates, prepareKvd } from "../systems/kvd.ts";
-import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const OBJECT_BYTES = 4096;

@@ -4,14 +4,14 @@ import { readFileSync } from "node:fs";
 import { cpus, totalmem } from "node:os";
 import { join } from "node:path";
 import { VERSION } from "../../src/core/base/version.ts";
+import { isInstalled, outputOf } from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { choices, commandLine, PlanError, runCommand } from "../command-line.ts";
-import { REPOSITORY } from "../systems/checkout.ts";
-import { isInstalled, outputOf } from "../systems/processes.ts";
 
 const USAGE = `$0 [--only NAME,...]
 
-Runs each bench that docs/PERFORMANCE.md names, with the options that stand there. That takes about half an hour, and nothing else
-should run meanwhile.`;
+Runs each bench that docs/PERFORMANCE.md names, with the options that stand there. That takes about
+half an hour, and nothing else should run meanwhile.`;
 
 /** Without these, some benches would leave out etcd's column. */
 const PROGRAMS = ["etcd", "etcdctl", "go", "cc", "kube-apiserver"];
@@ -23,7 +23,10 @@ await runCommand(async () => {
     .parseSync();
   if (html !== undefined) throw new PlanError("--html works only for a single bench");
   const page = readFileSync(join(REPOSITORY, "docs/PERFORMANCE.md"), "utf8");
-  const all = [...page.matchAll(/^`npm run bench -- (\S+) (.*)`$/gm)].map(([, name = "", flags = ""]) => ({ name, flags }));
+  const all = [...page.matchAll(/^`npm run bench -- (\S+) (.*)`$/gm)].map(([, name = "", flags = ""]) => ({
+    name,
+    flags,
+  }));
   const known = [...new Set(all.map(({ name }) => name))];
   const names = only === undefined ? known : choices("only", only, known);
   const missing = PROGRAMS.filter((program) => !isInstalled(program));
@@ -35,7 +38,9 @@ await runCommand(async () => {
   for (const { name, flags } of all.filter((bench) => names.includes(bench.name))) {
     console.error(`\nnpm run bench -- ${name} ${flags}`);
     const words = [name, ...flags.split(" "), `--json=${json}`, `--wide=${wide}`];
-    const bench = spawn(process.execPath, [join(REPOSITORY, "scripts/run.mjs"), "bench", ...words], { stdio: "inherit" });
+    const bench = spawn(process.execPath, [join(REPOSITORY, "scripts/run.mjs"), "bench", ...words], {
+      stdio: "inherit",
+    });
     // A bench has to end its own servers, so it is asked to stop rather than killed.
     process.once("exit", () => bench.kill());
     if ((await once(bench, "exit"))[0] !== 0) failed.push(name);

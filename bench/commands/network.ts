@@ -1,3 +1,5 @@
+import { enterNetwork, relayBetween } from "../../test/framework/machines/network.ts";
+import { isInstalled } from "../../test/framework/processes/processes.ts";
 import { choices, commandLine, runCommand, whole } from "../command-line.ts";
 import { type Case, SECTIONS } from "../network/cases.ts";
 import { HOSTS, type Measured, measure, PAIRS, setPaths } from "../network/measure.ts";
@@ -5,8 +7,6 @@ import { etcdContender, kvdContender } from "../recovery/contender.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
-import { enterNetwork, relayBetween } from "../systems/network.ts";
-import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["library", "door", "etcd"] as const;
 const ROWS = SECTIONS.flatMap(({ cases }) => cases.map(({ name }) => name));

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
+import { enterNetwork } from "../../test/framework/machines/network.ts";
 import { type Cell, median, type Ratios, ratiosOf } from "../cluster/cell.ts";
 import { measureFloor } from "../cluster/floor.ts";
 import {
@@ -25,7 +26,6 @@ import { limitDisks } from "../systems/disk-limit.ts";
 import { startDoor } from "../systems/door.ts";
 import { ETCD } from "../systems/etcd.ts";
 import { prepareKvd, startKvd } from "../systems/kvd.ts";
-import { enterNetwork } from "../systems/network.ts";
 import type { Peer } from "../systems/peer.ts";
 import { SKELETON, startSkeleton } from "../systems/skeleton.ts";
 import { ZOOKEEPER } from "../systems/zookeeper.ts";

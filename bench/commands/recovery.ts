@@ -1,4 +1,7 @@
 import { TXN_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../src/core/base/limits.ts";
+import { IS_ROOT } from "../../test/framework/machines/host-network.ts";
+import { enterNetwork } from "../../test/framework/machines/network.ts";
+import { isInstalled } from "../../test/framework/processes/processes.ts";
 import { median } from "../cluster/cell.ts";
 import { KILL, measureOutage } from "../cluster/outage.ts";
 import { choices, commandLine, PlanError, positive, runCommand, whole } from "../command-line.ts";
@@ -20,9 +23,6 @@ import { etcdElections, measureRequests, type RequestRow } from "../recovery/req
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
-import { IS_ROOT } from "../systems/host-network.ts";
-import { enterNetwork } from "../systems/network.ts";
-import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const ROWS = [

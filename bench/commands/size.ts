@@ -1,3 +1,6 @@
+import { enterNetwork } from "../../test/framework/machines/network.ts";
+import { isInstalled } from "../../test/framework/processes/processes.ts";
+import { pageFaults } from "../../test/framework/storage/page-faults.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { type Contender, etcdContender, kvdContender, NEWCOMER } from "../recovery/contender.ts";
@@ -5,9 +8,6 @@ import { type Figure, LargeStore, STEPS } from "../recovery/large-store.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
-import { enterNetwork } from "../systems/network.ts";
-import { pageFaults } from "../systems/page-faults.ts";
-import { isInstalled } from "../systems/processes.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
 const MTU = 1500;

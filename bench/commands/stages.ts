@@ -1,4 +1,6 @@
 import { join } from "node:path";
+import { enterNetwork } from "../../test/framework/machines/network.ts";
+import { isInstalled, removeAtExit } from "../../test/framework/processes/processes.ts";
 import { type Figures, figuresOf } from "../cluster/cell.ts";
 import { LOAD_OPTIONS, loadsOf, mtuOf, NETWORK_OPTIONS } from "../cluster/options.ts";
 import { warmUp } from "../cluster/rounds.ts";
@@ -12,8 +14,6 @@ import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { startKvd } from "../systems/kvd.ts";
-import { enterNetwork } from "../systems/network.ts";
-import { isInstalled, removeAtExit } from "../systems/processes.ts";
 
 const ROLES = ["leader", "follower", "client"] as const;
 type Role = (typeof ROLES)[number];

@@ -1,9 +1,9 @@
 import { openClient } from "../../src/client/open.ts";
 import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import type { Address } from "../../src/core/base/seams.ts";
+import { memoryOf } from "../../test/framework/processes/process-usage.ts";
 import type { Cell } from "../cluster/cell.ts";
 import { CONNECTIONS_MAX, NODES_MAX } from "../cluster/options.ts";
-import { memoryOf } from "../cluster/process-usage.ts";
 import { measureCell, type Schedule } from "../cluster/rounds.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { keysFor, type Load } from "../load/load.ts";

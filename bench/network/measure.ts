@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { onHost } from "../../test/framework/machines/network.ts";
+import type { Relay } from "../../test/framework/machines/relay.ts";
 import type { Load, LoadResult, Timing } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { Generator } from "../systems/generator.ts";
-import { onHost } from "../systems/network.ts";
-import type { Relay } from "../systems/relay.ts";
 import { type Case, NEAR, type Path, STARVED } from "./cases.ts";
 
 const SERVERS = [0, 1, 2];

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { outputOf, scratchDirectory } from "../systems/processes.ts";
+import { outputOf, scratchDirectory } from "../../test/framework/processes/processes.ts";
 import { parseSamples, type Sample } from "./stage.ts";
 import { SymbolTable } from "./symbol-table.ts";
 

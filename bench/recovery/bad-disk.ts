@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, statfsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
-import { outputOf } from "../systems/processes.ts";
+import { outputOf } from "../../test/framework/processes/processes.ts";
 import type { Contender } from "./contender.ts";
 import { settle } from "./faults.ts";
 

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";
+import { hostOf } from "../../test/framework/machines/network.ts";
+import { type CommandLine, isInstalled, outputOf } from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
-import { REPOSITORY } from "../systems/checkout.ts";
 import { Cluster } from "../systems/cluster.ts";
 import { startDoor } from "../systems/door.ts";
 import { etcdMetric, startEtcd } from "../systems/etcd.ts";
 import { type Certificates, type Kvd, type KvdOptions, prepareKvd } from "../systems/kvd.ts";
-import { hostOf } from "../systems/network.ts";
-import { type CommandLine, isInstalled, outputOf } from "../systems/processes.ts";
 
 /** The server that joins the three others. It has a host of its own, so its ports are free. */
 export const NEWCOMER = 3;

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { impairHost, onHost, setPlugged } from "../../test/framework/machines/network.ts";
+import type { Way } from "../../test/framework/machines/relay.ts";
+import { endChild, startChild } from "../../test/framework/processes/processes.ts";
 import { type Fault, KILL, measureOutage } from "../cluster/outage.ts";
 import { DEFAULT_LOAD, type LoadResult } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { impairHost, onHost, setPlugged } from "../systems/network.ts";
-import { endChild, startChild } from "../systems/processes.ts";
-import type { Way } from "../systems/relay.ts";
 import { bulkOf, type Contender, NEWCOMER } from "./contender.ts";
 
 export const PAUSE_MS = 700;

@@ -1,11 +1,11 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import type { Way } from "../../test/framework/machines/relay.ts";
+import { childrenOf, deviceBytesWritten, memoryOf } from "../../test/framework/processes/process-usage.ts";
+import { outputOf } from "../../test/framework/processes/processes.ts";
 import { settle as untilIdle } from "../cluster/deferred-work.ts";
-import { childrenOf, deviceBytesWritten, memoryOf } from "../cluster/process-usage.ts";
 import type { BystanderResult } from "../load/etcd-users.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
-import { outputOf } from "../systems/processes.ts";
-import type { Way } from "../systems/relay.ts";
 import type { Contender } from "./contender.ts";
 import { FAR, joinTime, NEAR, settle } from "./faults.ts";
 

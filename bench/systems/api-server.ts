@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { endChild, startChild } from "../../test/framework/processes/processes.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Certificates } from "./kvd.ts";
-import { endChild, startChild } from "./processes.ts";
 
 export const MAPS = "/api/v1/namespaces/default/configmaps";
 /** The server refuses the last of these until its cache holds all ConfigMaps. */

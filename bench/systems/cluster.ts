@@ -2,11 +2,11 @@ import type { ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { childrenOf } from "../cluster/process-usage.ts";
+import { onClientHost, onHost } from "../../test/framework/machines/network.ts";
+import { childrenOf } from "../../test/framework/processes/process-usage.ts";
+import { type CommandLine, endChild, startChild } from "../../test/framework/processes/processes.ts";
 import type { Load } from "../load/load.ts";
 import { Generator } from "./generator.ts";
-import { onClientHost, onHost } from "./network.ts";
-import { type CommandLine, endChild, startChild } from "./processes.ts";
 
 const READY_MS = 120_000;
 const POLL_MS = 20;

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { outputOf } from "../../test/framework/processes/processes.ts";
 import type { Cluster } from "./cluster.ts";
-import { outputOf } from "./processes.ts";
 
 /** Cloud disks of 3,000 writes a second commonly take this much. */
 const BYTES_PER_SECOND = 125 * 2 ** 20;

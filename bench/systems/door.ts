@@ -1,9 +1,9 @@
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { endpointsAt } from "../../test/framework/machines/network.ts";
+import type { CommandLine } from "../../test/framework/processes/processes.ts";
 import { Cluster } from "./cluster.ts";
 import { ETCD_GENERATOR } from "./etcd.ts";
 import type { Kvd } from "./kvd.ts";
-import { endpointsAt } from "./network.ts";
-import type { CommandLine } from "./processes.ts";
 
 /**
  * Starts prepared nodes with their etcd doors open. It needs etcd's generator, so `ETCD.prepare` comes first. The doors of

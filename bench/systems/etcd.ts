@@ -1,12 +1,13 @@
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
-import { CACHE, REPOSITORY } from "./checkout.ts";
+import { EtcdCluster } from "../../test/framework/etcd/etcd-cluster.ts";
+import { buildWithEtcdClient, ETCD_PACKAGES, hasEtcdPackages } from "../../test/framework/etcd/go-client.ts";
+import { CACHE } from "../../test/framework/processes/checkout.ts";
+import { outputOf, scratchDirectory } from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { Cluster, type System } from "./cluster.ts";
-import { EtcdCluster } from "./etcd-cluster.ts";
-import { buildWithEtcdClient, ETCD_PACKAGES, hasEtcdPackages } from "./go-client.ts";
 import type { Certificates } from "./kvd.ts";
 import type { Peer } from "./peer.ts";
-import { outputOf, scratchDirectory } from "./processes.ts";
 
 export const ETCD_GENERATOR = join(CACHE, "etcd-generator");
 /** etcd keeps all history by default, and a long run would exceed its default quota. */

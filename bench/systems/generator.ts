@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { type CommandLine, endChild, startChild } from "./processes.ts";
+import { type CommandLine, endChild, startChild } from "../../test/framework/processes/processes.ts";
 
 const ANSWER_MS_MAX = 120_000;
 

@@ -5,10 +5,11 @@ import type { Address } from "../../src/core/base/seams.ts";
 import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { CERTIFICATE_FILE } from "../../src/node/storage/format/schema.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { CLIENT_LIBRARY, moduleOf, REPOSITORY } from "./checkout.ts";
+import { endpointsAt, hostOf } from "../../test/framework/machines/network.ts";
+import { CLIENT_LIBRARY, moduleOf } from "../../test/framework/processes/checkout.ts";
+import { type CommandLine, scratchDirectory } from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { Cluster, type System } from "./cluster.ts";
-import { endpointsAt, hostOf } from "./network.ts";
-import { type CommandLine, scratchDirectory } from "./processes.ts";
 
 /**
  * The generator shares the processors with the servers, so it trades memory for time, as those of the peers do. V8 counts

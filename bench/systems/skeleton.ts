@@ -2,8 +2,8 @@ import { access } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../../src/tools/dev/ports.ts";
+import { type CommandLine, scratchDirectory } from "../../test/framework/processes/processes.ts";
 import { Cluster } from "./cluster.ts";
-import { type CommandLine, scratchDirectory } from "./processes.ts";
 
 export const SKELETON = "skeleton";
 

@@ -3,11 +3,17 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { CACHE, REPOSITORY } from "./checkout.ts";
+import { endpointsAt, hostOf } from "../../test/framework/machines/network.ts";
+import { CACHE } from "../../test/framework/processes/checkout.ts";
+import {
+  type CommandLine,
+  isInstalled,
+  outputOf,
+  scratchDirectory,
+} from "../../test/framework/processes/processes.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { Cluster } from "./cluster.ts";
-import { endpointsAt, hostOf } from "./network.ts";
 import type { Peer } from "./peer.ts";
-import { type CommandLine, isInstalled, outputOf, scratchDirectory } from "./processes.ts";
 
 const JARS = ["zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop"].map(
   (name) => `/usr/share/java/${name}.jar`,

@@ -2,72 +2,23 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 
 export const TESTS = new URL("../../build/test/", import.meta.url);
-/** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
-const LONG =
-  /^(?:compat|e2e|front\/etcd\/compare|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
-/** Slow files that count as long too, to keep `npm test` short. Unlike those above, they may share a process. */
-const SLOW = new RegExp(
-  [
-    "cli/kvadm/verbs/(?:backup|setup|trial)/",
-    "cli/kvlab/verbs/(?:explore|view)",
-    "cli/kvd/start",
-    "cli/shared/program/flag-words",
-    "storage/(?:durability|snapshots|state/state-jobs)",
-    "storage/(?:bit-flips|format/shared-values|lmdb/repair|log/journaled-log|state/undo-rows)",
-    "^contract/storage",
-    "^engine/",
-    "cli/kvcli/verbs/(?:batch|kube)",
-    "cli/kvlab/run",
-    "fast-path/fast-put-slot",
-    "tidy/test-runner",
-    "migration/(?:round-trip|move/(?:etcd-record|rehearsal))",
-    "tools/backup/(?:jumping-clock|snapshot/whole-snapshot)",
-    "node/runtime/(?:space/shrinker|requests/reads/stale-reads)",
-    "bench/command",
-    "hosts/",
-    "bench/(?:micro|open-loop)",
-    "client/calls/quorum-reads",
-    "front/port/call-stream",
-    "^lab/(?:overload|simulation|blame|capture/replay|chi/|view/recording|(?:fitness|founding|leading|storage)-trial)",
-    "node/runtime/(?:access/(?:link-lifetimes|key-formats|refused-clients)|clearing|groups/(?:home-quiescence|lost-groups))",
-  ].join("|"),
-);
-const isLong = (path) => LONG.test(path) || SLOW.test(path);
-/**
- * The long files that run only at night. Every other file must pass before a merge, and so must a new one. Add only a file
- * that guards no answer, no right and no stored data.
- */
-const NIGHTLY = [
-  /^bench\//, // the benches, which only measure
-  /^cli\/kvlab\/verbs\//, // the lab's command line; its oracles and searches run in lab/
-  /^e2e\/debugger\./, // the page of the lab's debugger
-  /^e2e\/chi-real/, // the lab's player of scenarios on real processes; lab/chi runs the scenarios themselves
-  /^e2e\/(?:live-views|prompt)\./, // drawing and line editing in a terminal
-  /^(?:cli\/kvadm\/verbs\/trial\/demo|e2e\/output-lost)\./, // the demo, whose data is thrown away
-  /^e2e\/package\./, // the contents of the npm archives
-];
+/** A file's place or name says when it runs (test/README.md). */
+const isNightly = (path) => path.endsWith(".nightly.test.js");
+const isLong = (path) =>
+  /^(?:compat|e2e|runbook)\//.test(path) || path.endsWith(".long.test.js") || isNightly(path);
 /** The files of each flag. */
-const SELECTIONS = {
-  "--all": () => true,
-  "--long": isLong,
-  "--merge": (path) => !isLong(path) || !NIGHTLY.some((paths) => paths.test(path)),
-};
-/** Tests of verbs that start daemons. */
-const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
-/** Average seconds for a file on two cores, used until the file has run in this clone. */
-const USUAL_SECONDS = [
-  [/^lab\/swarm\./, 300],
-  [/^(?:runbook|lab\/explore\/(?:faults|search)|cli\/kvlab\/verbs\/(?:blame|replay|run))/, 70],
-  [/^e2e\/(?:console|counters|package|recovery|shard-verbs|snapshots|torture)/, 70],
-  [LONG, 20],
-  [/\/verbs\/|^(?:cli\/kvd|contract|hosts)\//, 8],
-  [/./, 0.7],
-];
+const SELECTIONS = { "--all": () => true, "--long": isLong, "--merge": (path) => !isNightly(path) };
 const TIMES = new URL("../test-seconds.json", TESTS);
 
 const lastSeconds = existsSync(TIMES) ? JSON.parse(readFileSync(TIMES, "utf8")) : {};
-const secondsOfFile = (file) => lastSeconds[file] ?? USUAL_SECONDS.find(([paths]) => paths.test(file))[1];
+const secondsOfFile = (file) => lastSeconds[file] ?? usualSeconds(file);
 const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(file), 0);
+
+/** Averages on two cores, used until the file has run in this clone. The lab's searches take longest, so they must start first. */
+function usualSeconds(file) {
+  if (isLong(file)) return file.startsWith("lab/") ? 60 : 20;
+  return file.startsWith("cli/") ? 3 : 0.7;
+}
 
 /** The files that the words of the command line select, as paths below build/test. */
 export function chosenFiles(words) {
@@ -89,8 +40,9 @@ export const sharesClusters = (file) =>
  */
 function jobNameOf(file) {
   if (sharesClusters(file)) return "shared clusters";
-  if (LONG.test(file) || VERBS.test(file)) return file;
-  return file.startsWith("cli/kvlab/") ? "lab" : /^(?:(?:core|front|node|tools)\/)?[^/]*/.exec(file)[0];
+  // Tests of verbs start daemons and wait for them, as long tests do.
+  if (isLong(file) || /^cli\/kv/.test(file)) return file;
+  return /^(?:(?:core|front|node|tools)\/)?[^/]*/.exec(file)[0];
 }
 
 /** The files of each job. The longest jobs go first, so that none is left at the end. */

@@ -1,4 +1,5 @@
 import { fork } from "node:child_process";
+import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { TESTS } from "./plan.mjs";
 import { makeScratch, removeScratch } from "./scratch.mjs";
@@ -44,6 +45,15 @@ export class TestProcess {
     clearTimeout(timer);
     const seconds = Math.round((performance.now() - startMs) / 10) / 100;
     return { file, isPassed, seconds, skips, report: lines.join("\n") };
+  }
+
+  /** Like `end`. Under c8, the process first saves which lines it has run. */
+  async finish() {
+    if (this.#child !== undefined && process.env.NODE_V8_COVERAGE) {
+      this.#child.send({ savesCoverage: true });
+      await once(this.#child, "message");
+    }
+    this.end();
   }
 
   /** Kills the process and all that it started. tap catches SIGTERM, so an endless loop would survive that. */

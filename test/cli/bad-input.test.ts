@@ -4,7 +4,7 @@ import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import type { Program } from "../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
-import { FakeTerminal } from "./fake-terminal.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 
 /** An endpoint without a node. */
 const NOBODY = ["-E", "127.0.0.1:9", "--timeout", "200ms"];

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { REPOSITORY } from "../tidy/source-files.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 /** Preloaded to print whether V8 accepted cached bytecode. */
 const SPY = `

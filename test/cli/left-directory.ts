@@ -8,7 +8,15 @@ import { Replay } from "../../src/node/runtime/state/replay.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/node/storage/data-directory.ts";
 import type { FoundingIdentity } from "../../src/node/storage/format/identity-record.ts";
 import type { Storage } from "../../src/node/storage/storage.ts";
-import { bal, bytesOf, crypto, deps, promise, truncate, write } from "../contract/storage-fixture.ts";
+import {
+  bal,
+  bytesOf,
+  crypto,
+  deps,
+  promise,
+  truncate,
+  write,
+} from "../framework/storage/storage-fixture.ts";
 
 /** The base of the batches' cluster time, in ms. Each batch adds an offset for its slot. */
 export const MADE_MS = 1_700_000_000_000;

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { REPOSITORY } from "../tidy/source-files.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 const PROGRAMS = ["kvd", "kvadm", "kvcli", "kvlab"] as const;
 

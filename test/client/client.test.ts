@@ -2,7 +2,7 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { parseRequestId } from "../../src/core/calls/request-id.ts";
-import { FakeNode, refusal, threeNodes, World } from "./world.ts";
+import { FakeNode, refusal, threeNodes, World } from "../framework/simulation/fake-nodes.ts";
 
 async function failureOf(promise: Promise<unknown>): Promise<KvdError> {
   try {

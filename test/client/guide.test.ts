@@ -14,8 +14,8 @@ import type { Client } from "../../src/client/client.ts";
 import { json, text } from "../../src/client/text.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { parseRequestId } from "../../src/core/calls/request-id.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { threeNodes } from "./world.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { threeNodes } from "../framework/simulation/fake-nodes.ts";
 
 const GUIDE = readFileSync(join(REPOSITORY, "docs/CLIENT.md"), "utf8");
 

@@ -3,8 +3,8 @@ import type { Client } from "../../src/client/client.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import type { Rights } from "../../src/core/kv/access/rights.ts";
 import { forbiddenChange, forbiddenRequest } from "../../src/core/wire/request-rights.ts";
-import { text } from "../core/kv/test-state.ts";
-import { threeNodes } from "./world.ts";
+import { text } from "../framework/fixtures/test-state.ts";
+import { threeNodes } from "../framework/simulation/fake-nodes.ts";
 
 const WEB: Rights = { id: "web", role: "read-write", prefix: text("app/") };
 const READER: Rights = { ...WEB, id: "reader", role: "read-only" };

@@ -3,7 +3,7 @@ import { failure } from "../../src/core/base/errors.ts";
 import type { Slot } from "../../src/core/base/ids.ts";
 import { CHUNKS_ASKED_MAX } from "../../src/core/base/limits.ts";
 import { pullSnapshot } from "../../src/core/calls/snapshot-pull.ts";
-import { threeNodes } from "./world.ts";
+import { threeNodes } from "../framework/simulation/fake-nodes.ts";
 
 const COUNT = 9;
 const offered = { manifest: Uint8Array.of(1, 2), hash: new Uint8Array(32).fill(7), chunks: COUNT };

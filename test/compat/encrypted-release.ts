@@ -7,7 +7,7 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { CLUSTER_0_5, type ClusterVersion } from "../../src/core/base/cluster-version.ts";
 import { formatEndpoint } from "../../src/core/base/text/endpoint-text.ts";
-import { until } from "../until.ts";
+import { until } from "../framework/until.ts";
 import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.ts";
 
 /**

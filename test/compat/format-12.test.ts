@@ -5,8 +5,8 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { openClient } from "../../src/client/open.ts";
 import { formatEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { startDaemon } from "../../src/tools/dev/programs.ts";
-import { runAt } from "../cli/run-at.ts";
-import { withDirectory } from "../e2e/with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
 
 /**
  * The directories of three members as the first release left them: n3 was killed before the last write. Their addresses

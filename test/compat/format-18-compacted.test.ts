@@ -8,9 +8,9 @@ import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
 import { Machine } from "../../src/core/kv/machine.ts";
 import { Overlay } from "../../src/core/kv/memtable/overlay.ts";
 import { openDataDirectory } from "../../src/node/storage/data-directory.ts";
-import { crypto, deps, flush } from "../contract/storage-fixture.ts";
-import { batch, command, put, text } from "../core/kv/test-state.ts";
-import { scratch } from "../node/storage/scratch.ts";
+import { batch, command, put, text } from "../framework/fixtures/test-state.ts";
+import { scratch } from "../framework/storage/scratch.ts";
+import { crypto, deps, flush } from "../framework/storage/storage-fixture.ts";
 
 /**
  * A member's directory as 0.2.0 left it. Revisions 1 to 3 wrote "overwritten", "deleted" and "untouched", and are

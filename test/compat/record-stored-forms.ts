@@ -14,7 +14,7 @@ import { LoneReplica } from "../../src/lab/shards/lone-replica.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { bal, crypto } from "../contract/storage-fixture.ts";
+import { bal, crypto } from "../framework/storage/storage-fixture.ts";
 import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
 
 const SLOTS = 1200;

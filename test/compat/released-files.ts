@@ -6,8 +6,8 @@ import type { Program } from "../../src/cli/shared/program/program.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { formatEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { runToEnd, startDaemon } from "../../src/tools/dev/programs.ts";
-import { runAt } from "../cli/run-at.ts";
-import { withDirectory } from "../e2e/with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
 
 export const withoutTtl = (lines: string) => lines.replaceAll(/"ttl_ms":\d+/g, '"ttl_ms":1');
 

@@ -14,7 +14,7 @@ import { LOG_TABLES, SNAPSHOT_TABLES, STATE_TABLES } from "../../src/node/storag
 import { encodeStateMark } from "../../src/node/storage/format/state-mark.ts";
 import { stateOperation } from "../../src/node/storage/format/state-operation.ts";
 import { BACKUP_FORMAT } from "../../src/tools/backup/format/backup-record.ts";
-import { crypto, IDENTITY } from "../contract/storage-fixture.ts";
+import { crypto, IDENTITY } from "../framework/storage/storage-fixture.ts";
 
 /** What a release could store, as `record-stored-forms.ts` has written it down. */
 export interface StoredForms {

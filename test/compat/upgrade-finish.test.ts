@@ -4,7 +4,7 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { openClient } from "../../src/client/open.ts";
 import { VERSION } from "../../src/core/base/version.ts";
-import { until } from "../until.ts";
+import { until } from "../framework/until.ts";
 import { addressOf, at, withReleasedFiles } from "./released-files.ts";
 
 /** The tests of the formats use their numbers as networks. */

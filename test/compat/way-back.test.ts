@@ -11,7 +11,7 @@ import type { Operation } from "../../src/core/kv/command.ts";
 import { encodeBindings } from "../../src/core/kv/exactly-once/bindings.ts";
 import { encodeBatch, encodeCommand } from "../../src/core/wire/commands/command-codec.ts";
 import { admissionRefusal, type Load } from "../../src/node/runtime/requests/writes/writes.ts";
-import { command } from "../core/kv/test-state.ts";
+import { command } from "../framework/fixtures/test-state.ts";
 import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
 
 const storedBy = (release: string): StoredForms =>

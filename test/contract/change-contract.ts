@@ -15,8 +15,8 @@ import {
   promise,
   record,
   write,
-} from "./storage-fixture.ts";
-import type { MakeStorage } from "./storage-under-test.ts";
+} from "../framework/storage/storage-fixture.ts";
+import type { MakeStorage } from "../framework/storage/storage-under-test.ts";
 
 /** The most rows that a flush trims if it adds none. */
 const TRIMMED_MAX = 1024;

@@ -9,10 +9,10 @@ import type { Disk, Row } from "../../src/node/storage/disk.ts";
 import type { RowOperation } from "../../src/node/storage/format/record.ts";
 import { DATA_FILE } from "../../src/node/storage/format/schema.ts";
 import { SYSTEM_DISK } from "../../src/node/storage/lmdb/system-disk.ts";
-import { memoryDisk } from "../node/storage/memory-disk.ts";
-import { scratch } from "../node/storage/scratch.ts";
-import { canMount, PRIVATE_MOUNTS } from "../private-mounts.ts";
-import { pattern } from "./storage-fixture.ts";
+import { canMount, PRIVATE_MOUNTS } from "../framework/processes/private-mounts.ts";
+import { memoryDisk } from "../framework/storage/memory-disk.ts";
+import { scratch } from "../framework/storage/scratch.ts";
+import { pattern } from "../framework/storage/storage-fixture.ts";
 
 const key = (number: number): Uint8Array => Uint8Array.of(number);
 const put = (number: number, bytes = 3): RowOperation => ({

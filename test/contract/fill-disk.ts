@@ -1,7 +1,7 @@
 import { Volume } from "../../src/lab/disk/volume.ts";
 import { commitNew } from "../../src/node/storage/lmdb/failed-commits.ts";
 import { SYSTEM_DISK } from "../../src/node/storage/lmdb/system-disk.ts";
-import { memoryDisk } from "../node/storage/memory-disk.ts";
+import { memoryDisk } from "../framework/storage/memory-disk.ts";
 
 // Fills a disk of 2 MiB, empties it, and prints what works meanwhile. Without a mount point, the disk is simulated.
 

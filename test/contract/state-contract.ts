@@ -19,8 +19,8 @@ import {
   promise,
   record,
   write,
-} from "./storage-fixture.ts";
-import type { MakeStorage } from "./storage-under-test.ts";
+} from "../framework/storage/storage-fixture.ts";
+import type { MakeStorage } from "../framework/storage/storage-under-test.ts";
 
 /** The contract of every storage for the state. */
 export function stateContract(t: Test, make: MakeStorage): void {

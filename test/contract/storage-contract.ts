@@ -4,8 +4,6 @@ import { FRESH_META } from "../../src/core/kv/state.ts";
 import type { LogEntry } from "../../src/core/paxos/log/log-reader.ts";
 import { without } from "../../src/core/paxos/membership/membership-step.ts";
 import type { Storage } from "../../src/node/storage/storage.ts";
-import { changeContract } from "./change-contract.ts";
-import { stateContract } from "./state-contract.ts";
 import {
   acceptedOf,
   bal,
@@ -22,8 +20,10 @@ import {
   slotsOf,
   truncate,
   write,
-} from "./storage-fixture.ts";
-import type { MakeStorage } from "./storage-under-test.ts";
+} from "../framework/storage/storage-fixture.ts";
+import type { MakeStorage } from "../framework/storage/storage-under-test.ts";
+import { changeContract } from "./change-contract.ts";
+import { stateContract } from "./state-contract.ts";
 
 /** The contract of every storage. `make` returns a new, initialised one. */
 export function storageContract(t: Test, make: MakeStorage): void {

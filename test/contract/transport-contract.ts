@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import { equalBytes } from "../../src/core/base/bytes.ts";
 import type { TransportFactory } from "../../src/core/transport/service.ts";
-import { type Host, indexOf, LossyWorld, numbered } from "../core/transport/lossy-world.ts";
+import { type Host, indexOf, LossyWorld, numbered } from "../framework/simulation/lossy-world.ts";
 
 const SEEDS = [1, 2, 3, 4, 5];
 

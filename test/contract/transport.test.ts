@@ -1,6 +1,6 @@
 import t from "tap";
 import { Endpoint } from "../../src/core/transport/endpoint.ts";
-import { encrypted, MEMBER, PRINCIPAL } from "../core/transport/encrypted-endpoint.ts";
+import { encrypted, MEMBER, PRINCIPAL } from "../framework/simulation/encrypted-endpoint.ts";
 import { transportContract } from "./transport-contract.ts";
 
 t.test("endpoint", async (t) => {

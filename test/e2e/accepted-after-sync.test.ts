@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
-import { servingLeader } from "../torture/leader.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { withCluster, withDirectory } from "../framework/clusters/with-cluster.ts";
 import { peerMessages } from "./peer-messages.ts";
 import { parseTrace, STRACE_ARGUMENTS, type TracedCall } from "./syscall-trace.ts";
-import { withCluster, withDirectory } from "./with-cluster.ts";
 
 const WRITES = 20;
 const markerOf = (count: number): string => `marker-${count}-in-the-log`;

@@ -1,4 +1,5 @@
 // The quick relatives of `npm run check -- applications`, which need no other tools.
+
 import { execFile } from "node:child_process";
 import {
   mkdirSync,
@@ -16,8 +17,8 @@ import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { startTestServer } from "../../src/tools/dev/test-server.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { until } from "../framework/until.ts";
 
 const project = mkdtempSync(join(tmpdir(), "kvd-application-"));
 const TMPDIR = join(project, "tmp");

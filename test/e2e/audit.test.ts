@@ -5,9 +5,9 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { ownDoors } from "../front/etcd/shared-door.ts";
-import { until } from "../until.ts";
+import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { until } from "../framework/until.ts";
 
 const { cluster, etcd, client } = await ownDoors(t, { nodes: 2, isEncrypted: true });
 const web = newToken("web");

@@ -1,6 +1,6 @@
 import t from "tap";
-import { measureCatchUp } from "../torture/catch-up.ts";
-import { withCluster } from "./with-cluster.ts";
+import { measureCatchUp } from "../checks/torture/catch-up.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 t.test(
   "a node that was down for many writes catches up while the others go on",

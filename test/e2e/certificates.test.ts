@@ -15,8 +15,8 @@ import { certificatesIn, expiryMsOf, isSignedBy } from "../../src/system/io/cert
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { until } from "../until.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { until } from "../framework/until.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-certificates-"));
 const file = (name: string): string => readFileSync(join(dir, name), "utf8");

@@ -9,9 +9,9 @@ import type { Address } from "../../src/core/base/seams.ts";
 import { encodeBody } from "../../src/core/wire/payload.ts";
 import type { Request } from "../../src/core/wire/request-messages.ts";
 import { kvd } from "../../src/core/wire/schema.generated.js";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { NodeCaller } from "../torture/node-caller.ts";
-import { withSharedCluster } from "./shared-cluster.ts";
+import { NodeCaller } from "../framework/clusters/node-caller.ts";
+import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,8 +1,8 @@
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../cli/run-at.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
 
 t.test("chaos passes a sound cluster, and fails one whose counter jumps", { timeout: 300_000 }, async (t) => {
   await withCluster(async (cluster, client) => {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { present } from "../../src/core/base/assert.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 /** A child whose lines on stdout are waited for, one after another. */
 export class ChildLines {

@@ -6,9 +6,9 @@ import type { GetReply } from "../../src/client/replies.ts";
 import { present } from "../../src/core/base/assert.ts";
 import type { KvdError } from "../../src/core/base/errors.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { runProgram } from "./programs.ts";
-import { withCluster } from "./with-cluster.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 /** For reads that cannot succeed. */
 const TIMEOUT_MS = 800;

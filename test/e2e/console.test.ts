@@ -6,8 +6,8 @@ import { openClient } from "../../src/client/open.ts";
 import type { Role } from "../../src/core/kv/access/principal.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { replay } from "../tools/kube/recorded.ts";
-import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
+import { replay } from "../framework/etcd/recorded-kubernetes.ts";
+import { CHROMIUM, NO_CHROMIUM, openBrowser } from "../framework/processes/browser.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 

@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { InnerProgram } from "../hosts/inner-program.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { runProgram } from "./programs.ts";
+import { InnerProgram } from "../framework/machines/inner-program.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 /** Process ids and abstract sockets are private to the container. Killing it ends all processes in it. */
 const NAMESPACES = ["--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"];

@@ -5,9 +5,9 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { parseEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import type { DevNode } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../cli/run-at.ts";
-import { until } from "../until.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { until } from "../framework/until.ts";
 
 const LONG_TIMEOUT = { timeoutMs: 60_000 };
 

@@ -11,8 +11,8 @@ import { formatRequestId, parseRequestId } from "../../src/core/calls/request-id
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { UdpRelay } from "../../src/tools/dev/udp-relay.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 const LOSS_SHARE = 0.3;

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 import { madeNode, NO_CONTAINERS, startContained } from "./contained.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
 
 const options = { skip: NO_CONTAINERS, timeout: 300_000 };
 const IN_USE = { status: 8, stderr: /is in use by another process, maybe in another container: stop/ };

@@ -1,7 +1,7 @@
 import t from "tap";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../front/etcd/shared-door.ts";
-import { until } from "../until.ts";
+import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { until } from "../framework/until.ts";
 
 async function listedUrls(url = ""): Promise<readonly string[]> {
   const etcd = new GrpcClient(url);

@@ -2,7 +2,7 @@ import t from "tap";
 import { readLogOffline } from "../../src/node/storage/offline/offline-log.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const ROUNDS = 5;
 

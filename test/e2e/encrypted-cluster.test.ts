@@ -6,10 +6,10 @@ import t from "tap";
 import { formatToken, newToken } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { statementsOf } from "../runbook/statements.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
+import { statementsOf } from "../framework/machines/statements.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { until } from "../framework/until.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-encrypted-"));
 const daemons: ChildProcess[] = [];

@@ -4,11 +4,11 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
-import { runAt } from "../cli/run-at.ts";
-import { PUBLISHED_ENGINE } from "../engine/stress.ts";
-import { rewriteFreeList, WRONG_LISTS } from "../node/storage/free-list-damage.ts";
-import { until } from "../until.ts";
-import { withCluster } from "./with-cluster.ts";
+import { PUBLISHED_ENGINE } from "../checks/engine/stress.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { rewriteFreeList, WRONG_LISTS } from "../framework/storage/free-list-damage.ts";
+import { until } from "../framework/until.ts";
 
 t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
   withCluster(async (cluster, client) => {

@@ -5,18 +5,18 @@ import { readlink } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import t from "tap";
-import { isInstalled } from "../../bench/systems/processes.ts";
 import { isEtcdError } from "../../src/system/etcd-protocol/errors.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { WatchLog } from "../front/etcd/compare/watch-log.ts";
-import { promtoolProblems } from "../front/etcd/metrics/prometheus.ts";
-import { ownDoors } from "../front/etcd/shared-door.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
+import { promtoolProblems } from "../checks/etcd-metrics/prometheus.ts";
+import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { WatchLog } from "../framework/etcd/watch-log.ts";
+import { isInstalled } from "../framework/processes/processes.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { until } from "../framework/until.ts";
 
 const noEtcdctl =
   spawnSync("etcdctl", ["version"]).status === 0 ? false : "etcdctl is needed (Debian: etcd-client)";

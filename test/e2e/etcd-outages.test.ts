@@ -4,14 +4,14 @@ import { readFileSync } from "node:fs";
 import { get } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { childrenOf } from "../../bench/cluster/process-usage.ts";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../src/core/base/limits.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { eventTexts, textOf, under, Watcher } from "../front/etcd/services/watcher.ts";
-import { ownDoors } from "../front/etcd/shared-door.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
+import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { eventTexts, textOf, under, Watcher } from "../framework/etcd/watcher.ts";
+import { childrenOf } from "../framework/processes/process-usage.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { until } from "../framework/until.ts";
 
 const key = bytesOf("k");
 const soon = <Answer>(call: () => Promise<Answer>): Promise<Answer> =>

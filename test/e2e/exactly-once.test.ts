@@ -5,8 +5,8 @@ import { KvdError } from "../../src/core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
 import type { RequestId } from "../../src/core/calls/request-id.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
-import { NodeCaller } from "../torture/node-caller.ts";
-import { withCluster } from "./with-cluster.ts";
+import { NodeCaller } from "../framework/clusters/node-caller.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const TIMEOUT_MS = 10_000;
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);

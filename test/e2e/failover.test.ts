@@ -1,6 +1,6 @@
 import t from "tap";
-import { measureFailover } from "../torture/failover.ts";
-import { withCluster } from "./with-cluster.ts";
+import { measureFailover } from "../checks/torture/failover.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 t.test("no write fails when the leader is killed", { timeout: 300_000 }, async (t) => {
   await withCluster(async (cluster) => {

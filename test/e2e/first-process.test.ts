@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
 import { madeNode, NO_CONTAINERS, startContained } from "./contained.ts";
-import { withDirectory } from "./with-cluster.ts";
 
 const options = { skip: NO_CONTAINERS, timeout: 300_000 };
 

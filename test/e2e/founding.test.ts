@@ -5,8 +5,8 @@ import { openClient } from "../../src/client/open.ts";
 import { slot } from "../../src/core/base/ids.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";
-import { until } from "../until.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { until } from "../framework/until.ts";
 
 const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const SHORT_TIMEOUT = { timeoutMs: 1_000 };

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { childrenOf } from "../../bench/cluster/process-usage.ts";
 import { openClient } from "../../src/client/open.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { childrenOf } from "../framework/processes/process-usage.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { until } from "../framework/until.ts";
 
 t.test("the front of an encrypted node without a door", (t) =>
   withDirectory(async (directory) => {

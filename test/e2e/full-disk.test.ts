@@ -5,10 +5,10 @@ import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { InnerProgram } from "../hosts/inner-program.ts";
-import { canMount, PRIVATE_MOUNTS } from "../private-mounts.ts";
-import { until } from "../until.ts";
-import { withClient, withDirectory } from "./with-cluster.ts";
+import { withClient, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { InnerProgram } from "../framework/machines/inner-program.ts";
+import { canMount, PRIVATE_MOUNTS } from "../framework/processes/private-mounts.ts";
+import { until } from "../framework/until.ts";
 
 const KVD = join(import.meta.dirname, "../../../bin/kvd");
 const skip = !canMount && "needs the right to mount";

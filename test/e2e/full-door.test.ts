@@ -1,7 +1,7 @@
 import t from "tap";
 import type { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../front/etcd/shared-door.ts";
-import { until } from "../until.ts";
+import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { until } from "../framework/until.ts";
 
 const VALUE = new Uint8Array(256 * 1024);
 const NO_SPACE = { code: "ResourceExhausted", message: "etcdserver: mvcc: database space exceeded" };

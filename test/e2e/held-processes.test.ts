@@ -1,9 +1,9 @@
 import t from "tap";
 import { identify, stateOf } from "../../src/system/processes/process-identity.ts";
+import type { SharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
 import { ChildLines } from "./child-lines.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
-import type { SharedCluster } from "./shared-cluster.ts";
-import { withSharedCluster } from "./shared-cluster.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const PROGRAM = "sh -c 'echo up $$; while :; do sleep 0.1; done'";

@@ -1,7 +1,7 @@
 import t from "tap";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { fireAtLeader } from "../torture/under-fire.ts";
-import { withCluster } from "./with-cluster.ts";
+import { fireAtLeader } from "../checks/torture/under-fire.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const DATAGRAMS = 20_000;
 

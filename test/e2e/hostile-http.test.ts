@@ -1,10 +1,10 @@
 import { connect, type Socket } from "node:net";
 import t from "tap";
-import { memoryOf } from "../../bench/cluster/process-usage.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { holdIdleConnections } from "../torture/idle-connections.ts";
+import { holdIdleConnections } from "../checks/torture/idle-connections.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { memoryOf } from "../framework/processes/process-usage.ts";
 import { sendRaw } from "./raw-http.ts";
-import { withCluster } from "./with-cluster.ts";
 
 const HOST = "Host: localhost\r\n";
 const JSON_TYPE = "Content-Type: application/json\r\n";

@@ -6,8 +6,8 @@ import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { TEST_CERT, TEST_KEY } from "../front/gateway/certificate.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { TEST_CERT, TEST_KEY } from "../framework/certificates/certificate.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
 
 /** Every node applies a change of the principals within this time. */
 const KNOWN_MS = 1_100;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { withSharedCluster } from "./shared-cluster.ts";
+import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
 
 const LONG_TIMEOUT = "timeout=60s";
 

@@ -1,7 +1,8 @@
 import { execFile, spawnSync } from "node:child_process";
 import t from "tap";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const HAS_CURL = spawnSync("curl", ["--version"]).status === 0;
 
@@ -75,7 +76,7 @@ t.test(
   "a request that is repeated at every node under one key is executed once",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster) => {
+    await withSharedCluster(async (cluster) => {
       const [first = "", ...others] = cluster.urls();
       const incr = async (url: string, key: string) => {
         const options = { method: "POST", headers: { "Idempotency-Key": key } };

@@ -5,9 +5,9 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import { present } from "../../src/core/base/assert.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { statusOf } from "../endurance/replicas.ts";
-import { until } from "../until.ts";
-import { withCluster } from "./with-cluster.ts";
+import { statusOf } from "../framework/clusters/replicas.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { until } from "../framework/until.ts";
 
 const CHANGES = 20_000;
 const CHANGES_OF_A_PUT = 100;

@@ -4,9 +4,9 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../cli/run-at.ts";
-import { chainOf, timelineIn } from "../lab/debugger/executions.ts";
-import { withCluster, withDirectory } from "./with-cluster.ts";
+import { withCluster, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { chainOf, timelineIn } from "../framework/simulation/executions.ts";
 
 t.test("an incident of real nodes is captured, explained, replayed and checked", async (t) => {
   const dir = t.testdir();

@@ -1,7 +1,7 @@
 import t from "tap";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { withClient, withDirectory } from "./with-cluster.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { withClient, withDirectory } from "../framework/clusters/with-cluster.ts";
 
 t.test(
   "a killed leader is replaced on proof, before its silence would count",

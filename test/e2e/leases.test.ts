@@ -2,8 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { withCluster } from "./with-cluster.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const TTL_MS = 2_000;
 /** How much earlier than by this process's clock a key may go: cluster time runs at most 1 % fast, in whole ms. */

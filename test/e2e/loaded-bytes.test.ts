@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { runProgram } from "./programs.ts";
-import { sharedCluster } from "./shared-cluster.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { sharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 /**
  * Preloaded to print the bytes of source that a program reads. A native module ends it. A client that has to wait also asks

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import t from "tap";
 import { readContact } from "../../src/node/settings/contact.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { until } from "../framework/until.ts";
 
 t.test(
   "whoever can read a member's keys is an admin at every node, until it is removed",

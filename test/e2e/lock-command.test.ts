@@ -3,8 +3,8 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { LockReply } from "../../src/client/replies.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
+import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
 import { ChildLines } from "./child-lines.ts";
-import { withSharedCluster } from "./shared-cluster.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 

@@ -4,9 +4,9 @@ import type { Client } from "../../src/client/client.ts";
 import type { Lock } from "../../src/client/locks/lock.ts";
 import { openClient } from "../../src/client/open.ts";
 import { KvdError } from "../../src/core/base/errors.ts";
-import { servingLeader } from "../torture/leader.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 import { ChildLines } from "./child-lines.ts";
-import { withCluster } from "./with-cluster.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 

@@ -7,10 +7,10 @@ import { slot } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import type { NodeStatus } from "../../src/core/wire/status-messages.ts";
 import { DevCluster, type DevNode } from "../../src/tools/dev/cluster.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { NodeCaller } from "../torture/node-caller.ts";
-import { until } from "../until.ts";
-import { withCluster, withDirectory } from "./with-cluster.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { NodeCaller } from "../framework/clusters/node-caller.ts";
+import { withCluster, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { until } from "../framework/until.ts";
 
 const WAIT_MS_MAX = 120_000;
 const KEYS = 40;

@@ -1,19 +1,20 @@
 // A real node below limits of descriptors and address space.
+
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { isInstalled } from "../../bench/systems/processes.ts";
 import { openClient } from "../../src/client/open.ts";
 import { shrinkOf } from "../../src/core/wire/disk-figures.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { scratch } from "../node/storage/scratch.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
+import { isInstalled } from "../framework/processes/processes.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { scratch } from "../framework/storage/scratch.ts";
+import { until } from "../framework/until.ts";
 
 const host = "127.0.0.1";
 const skip = process.platform !== "linux" && "needs Linux";

@@ -5,12 +5,12 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { pollMembers } from "../../src/tools/monitor/poll.ts";
-import { runAt } from "../cli/run-at.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { until } from "../until.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { withCluster, withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { until } from "../framework/until.ts";
 import { Increments } from "./increments.ts";
-import { runProgram } from "./programs.ts";
-import { withCluster, withDirectory } from "./with-cluster.ts";
 
 const ENDING_MS_MAX = 120_000;
 const LONG_TIMEOUT = { timeoutMs: 60_000 };

@@ -6,10 +6,10 @@ import { present } from "../../src/core/base/assert.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { readState, writeState } from "../../src/tools/dev/state-file.ts";
-import { runAt } from "../cli/run-at.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { until } from "../framework/until.ts";
 
 t.test("members that all moved while they were down find each other again, with all data", async (t) => {
   await withDirectory(async (directory) => {

@@ -10,9 +10,9 @@ import { openUdpNetwork, type UdpNetwork } from "../../src/system/io/udp-network
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { UdpRelay } from "../../src/tools/dev/udp-relay.ts";
 import type { Finding } from "../../src/tools/monitor/findings.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { runAt } from "../cli/run-at.ts";
-import { sharedCluster } from "./shared-cluster.ts";
+import { sharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { runAt } from "../framework/processes/run-at.ts";
 
 // The members know each other by the relay's ports, which let no client through. Their own ports stand for published ones.
 const dir = mkdtempSync(join(tmpdir(), "kvd-networks-test-"));

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { NodeCaller } from "../torture/node-caller.ts";
-import { withCluster } from "./with-cluster.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { NodeCaller } from "../framework/clusters/node-caller.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const PAUSE_MS = 2_000;
 

@@ -16,8 +16,8 @@ import { stateOperation } from "../../src/node/storage/format/state-operation.ts
 import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../cli/run-at.ts";
-import { until } from "../until.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { until } from "../framework/until.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-quarantine-test-"));
 const crypto = new SystemCrypto();

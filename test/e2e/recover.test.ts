@@ -6,9 +6,9 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { until } from "../until.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { until } from "../framework/until.ts";
 
 const WRITERS = 8;
 const LONG_TIMEOUT = { timeoutMs: 60_000 };

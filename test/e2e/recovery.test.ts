@@ -12,9 +12,9 @@ import { present } from "../../src/core/base/assert.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { pause } from "../../src/system/io/system-timers.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runAt } from "../cli/run-at.ts";
-import { statementsOf } from "../runbook/statements.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
+import { statementsOf } from "../framework/machines/statements.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 const PAGE = readFileSync(join(REPOSITORY, "docs/RECOVERY.md"), "utf8");
 const [FOLDERS, FOLDER_KEYS] = [20, 500];

@@ -8,9 +8,9 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { type Program, runProgram } from "../../src/cli/shared/program/program.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { until } from "../framework/until.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-repeated-"));
 const cluster = await DevCluster.up({ dir, nodes: 1, isEncrypted: true });

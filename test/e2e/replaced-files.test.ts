@@ -3,13 +3,13 @@ import { once } from "node:events";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { childrenOf } from "../../bench/cluster/process-usage.ts";
 import { openClient } from "../../src/client/open.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { childrenOf } from "../framework/processes/process-usage.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { until } from "../framework/until.ts";
 
 /** Like a front before 0.8.0, it checks no version. */
 const FOREIGN_FRONT = `process.on("message", () => {

@@ -4,8 +4,8 @@ import { openClient, parseRequestId } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 /** Sends the same requests to every node: as a principal, after a rotation of its key, and as its successor. */
 async function checkSuccessor(t: Test, cluster: DevCluster, admin: Client): Promise<void> {

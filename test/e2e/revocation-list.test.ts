@@ -5,9 +5,9 @@ import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { trustIn } from "../../src/node/settings/inherited.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { issue, revocationList } from "../system/certificates/site.ts";
-import { until } from "../until.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { issue, revocationList } from "../framework/certificates/site.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { until } from "../framework/until.ts";
 
 t.test(
   "a node starts with a long revocation list, and has an alarm for as long as a new one is unusable",

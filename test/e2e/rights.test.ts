@@ -8,9 +8,9 @@ import { KvdError } from "../../src/core/base/errors.ts";
 import { markQuarantined } from "../../src/node/storage/directory/directory-contents.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { until } from "../framework/until.ts";
 
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   promise.then(

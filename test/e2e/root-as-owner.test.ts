@@ -15,8 +15,8 @@ import t from "tap";
 import { withDeniedFile } from "../../src/cli/shared/settings/denied-file.ts";
 import { SYSTEM_FILES } from "../../src/node/storage/directory/files.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 const USER = 54_321;
 const AS_ROOT = { timeout: 300_000, skip: process.getuid?.() !== 0 && "needs root" };

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { runProgram } from "./programs.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 t.test(
   "a plain cluster gets keys, and keeps its data when it restarts encrypted",

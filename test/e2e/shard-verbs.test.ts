@@ -19,8 +19,8 @@ import { writeSnapshot } from "../../src/tools/backup/snapshot/snapshot-job.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { startDaemon } from "../../src/tools/dev/programs.ts";
-import { runAt } from "../cli/run-at.ts";
-import { until } from "../until.ts";
+import { runAt } from "../framework/processes/run-at.ts";
+import { until } from "../framework/until.ts";
 
 const USERS = Array.from({ length: 200 }, (_, index) => `users/${index}/name`);
 

@@ -2,9 +2,9 @@ import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { RangeOptions } from "../../src/client/options.ts";
 import type { Watch } from "../../src/client/watches/watch.ts";
-import { until } from "../until.ts";
-import { runProgram } from "./programs.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
+import { until } from "../framework/until.ts";
 
 const PATIENT = { timeoutMs: 30_000 };
 const USERS = Array.from({ length: 300 }, (_, index) => `u/${index}/name`).sort();

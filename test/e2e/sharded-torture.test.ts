@@ -1,8 +1,8 @@
 import t from "tap";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { unexplainedKeys } from "../torture/exported-history.ts";
-import { Torture } from "../torture/torture.ts";
-import { withCluster } from "./with-cluster.ts";
+import { unexplainedKeys } from "../checks/torture/exported-history.ts";
+import { Torture } from "../checks/torture/torture.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 t.test("nodes that fail while shards move break no promise", { timeout: 300_000 }, async (t) => {
   await withCluster(async (cluster) => {

@@ -4,10 +4,10 @@ import { dirname, join } from "node:path";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { signalPid } from "../../src/system/processes/held-processes.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
-import { endOf } from "./programs.ts";
-import { sharedCluster } from "./shared-cluster.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { sharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { endOf } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 const PRELUDE = `
 await() { until grep -qs "$1" "$2"; do sleep 0.02; done; }

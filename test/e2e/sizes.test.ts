@@ -1,7 +1,7 @@
 import t from "tap";
 import { KvdError } from "../../src/core/base/errors.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/core/base/limits.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const KIB = 1024;
 

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { statusOf } from "../endurance/replicas.ts";
-import { servingLeader } from "../torture/leader.ts";
-import { until } from "../until.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { servingLeader } from "../framework/clusters/leader.ts";
+import { statusOf } from "../framework/clusters/replicas.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { until } from "../framework/until.ts";
 
 const WRITERS = 16;
 

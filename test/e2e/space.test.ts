@@ -4,8 +4,8 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { until } from "../until.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { until } from "../framework/until.ts";
 
 const TIMEOUT_MS = 60_000;
 

@@ -9,8 +9,9 @@ import { makeRecord, RECORD_TYPE } from "../../src/node/storage/format/record.ts
 import { FORMAT_KEY, LOG_TABLES } from "../../src/node/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../src/node/storage/lmdb/lmdb-environment.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
-import { runProgram } from "./programs.ts";
-import { withCluster, withDirectory } from "./with-cluster.ts";
+import { withSharedCluster } from "../framework/clusters/shared-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 /** An operator sees one line, and an exit status that says whether a restart can help. */
 async function refused(
@@ -115,7 +116,7 @@ async function damaged(t: Test, parent: string, made: string): Promise<void> {
 }
 
 t.test("a directory or port in use is refused in one line", { timeout: 300_000 }, async (t) => {
-  await withCluster(async (cluster) => {
+  await withSharedCluster(async (cluster) => {
     const node = present(cluster.list()[0], "there is a node");
     await refused(t, startIn(node.dir), {
       status: 8,

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
 import type { Client } from "../../src/client/client.ts";
-import { type SharedCluster, withSharedCluster } from "./shared-cluster.ts";
+import { type SharedCluster, withSharedCluster } from "../framework/clusters/shared-cluster.ts";
 import type { Surface, Table } from "./surfaces/ask.ts";
 import { BASIC } from "./surfaces/basic-table.ts";
 import { commandSurface } from "./surfaces/commands.ts";

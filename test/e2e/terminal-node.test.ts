@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { runProgram } from "./programs.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
-import { withDirectory } from "./with-cluster.ts";
 
 t.test(
   "a node in a terminal goes on after Ctrl-S and the signals of log rotation, and ends with its terminal",

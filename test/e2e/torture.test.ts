@@ -2,8 +2,8 @@ import { join } from "node:path";
 import t from "tap";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { Torture } from "../torture/torture.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { Torture } from "../checks/torture/torture.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
 
 t.test("ten rounds of killed and paused nodes break no promise", { timeout: 300_000 }, async (t) => {
   await withDirectory(async (directory) => {

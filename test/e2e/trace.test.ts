@@ -6,8 +6,8 @@ import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { openClient } from "../../src/client/open.ts";
 import { parseTraceLine } from "../../src/node/recorder/trace-line.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 
 t.test("a real node records what it did, and the transcript shows it", async (t) => {
   await withDirectory(async (directory) => {

@@ -7,8 +7,8 @@ import { present } from "../../src/core/base/assert.ts";
 import { unfinished } from "../../src/node/storage/directory/text-files.ts";
 import { SECRETS_FILE } from "../../src/node/storage/format/schema.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { TEST_CERT, TEST_KEY } from "../front/gateway/certificate.ts";
-import { withDirectory } from "./with-cluster.ts";
+import { TEST_CERT, TEST_KEY } from "../framework/certificates/certificate.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
 
 t.test("a node keeps serving when files that it does not store data in fail", (t) =>
   withDirectory(async (directory) => {

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../front/etcd/shared-door.ts";
-import { runProgram } from "./programs.ts";
+import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { runProgram } from "../framework/processes/programs.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const DENIED = { message: "etcdserver: permission denied" };

@@ -6,7 +6,7 @@ import type { WatchOptions } from "../../src/client/options.ts";
 import type { KeyChange, WatchEvent } from "../../src/client/replies.ts";
 import type { Watch } from "../../src/client/watches/watch.ts";
 import type { DevCluster } from "../../src/tools/dev/cluster.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withCluster } from "../framework/clusters/with-cluster.ts";
 
 const KEYS = ["w/a", "w/b", "w/c", "x/a"];
 const CHANGES_OF_LEADER = 10;

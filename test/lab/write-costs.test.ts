@@ -5,7 +5,7 @@ import { HEARTBEAT_MS, HEARTBEAT_MS_MAX } from "../../src/core/base/limits.ts";
 import { Host } from "../../src/lab/world/host.ts";
 import { SimulatedNetwork } from "../../src/lab/world/simulated-network.ts";
 import { IterationSchedule } from "../../src/node/runtime/loop.ts";
-import { KeyedCluster } from "../node/runtime/access/keyed-cluster.ts";
+import { KeyedCluster } from "../framework/simulation/keyed-cluster.ts";
 
 const VALUE = new Uint8Array(4096).fill(7);
 const PERIOD_MS = 20;

@@ -9,9 +9,9 @@ import { KVCLI } from "../../src/cli/kvcli.ts";
 import { EXIT_CODES } from "../../src/cli/shared/program/exit-codes.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
-import { FakeTerminal } from "../cli/fake-terminal.ts";
-import { type Ended, endOf } from "../e2e/programs.ts";
-import { REPOSITORY } from "../tidy/source-files.ts";
+import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
+import { type Ended, endOf } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
 const BIN = join(REPOSITORY, "bin");
 const UDP_PORTS = [7401, 7402, 7403, 7404, 7410, 7411, 7412, 7413];

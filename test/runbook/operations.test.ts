@@ -3,11 +3,12 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
 import { unreachable } from "../../src/core/base/assert.ts";
-import { withDirectory } from "../e2e/with-cluster.ts";
-import { REPOSITORY, sourceFiles } from "../tidy/source-files.ts";
-import { until } from "../until.ts";
+import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { distinct, type Statement, statementsOf } from "../framework/machines/statements.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { sourceFiles } from "../framework/source-files.ts";
+import { until } from "../framework/until.ts";
 import { Host } from "./host.ts";
-import { distinct, type Statement, statementsOf } from "./statements.ts";
 import { rowOf, rows, treatmentOf } from "./treatments.ts";
 
 const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");

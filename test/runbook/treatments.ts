@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { writeFileSync } from "node:fs";
-import { until } from "../until.ts";
+import { until } from "../framework/until.ts";
 import type { Host } from "./host.ts";
 
 /** How the test treats a command of the document. */
@@ -147,16 +147,16 @@ function endsRemoved(name: string) {
 
 /** The commands of a block that the booted system executes as they stand in the document. */
 function inBlock(heading: string, number = 1): Treatment {
-  return { kind: "seen", by: "test/systemd/inside.sh", as: `documented "${heading}" ${number}` };
+  return { kind: "seen", by: "test/checks/systemd/inside.sh", as: `documented "${heading}" ${number}` };
 }
 
 /** The same for the machines that `npm run check -- hosts --from` boots. */
 function inStory(heading: string): Treatment {
-  return { kind: "seen", by: "test/hosts/story.ts", as: `documented("${heading}")` };
+  return { kind: "seen", by: "test/checks/hosts/story.ts", as: `documented("${heading}")` };
 }
 
 function inside(as: string): Treatment {
-  return { kind: "seen", by: "test/systemd/inside.sh", as };
+  return { kind: "seen", by: "test/checks/systemd/inside.sh", as };
 }
 
 const RUNS: Treatment = { kind: "runs" };
@@ -207,10 +207,26 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm cluster secure ...": { kind: "seen", by: "test/e2e/secured-cluster.test.ts", as: '"secure"' },
 
   // Install from the package.
-  "npm ci && npm run package:deb": { kind: "seen", by: "test/systemd/run.sh", as: "scripts/deb/make.mjs" },
-  "npm run package:deb -- --tarball": { kind: "seen", by: "test/first-hour/command.ts", as: '"--tarball"' },
-  "npm run package:deb -- --node system": { kind: "seen", by: "test/systemd/run.sh", as: "--node system" },
-  "apt install ./kvd_*.deb": { kind: "seen", by: "test/first-hour/story.ts", as: "apt install ./kvd_*.deb" },
+  "npm ci && npm run package:deb": {
+    kind: "seen",
+    by: "test/checks/systemd/run.sh",
+    as: "scripts/deb/make.mjs",
+  },
+  "npm run package:deb -- --tarball": {
+    kind: "seen",
+    by: "test/checks/first-hour/command.ts",
+    as: '"--tarball"',
+  },
+  "npm run package:deb -- --node system": {
+    kind: "seen",
+    by: "test/checks/systemd/run.sh",
+    as: "--node system",
+  },
+  "apt install ./kvd_*.deb": {
+    kind: "seen",
+    by: "test/checks/first-hour/story.ts",
+    as: "apt install ./kvd_*.deb",
+  },
   "systemctl start kvd": inside("systemctl start kvd"),
   "apt remove kvd": inside("dpkg -r kvd"),
   "apt purge kvd": inside("dpkg -P kvd"),
@@ -237,8 +253,8 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     by: "test/cli/code-cache.test.ts",
     as: 'run("fill-code-cache.js")',
   },
-  "npm pack": { kind: "seen", by: "test/e2e/package.test.ts", as: '"pack"' },
-  "npm install -g ...": { kind: "seen", by: "test/e2e/package.test.ts", as: '"install"' },
+  "npm pack": { kind: "seen", by: "test/e2e/package.nightly.test.ts", as: '"pack"' },
+  "npm install -g ...": { kind: "seen", by: "test/e2e/package.nightly.test.ts", as: '"install"' },
   "kvd init n1.node --data-dir ...": WITHOUT_SYSTEMD,
   "kvd start --data-dir /var/lib/kvd/main": WITHOUT_SYSTEMD,
 
@@ -262,7 +278,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member remove n4": { kind: "runs", after: endsRemoved("n4") },
   "kvadm member replace ...": {
     kind: "seen",
-    by: "test/cli/kvadm/verbs/setup/member.test.ts",
+    by: "test/cli/kvadm/verbs/setup/member.long.test.ts",
     as: '"replace"',
   },
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
@@ -346,7 +362,7 @@ export function rowOf(text: string): string | undefined {
 export function treatmentOf(text: string): Treatment | undefined {
   const row = rowOf(text);
   if (row !== undefined) return TABLE[row];
-  if (LIVE.test(text)) return { kind: "seen", by: "test/e2e/live-views.test.ts", as: "} status -w" };
+  if (LIVE.test(text)) return { kind: "seen", by: "test/e2e/live-views.nightly.test.ts", as: "} status -w" };
   return HARMLESS.test(text) ? RUNS : undefined;
 }
 

@@ -1,7 +1,8 @@
 import t from "tap";
+import { type SourceFile, sourceFiles } from "../framework/source-files.ts";
 import { IMPORT_TABLE, importBreaches, importCycle, resolveImport } from "./import-table.ts";
 import { importsOf } from "./imports.ts";
-import { type SourceFile, sourceFiles } from "./source-files.ts";
+import { TEST_FOLDERS, testImportBreaches } from "./test-imports.ts";
 
 const SOURCES = sourceFiles("src", [".ts", ".tsx"]);
 const file = (path: string, text: string): SourceFile => ({ path, text });
@@ -9,6 +10,14 @@ const file = (path: string, text: string): SourceFile => ({ path, text });
 t.test("every import in src/ is one that the table allows", async (t) => {
   t.ok(SOURCES.length > 10, "the sources were found");
   t.strictSame(SOURCES.flatMap(importBreaches), []);
+});
+
+t.test("tests lie in the folders of their map, and share helpers only through the framework", async (t) => {
+  const tests = sourceFiles("test", [".ts"]);
+  t.strictSame([...new Set(tests.map(({ path }) => path.split("/")[1]))].sort(), TEST_FOLDERS.toSorted());
+  t.strictSame([...tests, ...sourceFiles("bench", [".ts"])].flatMap(testImportBreaches), []);
+  for (const path of ["test/framework/a.ts", "test/checks/fuzz/a.ts"])
+    t.equal(testImportBreaches(file(path, 'import { b } from "../other/b.ts";')).length, 1, path);
 });
 
 /** The folders of src/, lowest first. */

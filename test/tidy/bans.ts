@@ -1,4 +1,4 @@
-import { partOf, type SourceFile } from "./source-files.ts";
+import { partOf, type SourceFile } from "../framework/source-files.ts";
 import { lineAt, visibleText } from "./source-text.ts";
 
 export interface Ban {

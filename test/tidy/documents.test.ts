@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { GROUPS, REPOSITORY, type SourceFile, sourceFiles } from "./source-files.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+import { GROUPS, type SourceFile, sourceFiles } from "../framework/source-files.ts";
 
 const DOCUMENTS: readonly SourceFile[] = [
   ...["docs", "src", "test", "bench", "examples", "conf", "systemd"].flatMap((folder) =>

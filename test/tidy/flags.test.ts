@@ -1,5 +1,5 @@
 import t from "tap";
-import { type SourceFile, sourceFiles } from "./source-files.ts";
+import { type SourceFile, sourceFiles } from "../framework/source-files.ts";
 import { lineAt, visibleText } from "./source-text.ts";
 
 const ENGINES = [...sourceFiles("src/tools", [".ts"]), ...sourceFiles("src/system", [".ts"])];

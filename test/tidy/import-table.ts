@@ -1,6 +1,6 @@
 import { posix } from "node:path";
+import { partOf, type SourceFile } from "../framework/source-files.ts";
 import { importsOf } from "./imports.ts";
-import { partOf, type SourceFile } from "./source-files.ts";
 
 /** The imports that one part of src/ may have. Its own files are always allowed. */
 interface Row {

@@ -1,4 +1,4 @@
-import type { SourceFile } from "./source-files.ts";
+import type { SourceFile } from "../framework/source-files.ts";
 import { visibleText } from "./source-text.ts";
 
 export const LINE_COLUMNS_MAX = 110;

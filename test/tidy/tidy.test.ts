@@ -1,7 +1,7 @@
 import t from "tap";
+import { type SourceFile, sourceFiles } from "../framework/source-files.ts";
 import { BANS, banBreaches, unfinishedMarks } from "./bans.ts";
 import { LINE_COLUMNS_MAX, sizeBreaches, undocumentedExports } from "./shape.ts";
-import { type SourceFile, sourceFiles } from "./source-files.ts";
 import { visibleText } from "./source-text.ts";
 
 const SOURCES = sourceFiles("src", [".ts"]);

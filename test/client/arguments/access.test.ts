@@ -1,6 +1,6 @@
 import t from "tap";
 import { withAccess } from "../../../src/client/arguments/access.ts";
-import { threeNodes } from "../world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 const at = (host: string, port = 7400) => ({ host, port });
 const given = (variables: Readonly<Record<string, string>>) => (name: string) => variables[name];

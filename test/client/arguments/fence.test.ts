@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import { type Failure, KvdError } from "../../../src/core/base/errors.ts";
-import { threeNodes, type World } from "../world.ts";
+import { threeNodes, type World } from "../../framework/simulation/fake-nodes.ts";
 
 /** A client, the fence of a hand-made lock, and the outcomes of its requests. */
 async function fencedWorld(): Promise<{

@@ -2,7 +2,7 @@ import t from "tap";
 import { consistencyOf, readTarget } from "../../../src/client/arguments/freshness.ts";
 import type { ReadOptions } from "../../../src/client/options.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import { threeNodes } from "../world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 t.test("each attempt asks with the token of its own moment", async (t) => {
   const { world, nodes } = threeNodes();

@@ -2,7 +2,7 @@ import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import { threeNodes } from "../world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 /** The client as it is for a program that no compiler has seen. */
 type Unchecked = {

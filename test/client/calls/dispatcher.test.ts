@@ -1,6 +1,6 @@
 import t from "tap";
 import { failure } from "../../../src/core/base/errors.ts";
-import { threeNodes } from "../world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 t.test("a client that is only for unsharded keys refuses the others, and does not follow them", async (t) => {
   for (const code of ["moved", "cross_shard"] as const) {

@@ -3,7 +3,7 @@ import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import type { KvdError } from "../../../src/core/base/errors.ts";
 import { parseRequestId } from "../../../src/core/calls/request-id.ts";
-import { type Intercept, refusal, threeNodes } from "../world.ts";
+import { type Intercept, refusal, threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 const INCR = { op: "incr", argument: 5 } as const;
 

@@ -2,7 +2,7 @@ import t from "tap";
 import { Links } from "../../../src/client/calls/links.ts";
 import { isLoopback } from "../../../src/core/base/text/endpoint-text.ts";
 import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/core/transport/packets/packet.ts";
-import { FakeNode, threeNodes, World } from "../world.ts";
+import { FakeNode, threeNodes, World } from "../../framework/simulation/fake-nodes.ts";
 
 t.test("loopback is 127.0.0.0/8 and ::1, nothing else", async (t) => {
   for (const host of ["127.0.0.1", "127.1.2.3", "::1"]) t.ok(isLoopback({ host, port: 1 }), host);

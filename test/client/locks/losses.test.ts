@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import type { Leadership } from "../../../src/client/locks/leadership.ts";
-import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 function oneNode() {
   const made = virtualCluster(1);

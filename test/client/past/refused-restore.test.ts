@@ -1,5 +1,5 @@
 import t from "tap";
-import { refusal, threeNodes } from "../world.ts";
+import { refusal, threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 for (const [accepted, outcome] of [
   [0, "not_applied"],

@@ -4,8 +4,8 @@ import type { RestoreOptions } from "../../../src/client/options.ts";
 import type { RestoreStep } from "../../../src/client/replies.ts";
 import type { KvdError } from "../../../src/core/base/errors.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
-import { withSharedCluster } from "../../e2e/shared-cluster.ts";
-import { until } from "../../until.ts";
+import { withSharedCluster } from "../../framework/clusters/shared-cluster.ts";
+import { until } from "../../framework/until.ts";
 
 const prefix = "app/";
 

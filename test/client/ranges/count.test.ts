@@ -1,7 +1,7 @@
 import t from "tap";
 import type { ReplyBody } from "../../../src/core/wire/reply-messages.ts";
-import { text } from "../../core/kv/test-state.ts";
-import { threeNodes } from "../world.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 /** A client whose nodes answer its ranges with these bodies, in order. */
 function answeredWith(...bodies: ReplyBody[]) {

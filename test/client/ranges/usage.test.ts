@@ -2,8 +2,8 @@ import t from "tap";
 import { UsageTree } from "../../../src/client/ranges/usage-tree.ts";
 import type { UsageEntry } from "../../../src/client/replies.ts";
 import { NO_USAGE } from "../../../src/core/kv/history/usage.ts";
-import { text } from "../../core/kv/test-state.ts";
-import { threeNodes } from "../world.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 /** One line for each entry: its name, keys, bytes, old values and their bytes. */
 function linesOf({ name, keys, bytes, historyValues, historyBytes, children }: UsageEntry): string[] {

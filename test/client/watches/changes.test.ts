@@ -1,5 +1,5 @@
 import t from "tap";
-import { threeNodes } from "../world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 t.test("pages of changes follow each other, also within one revision", async (t) => {
   const { world } = threeNodes();

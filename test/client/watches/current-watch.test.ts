@@ -1,7 +1,7 @@
 import t from "tap";
 import { text } from "../../../src/client/text.ts";
 import { awaitMoves } from "../../../src/lab/shards/recovery.ts";
-import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 for (const isSharded of [false, true])
   t.test(

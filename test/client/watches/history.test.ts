@@ -2,7 +2,7 @@ import t from "tap";
 import type { Caller } from "../../../src/client/calls/caller.ts";
 import { historyOf } from "../../../src/client/watches/history.ts";
 import type { Question } from "../../../src/core/calls/question.ts";
-import { text } from "../../core/kv/test-state.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
 
 /** A key that was changed at revisions 1 to 9, and deleted at the even ones; pages of two. */
 async function walk(options: { readonly limit?: number; readonly before?: number }) {

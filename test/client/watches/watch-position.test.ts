@@ -15,7 +15,7 @@ import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { ShardMap } from "../../../src/core/kv/shards/map.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { ALL_SHARDS, isInScope, shardBit } from "../../../src/core/kv/shards/shard.ts";
-import { text } from "../../core/kv/test-state.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
 
 const prefix = text("u/");
 const EVERYTHING = { start: text(""), end: undefined };

@@ -6,7 +6,7 @@ import type { WatchPage, WatchPlan, WatchSource } from "../../../src/client/watc
 import { compacted, failure, KvdError } from "../../../src/core/base/errors.ts";
 import type { Question } from "../../../src/core/calls/question.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
-import { text } from "../../core/kv/test-state.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
 
 interface AskedPoll {
   readonly request: Question<"watch">;

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { WatchEvent } from "../../../src/client/replies.ts";
 import { Watches } from "../../../src/client/watches/watches.ts";
-import { threeNodes } from "../world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 /** Collects the events of a watch while `isReading`. */
 function gather(events: AsyncIterable<WatchEvent>) {

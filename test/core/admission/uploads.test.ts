@@ -1,7 +1,7 @@
 import t from "tap";
 import { Intake } from "../../../src/core/admission/intake.ts";
 import { CAPACITY_BYTES, READING_MS, SERVING_MS, type Upload } from "../../../src/core/admission/uploads.ts";
-import { threeNodes } from "../../client/world.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 /** Two of these fill the share of a sender. */
 const BYTES = CAPACITY_BYTES / 4;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { Client } from "../../../src/client/client.ts";
-import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 for (const [what, options] of [
   ["the leader's lease", {}],

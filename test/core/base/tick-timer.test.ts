@@ -1,6 +1,6 @@
 import t from "tap";
 import { TickTimer } from "../../../src/core/base/tick-timer.ts";
-import { World } from "../../client/world.ts";
+import { World } from "../../framework/simulation/fake-nodes.ts";
 
 /** Plans a tick in 10 ms and holds the process up. Returns the order of the tick and of an answer that came meanwhile. */
 async function orderAfter(stallMs: number, onAnswer: (timer: TickTimer) => void = () => {}) {

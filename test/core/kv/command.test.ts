@@ -4,8 +4,8 @@ import type { Change } from "../../../src/core/kv/arguments/operation-parts.ts";
 import { changedKeysMax, invalidReason, needsSpace, type Operation } from "../../../src/core/kv/command.ts";
 import { txnBytes } from "../../../src/core/kv/operations/txn/invalid-txn-reason.ts";
 import { encodeOperation } from "../../../src/core/wire/commands/operation-codec.ts";
+import { del, delRange, modify, put, putAll, text, txn } from "../../framework/fixtures/test-state.ts";
 import { operation } from "../wire/operation-arbitraries.ts";
-import { del, delRange, modify, put, putAll, text, txn } from "./test-state.ts";
 
 const value = text("12345");
 const steps = [

@@ -14,7 +14,7 @@ import { runToEnd } from "../../../src/core/kv/pausable.ts";
 import { OwnedShards } from "../../../src/core/kv/shards/owned-shards.ts";
 import { SideLog } from "../../../src/core/kv/side-log.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
-import { TestState } from "./test-state.ts";
+import { TestState } from "../../framework/fixtures/test-state.ts";
 
 const text = (words: string): Uint8Array => new Uint8Array(Buffer.from(words, "latin1"));
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import { Expiries } from "../../../src/core/kv/expiries.ts";
-import { TestState, text } from "./test-state.ts";
+import { TestState, text } from "../../framework/fixtures/test-state.ts";
 
 const empty = () => new Expiries(new TestState().recovered());
 

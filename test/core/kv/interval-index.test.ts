@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert";
 import t from "tap";
 import { IntervalIndex, type TextInterval } from "../../../src/core/kv/interval-index.ts";
-import { seeded } from "../wire/hostile-bytes.ts";
+import { seeded } from "../../framework/fixtures/hostile-bytes.ts";
 
 t.test("it finds what a scan of all intervals finds, whatever came and went", async () => {
   const below = seeded(5);

@@ -5,8 +5,16 @@ import { Machine } from "../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
 import { FRESH_META } from "../../../src/core/kv/state.ts";
-import { Bench, code } from "./test-bench.ts";
-import { batch, command, del, put, TestState, testCrypto, text } from "./test-state.ts";
+import { Bench, code } from "../../framework/fixtures/test-bench.ts";
+import {
+  batch,
+  command,
+  del,
+  put,
+  TestState,
+  testCrypto,
+  text,
+} from "../../framework/fixtures/test-state.ts";
 
 t.test("each change takes one revision; versions count from the key's creation", async (t) => {
   const bench = new Bench();

@@ -1,6 +1,6 @@
 import t from "tap";
 import { type RangeQuery, readRange } from "../../../src/core/kv/read-range.ts";
-import { TestState, text } from "./test-state.ts";
+import { TestState, text } from "../../framework/fixtures/test-state.ts";
 
 const state = new TestState();
 for (const [index, key] of ["a", "b", "c", "d"].entries()) {

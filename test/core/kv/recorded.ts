@@ -9,7 +9,7 @@ import { keyText } from "../../../src/core/kv/key-text.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../src/core/kv/memtable/overlay.ts";
-import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
+import { batch, command, TestState, testCrypto, text } from "../../framework/fixtures/test-state.ts";
 
 /** A state machine on an overlay and tables in memory, with a record of all its changes. */
 export class Recorded {

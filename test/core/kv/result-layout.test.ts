@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { FieldReader, FieldWriter, LayoutError } from "../../../src/core/base/layout.ts";
 import { readResult, writeResult } from "../../../src/core/kv/result-layout.ts";
-import { result } from "../wire/arbitraries.ts";
+import { result } from "../../framework/fixtures/arbitraries.ts";
 
 t.test("every result is read as it was written, and a row that ends early is noticed", async () => {
   fc.assert(

@@ -4,7 +4,7 @@ import t from "tap";
 import type { StepAnswer } from "../../../src/core/kv/arguments/operation-parts.ts";
 import type { Result } from "../../../src/core/kv/command.ts";
 import { ownedResult, resultBytes } from "../../../src/core/kv/result-memory.ts";
-import { result } from "../wire/arbitraries.ts";
+import { result } from "../../framework/fixtures/arbitraries.ts";
 
 /** Every array of bytes in it. */
 function arraysOf(part: unknown): Uint8Array[] {

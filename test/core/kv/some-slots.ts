@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import type { Operation } from "../../../src/core/kv/command.ts";
-import { del, delRange, put, putAll } from "./test-state.ts";
+import { del, delRange, put, putAll } from "../../framework/fixtures/test-state.ts";
 
 const someKey = fc.constantFrom("a", "b", "c", "d");
 const someOperation: fc.Arbitrary<Operation> = fc.oneof(

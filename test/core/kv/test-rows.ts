@@ -2,7 +2,7 @@ import type { Slot } from "../../../src/core/base/ids.ts";
 import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
 import type { Row, SlotEffects } from "../../../src/core/kv/slot-effects.ts";
 import { FRESH_META } from "../../../src/core/kv/state.ts";
-import { text } from "./test-state.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
 
 export const at = (value: number): Slot => value as Slot;
 

@@ -2,7 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO, type Ballot } from "../../../src/core/base/ids.ts";
 import { PAGE_SLOTS_MAX, ROUND_JUMP_MAX } from "../../../src/core/base/limits.ts";
 import type { AcceptMessage, PrepareMessage } from "../../../src/core/paxos/messages.ts";
-import { Bench, b, batch, entryOf, messagesOf, s } from "./fixtures.ts";
+import { Bench, b, batch, entryOf, messagesOf, s } from "../../framework/fixtures/paxos.ts";
 
 function prepare(ballot: Ballot, from = 1): PrepareMessage {
   return { kind: "prepare", ballot, from: s(from), handOver: BALLOT_ZERO };

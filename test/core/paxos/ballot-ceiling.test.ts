@@ -2,7 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO } from "../../../src/core/base/ids.ts";
 import { ROUND_JUMP_MAX } from "../../../src/core/base/limits.ts";
 import { BallotCeiling } from "../../../src/core/paxos/ballot-ceiling.ts";
-import { b, n } from "./fixtures.ts";
+import { b, n } from "../../framework/fixtures/paxos.ts";
 
 t.test("the next own ballot is above everything heard of", async (t) => {
   const ceiling = new BallotCeiling(BALLOT_ZERO);

@@ -10,7 +10,7 @@ import type { Message } from "../../../src/core/paxos/messages.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
 import type { Value } from "../../../src/core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../src/core/wire/members/membership-codec.ts";
-import { crypto, type SeededRandom } from "./fixtures.ts";
+import { crypto, type SeededRandom } from "../../framework/fixtures/paxos.ts";
 import { Image } from "./image.ts";
 import { Oracle } from "./oracle.ts";
 

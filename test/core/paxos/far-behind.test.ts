@@ -5,7 +5,17 @@ import type { Effects } from "../../../src/core/paxos/effects.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
 import type { LogEntry } from "../../../src/core/paxos/log/log-reader.ts";
 import type { SlotReport } from "../../../src/core/paxos/messages.ts";
-import { Bench, b, batch, entryOf, FRESH_LOG, membershipOf, messagesOf, s, textOf } from "./fixtures.ts";
+import {
+  Bench,
+  b,
+  batch,
+  entryOf,
+  FRESH_LOG,
+  membershipOf,
+  messagesOf,
+  s,
+  textOf,
+} from "../../framework/fixtures/paxos.ts";
 
 const LEADER = b(1, 2);
 const LARGE = { kind: "batch", bytes: new Uint8Array(1024 * 1024) } as const;

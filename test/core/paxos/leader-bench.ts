@@ -2,7 +2,7 @@ import type { Ballot } from "../../../src/core/base/ids.ts";
 import type { Effects } from "../../../src/core/paxos/effects.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
 import { type Message, NO_ROUND, type SlotReport } from "../../../src/core/paxos/messages.ts";
-import { Bench, s } from "./fixtures.ts";
+import { Bench, s } from "../../framework/fixtures/paxos.ts";
 
 /** A single page with a voter's whole report from a slot on. */
 export function promise(ballot: Ballot, from: number, reports: readonly SlotReport[] = []): Message {

@@ -1,7 +1,17 @@
 import t from "tap";
 import { BALLOT_ZERO } from "../../../src/core/base/ids.ts";
 import { withLearner, without, withVote } from "../../../src/core/paxos/membership/membership-step.ts";
-import { Bench, b, batch, entryFor, joining, membershipOf, messagesOf, n, s } from "./fixtures.ts";
+import {
+  Bench,
+  b,
+  batch,
+  entryFor,
+  joining,
+  membershipOf,
+  messagesOf,
+  n,
+  s,
+} from "../../framework/fixtures/paxos.ts";
 import { LeaderBench, progress, promise } from "./leader-bench.ts";
 
 const LEASE_MS = 250;

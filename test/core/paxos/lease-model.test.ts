@@ -2,8 +2,8 @@ import { strict as assert } from "node:assert";
 import t from "tap";
 import type { NodeId } from "../../../src/core/base/ids.ts";
 import type { Effects } from "../../../src/core/paxos/effects.ts";
+import { membershipOf, SeededRandom } from "../../framework/fixtures/paxos.ts";
 import { Cluster, type Node } from "./cluster.ts";
-import { membershipOf, SeededRandom } from "./fixtures.ts";
 import { changeSomehow } from "./some-change.ts";
 
 /** `LEASE_SEEDS=from..to`, both included. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { NO_EFFECTS, Outbox } from "../../../src/core/paxos/outbox.ts";
-import { b, batch, entryOf, n, s } from "./fixtures.ts";
+import { b, batch, entryOf, n, s } from "../../framework/fixtures/paxos.ts";
 
 t.test("nothing is always the same nothing", async (t) => {
   const outbox = new Outbox();

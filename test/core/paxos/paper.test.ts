@@ -2,7 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO, type Ballot } from "../../../src/core/base/ids.ts";
 import type { Effects } from "../../../src/core/paxos/effects.ts";
 import type { SlotReport } from "../../../src/core/paxos/messages.ts";
-import { Bench, b, batch, entryOf, GRANTED, messagesOf, s, textOf } from "./fixtures.ts";
+import { Bench, b, batch, entryOf, GRANTED, messagesOf, s, textOf } from "../../framework/fixtures/paxos.ts";
 
 /** One test per rule of the papers; the title names the section. */
 

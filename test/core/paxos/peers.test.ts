@@ -1,7 +1,7 @@
 import t from "tap";
 import { NOBODY } from "../../../src/core/base/ids.ts";
 import { Peers } from "../../../src/core/paxos/peers.ts";
-import { n, s } from "./fixtures.ts";
+import { n, s } from "../../framework/fixtures/paxos.ts";
 
 t.test("a peer's marks only rise, and are dropped when it is removed", async (t) => {
   const peers = new Peers();

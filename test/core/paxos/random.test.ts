@@ -2,8 +2,8 @@ import t from "tap";
 import { slot } from "../../../src/core/base/ids.ts";
 import type { ReplicaView } from "../../../src/core/paxos/effects.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
+import { membershipOf, SeededRandom, unfounded } from "../../framework/fixtures/paxos.ts";
 import { Cluster, type Node } from "./cluster.ts";
-import { membershipOf, SeededRandom, unfounded } from "./fixtures.ts";
 import { changeSomehow } from "./some-change.ts";
 
 /** `SEEDS=from..to`, both included. */

@@ -2,8 +2,17 @@ import t from "tap";
 import { type Ballot, NOBODY } from "../../../src/core/base/ids.ts";
 import type { Effects } from "../../../src/core/paxos/effects.ts";
 import { NO_EFFECTS } from "../../../src/core/paxos/outbox.ts";
+import {
+  Bench,
+  b,
+  batch,
+  entryOf,
+  membershipOf,
+  messagesOf,
+  SeededRandom,
+  s,
+} from "../../framework/fixtures/paxos.ts";
 import { Cluster } from "./cluster.ts";
-import { Bench, b, batch, entryOf, membershipOf, messagesOf, SeededRandom, s } from "./fixtures.ts";
 
 function clusterOf(count: number, lost: (from: number, to: number) => boolean = () => false): Cluster {
   const cluster = new Cluster({

@@ -3,8 +3,8 @@ import t from "tap";
 import { offsetSlot, type Slot, slot } from "../../../src/core/base/ids.ts";
 import { Salvage } from "../../../src/core/paxos/log/salvage.ts";
 import { equalValues } from "../../../src/core/paxos/value.ts";
+import { membershipOf, SeededRandom } from "../../framework/fixtures/paxos.ts";
 import { Cluster, type Node } from "./cluster.ts";
-import { membershipOf, SeededRandom } from "./fixtures.ts";
 
 const SEEDS = 60;
 const RUN_MS = 4000;

@@ -1,8 +1,8 @@
 import { NOBODY } from "../../../src/core/base/ids.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../../src/core/paxos/membership/membership-step.ts";
+import { joining, type SeededRandom } from "../../framework/fixtures/paxos.ts";
 import type { Cluster, Node } from "./cluster.ts";
-import { joining, type SeededRandom } from "./fixtures.ts";
 
 /**
  * Lets a serving leader begin a random membership change, if one is allowed now. It hands over before its own removal.

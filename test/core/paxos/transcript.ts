@@ -2,8 +2,8 @@ import { formatBallot, type NodeId } from "../../../src/core/base/ids.ts";
 import type { Effects, Input, Notice, Write } from "../../../src/core/paxos/effects.ts";
 import type { Membership } from "../../../src/core/paxos/membership/membership.ts";
 import type { Message, SlotReport } from "../../../src/core/paxos/messages.ts";
+import { membershipOf, SeededRandom, textOf } from "../../framework/fixtures/paxos.ts";
 import { Cluster, type Node } from "./cluster.ts";
-import { membershipOf, SeededRandom, textOf } from "./fixtures.ts";
 
 /** A small group with even delays whose every step is written down as one line. */
 export class Transcript {

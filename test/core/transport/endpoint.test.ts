@@ -1,6 +1,6 @@
 import t from "tap";
 import { Endpoint, SHARED_BYTES_MAX } from "../../../src/core/transport/endpoint.ts";
-import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
+import { type Host, indexOf, LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
 
 // With the pause in the round trip, a dead peer was noticed after thirty seconds instead of two.
 t.test("a process that was held up does not take its own pause for a slow path", async (t) => {

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Address } from "../../../src/core/base/seams.ts";
 import { ChecksumProtection } from "../../../src/core/transport/packets/protection.ts";
-import { indexOf, LossyWorld, numbered } from "./lossy-world.ts";
+import { indexOf, LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
 
 const ROUNDS = 30_000;
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import { ChecksumProtection } from "../../../src/core/transport/packets/protection.ts";
-import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
+import { type Host, indexOf, LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
 
 const ACK_RANGE_COUNT_AT = 12;
 

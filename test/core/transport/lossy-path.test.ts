@@ -1,6 +1,6 @@
 import t from "tap";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../../src/core/base/limits.ts";
-import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
+import { type Host, indexOf, LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
 
 /** A batch of puts. */
 const ACCEPT_BYTES = 16_000;

@@ -4,8 +4,8 @@ import { Acknowledger } from "../../../src/core/transport/delivery/acknowledger.
 import { SentPackets } from "../../../src/core/transport/delivery/retransmit.ts";
 import { AckBlock } from "../../../src/core/transport/packets/ack-ranges.ts";
 import { numberOf } from "../../../src/core/transport/packets/packet.ts";
-import { encrypted, MEMBER, PRINCIPAL } from "./encrypted-endpoint.ts";
-import { LossyWorld, numbered } from "./lossy-world.ts";
+import { encrypted, MEMBER, PRINCIPAL } from "../../framework/simulation/encrypted-endpoint.ts";
+import { LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
 
 const ELSEWHERE: Address = { host: "10.7.7.7", port: 777 };
 

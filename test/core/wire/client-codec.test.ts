@@ -9,8 +9,8 @@ import {
 } from "../../../src/core/wire/client-codec.ts";
 import { payloadKind } from "../../../src/core/wire/payload.ts";
 import { REQUESTS } from "../../../src/core/wire/requests.ts";
-import { reply, request } from "./arbitraries.ts";
-import { survivesDamage } from "./hostile-bytes.ts";
+import { reply, request } from "../../framework/fixtures/arbitraries.ts";
+import { survivesDamage } from "../../framework/fixtures/hostile-bytes.ts";
 
 t.test("every request comes back as it was sent", async (t) => {
   const seen = new Set<string>();

@@ -12,7 +12,16 @@ import type {
 } from "../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { OPERATIONS } from "../../../src/core/kv/operations/all.ts";
-import { bytes, count, interval, name, positive, STORED, shape, shortBytes } from "./arbitraries.ts";
+import {
+  bytes,
+  count,
+  interval,
+  name,
+  positive,
+  STORED,
+  shape,
+  shortBytes,
+} from "../../framework/fixtures/arbitraries.ts";
 
 const condition: fc.Arbitrary<Condition> = fc.oneof(
   shape({ kind: fc.constant("revision" as const), revision: count }),

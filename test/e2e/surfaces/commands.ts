@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { KVCLI } from "../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
-import { FakeTerminal } from "../../cli/fake-terminal.ts";
+import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";
 import {
   type Ask,
   type Compared,

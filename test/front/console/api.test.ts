@@ -9,7 +9,7 @@ import type { Pages } from "../../../src/front/console/pages.ts";
 import { problemOf } from "../../../src/front/console/problem.ts";
 import { ConsoleService } from "../../../src/front/process/console/console-service.ts";
 import { SystemTimers } from "../../../src/system/io/system-timers.ts";
-import { withSharedCluster } from "../../e2e/shared-cluster.ts";
+import { withSharedCluster } from "../../framework/clusters/shared-cluster.ts";
 
 const ROOT = unescaped("");
 const CONFLICT = { code: "condition_failed", outcome: "not_applied" };

@@ -4,8 +4,8 @@ import { connect as connectTls } from "node:tls";
 import t from "tap";
 import { Intake, PASS_COST, WORK_COSTS } from "../../../src/core/admission/intake.ts";
 import { boundedServer } from "../../../src/front/gateway/server.ts";
-import { threeNodes } from "../../client/world.ts";
-import { TEST_CERT, TEST_KEY } from "./certificate.ts";
+import { TEST_CERT, TEST_KEY } from "../../framework/certificates/certificate.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 
 const PASS_HANDSHAKES = PASS_COST / WORK_COSTS.handshake;
 

@@ -3,8 +3,8 @@ import { Intake } from "../../../src/core/admission/intake.ts";
 import type { Authenticate } from "../../../src/front/gateway/access/access.ts";
 import { acceptAnonymous } from "../../../src/front/gateway/access/access.ts";
 import { Gateway } from "../../../src/front/gateway/gateway.ts";
-import type { FakeNode, World } from "../../client/world.ts";
-import { threeNodes } from "../../client/world.ts";
+import type { FakeNode, World } from "../../framework/simulation/fake-nodes.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 import { undocumentedStatus } from "./documented-status.ts";
 
 export interface Asked {

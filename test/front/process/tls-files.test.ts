@@ -6,8 +6,8 @@ import { ProgramError } from "../../../src/core/base/program-error.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { readTls, watchTls } from "../../../src/front/process/tls-files.ts";
 import { flawOf } from "../../../src/system/certificates/files.ts";
-import { issue, revocationList } from "../../system/certificates/site.ts";
-import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
+import { TEST_CERT, TEST_KEY } from "../../framework/certificates/certificate.ts";
+import { issue, revocationList } from "../../framework/certificates/site.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-tls-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -8,7 +8,7 @@ import { storyOf, summaryOf } from "../../../src/lab/debugger/summary.ts";
 import { Timeline } from "../../../src/lab/debugger/timeline.ts";
 import { explain } from "../../../src/lab/debugger/why.ts";
 import { withLeaseLeft } from "../../../src/lab/report/lease-left.ts";
-import { HOSTILE_KEY, incident, linesOf, timelineOf } from "./executions.ts";
+import { HOSTILE_KEY, incident, linesOf, timelineOf } from "../../framework/simulation/executions.ts";
 
 const timeline = timelineOf(await linesOf(`${incident()}wait -t 2\nexpect leader n1\n`));
 const election = timeline.marked("election").at(-1)!;

@@ -4,7 +4,7 @@ import { Volume } from "../../../src/lab/disk/volume.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
 import type { RowOperation } from "../../../src/node/storage/format/record.ts";
-import { memoryDisk } from "../../node/storage/memory-disk.ts";
+import { memoryDisk } from "../../framework/storage/memory-disk.ts";
 
 const row = (number: number, bytes = 1): RowOperation => ({
   table: "a",

@@ -1,6 +1,6 @@
 import type { Scenario } from "../../../src/lab/explore/scenario.ts";
 import { Search, type SearchOptions, type SearchResult } from "../../../src/lab/explore/search.ts";
-import { crypto } from "../../core/paxos/fixtures.ts";
+import { crypto } from "../../framework/fixtures/paxos.ts";
 
 /** One candidate among three: small enough to count by other means. */
 export const ONE_CANDIDATE: Scenario = {

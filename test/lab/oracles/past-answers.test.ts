@@ -6,7 +6,7 @@ import type { Request } from "../../../src/core/wire/request-messages.ts";
 import { checkHistory, checkPastRefusal } from "../../../src/lab/oracles/past-answers.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { ShownPast } from "../../../src/lab/oracles/reference/shown-past.ts";
-import { batch, command, del, put, text } from "../../core/kv/test-state.ts";
+import { batch, command, del, put, text } from "../../framework/fixtures/test-state.ts";
 
 const LINEARIZABLE = { level: "linearizable" } as const;
 const ASKED = { id: 1, timeoutMs: 1, consistency: LINEARIZABLE } as const;

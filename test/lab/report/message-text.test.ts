@@ -8,8 +8,8 @@ import { part } from "../../../src/lab/report/record-fields.ts";
 import { recordStep } from "../../../src/node/recorder/step-record.ts";
 import type { Json, JsonObject } from "../../../src/node/recorder/trace-line.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
-import { message } from "../../core/wire/message-arbitraries.ts";
-import { step } from "../../node/recorder/steps.ts";
+import { message } from "../../framework/fixtures/message-arbitraries.ts";
+import { step } from "../../framework/fixtures/steps.ts";
 
 const OPTIONS = { node: "n1", crypto: new SystemCrypto() };
 const [STEP] = fc.sample(step, { numRuns: 1, seed: 1 });

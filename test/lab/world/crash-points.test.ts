@@ -1,7 +1,14 @@
 import t from "tap";
 import { nodeId, slot } from "../../../src/core/base/ids.ts";
 import { CRASH_POINTS, KILLED, PASSED, partsOf } from "../../../src/lab/world/crash-points.ts";
-import { entryWrite, group, learned, pattern, promise, truncate } from "../../contract/storage-fixture.ts";
+import {
+  entryWrite,
+  group,
+  learned,
+  pattern,
+  promise,
+  truncate,
+} from "../../framework/storage/storage-fixture.ts";
 import { SmallWorld } from "./small-world.ts";
 
 t.test("a commit passes the points of what it holds, each once", async (t) => {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import { NodeCertificates } from "../../../src/node/daemon/node-certificates.ts";
 import { Authority } from "../../../src/system/certificates/authority.ts";
-import { withDirectory } from "../../e2e/with-cluster.ts";
+import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 
 t.test("a certificate must name the node's address, unless another tool has issued it for a name", (t) =>
   withDirectory(async (data_dir) => {

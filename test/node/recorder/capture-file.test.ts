@@ -15,7 +15,7 @@ import { encodeCapture } from "../../../src/node/recorder/capture-file.ts";
 import { Recorder } from "../../../src/node/recorder/recorder.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
-import { runAt } from "../../cli/run-at.ts";
+import { runAt } from "../../framework/processes/run-at.ts";
 
 const dir = t.testdir();
 const file = join(dir, "test.capture");

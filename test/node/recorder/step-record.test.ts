@@ -7,7 +7,7 @@ import { StepTrace } from "../../../src/node/recorder/step-trace.ts";
 import { parseTraceLine, TRACE_LINE_BYTES_MAX } from "../../../src/node/recorder/trace-line.ts";
 import type { Step } from "../../../src/node/runtime/step.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
-import { step } from "./steps.ts";
+import { step } from "../../framework/fixtures/steps.ts";
 
 const OPTIONS = { node: "n1", crypto: new SystemCrypto() };
 const B = (round: number, node: number): Ballot => ballot(round, nodeId(node));

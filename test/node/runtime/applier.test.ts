@@ -2,7 +2,7 @@ import t from "tap";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { Applier } from "../../../src/node/runtime/applier.ts";
-import { fakeContext } from "./fake-context.ts";
+import { fakeContext } from "../../framework/fixtures/fake-context.ts";
 
 /** How many of 100 chosen slots are applied in each iteration, if every slot takes `slotMs`. A tick follows every few iterations. */
 function slotsPerIteration(slotMs: number, groups = 1, iterationsPerTick = 1): number[] {

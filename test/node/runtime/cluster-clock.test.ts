@@ -1,6 +1,6 @@
 import t from "tap";
 import { Client } from "../../../src/client/client.ts";
-import { virtualCluster } from "./virtual-cluster.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 t.test("a write succeeds although its client first met a node that had long been away", async (t) => {
   const { cluster, client, ended, leader } = virtualCluster(3);

@@ -4,7 +4,7 @@ import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../../src/core/base/limi
 import type { LinkId } from "../../../src/core/transport/service.ts";
 import { encodePeer } from "../../../src/core/wire/members/peer-codec.ts";
 import { Demultiplexer } from "../../../src/node/runtime/demultiplexer.ts";
-import { b, batch, s } from "../../core/paxos/fixtures.ts";
+import { b, batch, s } from "../../framework/fixtures/paxos.ts";
 
 const CHOSEN = 10;
 const NOTHING = () => undefined;

@@ -2,7 +2,7 @@ import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
 import { FULL_LOAD } from "../../../src/core/paxos/leader/leadership.ts";
-import { virtualCluster } from "./virtual-cluster.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 /** A follower whose commits take `commitMs`. */
 async function follower(members: number, commitMs: number) {

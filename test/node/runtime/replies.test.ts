@@ -3,7 +3,7 @@ import { failure } from "../../../src/core/base/errors.ts";
 import { slot } from "../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../src/core/transport/service.ts";
 import { Replies } from "../../../src/node/runtime/replies.ts";
-import { fakeContext } from "./fake-context.ts";
+import { fakeContext } from "../../framework/fixtures/fake-context.ts";
 
 t.test("a refusal for want of rights is logged, unless the client has gone", async (t) => {
   const [up, gone] = [1, 2] as [LinkId, LinkId];

@@ -7,7 +7,7 @@ import { loadConfig } from "../../../src/node/settings/config.ts";
 import { keysOf, refuseLostKeys } from "../../../src/node/settings/directory-security.ts";
 import { formatNodeKeys } from "../../../src/node/settings/node-keys-text.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
-import { membershipOf } from "../../core/paxos/fixtures.ts";
+import { membershipOf } from "../../framework/fixtures/paxos.ts";
 
 const random = new SystemRandom();
 const KEYS = { pairs: [newKeyPair(random)], clusterKeys: [random.bytes(32)], founder: undefined };

@@ -4,7 +4,7 @@ import { newClusterSecrets } from "../../../src/node/settings/cluster-secrets.ts
 import { formatNodeFile, parseNodeFile, plannedMember } from "../../../src/node/settings/node-file.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
-import { joining, membershipOf, n } from "../../core/paxos/fixtures.ts";
+import { joining, membershipOf, n } from "../../framework/fixtures/paxos.ts";
 
 const crypto = new SystemCrypto();
 const PLAN = {

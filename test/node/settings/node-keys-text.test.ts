@@ -2,7 +2,7 @@ import t from "tap";
 import { newKeyPair } from "../../../src/node/settings/cluster-secrets.ts";
 import { formatNodeKeys, parseNodeKeys } from "../../../src/node/settings/node-keys-text.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
-import { n } from "../../core/paxos/fixtures.ts";
+import { n } from "../../framework/fixtures/paxos.ts";
 
 const random = new SystemRandom();
 const KEYS = {

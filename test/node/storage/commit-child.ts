@@ -5,6 +5,7 @@ import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
 import { SYSTEM_DISK } from "../../../src/node/storage/lmdb/system-disk.ts";
 import { SIZES } from "../../../src/node/storage/sizes.ts";
+import { afterEachPiece, threadDeps } from "../../framework/storage/disk-machine.ts";
 import {
   bytesOf,
   entryWrite,
@@ -17,8 +18,7 @@ import {
   promise,
   record,
   write,
-} from "../../contract/storage-fixture.ts";
-import { afterEachPiece, threadDeps } from "./disk-machine.ts";
+} from "../../framework/storage/storage-fixture.ts";
 
 /**
  * A process of its own that commits one slot after another and prints each number once it is durable:

@@ -7,6 +7,7 @@ import { STATE_TABLES } from "../../../src/node/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
 import type { GroupState } from "../../../src/node/storage/state/group-state.ts";
 import { PinnedState } from "../../../src/node/storage/state/pinned-state.ts";
+import { codeOf, initialised } from "../../framework/storage/scratch.ts";
 import {
   bytesOf,
   deps,
@@ -20,8 +21,7 @@ import {
   promise,
   record,
   write,
-} from "../../contract/storage-fixture.ts";
-import { codeOf, initialised } from "./scratch.ts";
+} from "../../framework/storage/storage-fixture.ts";
 
 const PAGE_BYTES = 4096;
 /** The gaps between them let a flipped name stay in order. */

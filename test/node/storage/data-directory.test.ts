@@ -33,6 +33,8 @@ import { commitNew } from "../../../src/node/storage/lmdb/failed-commits.ts";
 import { LmdbEnvironment, STORAGE_OPTIONS } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { SYSTEM_DISK } from "../../../src/node/storage/lmdb/system-disk.ts";
 import { readIdentity, readLogOffline } from "../../../src/node/storage/offline/offline-log.ts";
+import { joining } from "../../framework/fixtures/paxos.ts";
+import { codeOf, initialised, scratch } from "../../framework/storage/scratch.ts";
 import {
   bytesOf,
   comparable,
@@ -50,9 +52,7 @@ import {
   record,
   truncate,
   write,
-} from "../../contract/storage-fixture.ts";
-import { joining } from "../../core/paxos/fixtures.ts";
-import { codeOf, initialised, scratch } from "./scratch.ts";
+} from "../../framework/storage/storage-fixture.ts";
 
 const open = (path: string) => openDataDirectory(path, deps);
 

@@ -8,7 +8,7 @@ import {
   learned,
   pattern,
   promise,
-} from "../../contract/storage-fixture.ts";
+} from "../../framework/storage/storage-fixture.ts";
 
 const LEARNED = 31;
 const END = 51;

@@ -5,7 +5,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotSpace } from "../../../src/node/storage/snapshot.ts";
-import { deps, receiveWhole } from "../../contract/storage-fixture.ts";
+import { deps, receiveWhole } from "../../framework/storage/storage-fixture.ts";
 
 /**
  * Lets snapshots run out of space on a small disk, and prints what became of each:

@@ -14,6 +14,7 @@ import {
   userKey,
 } from "../../../src/node/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
+import { codeOf, initialised } from "../../framework/storage/scratch.ts";
 import {
   deps,
   entryWrite,
@@ -23,8 +24,7 @@ import {
   pattern,
   promise,
   write,
-} from "../../contract/storage-fixture.ts";
-import { codeOf, initialised } from "./scratch.ts";
+} from "../../framework/storage/storage-fixture.ts";
 
 /** Slots 1..9 but for 6, learned up to 4, in one row each. */
 async function written(t: Test): Promise<string> {

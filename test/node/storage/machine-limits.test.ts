@@ -7,8 +7,8 @@ import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
 import { patientDisk } from "../../../src/node/storage/lmdb/patient-disk.ts";
 import { SYSTEM_DISK } from "../../../src/node/storage/lmdb/system-disk.ts";
-import { deps } from "../../contract/storage-fixture.ts";
-import { initialised } from "./scratch.ts";
+import { initialised } from "../../framework/storage/scratch.ts";
+import { deps } from "../../framework/storage/storage-fixture.ts";
 
 const NO_MEMORY = Object.assign(new Error("Cannot allocate memory"), { code: 12 });
 const NO_RIGHT = Object.assign(new Error("Permission denied"), { code: 13 });

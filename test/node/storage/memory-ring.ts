@@ -9,7 +9,7 @@ import {
   SECTOR_BYTES,
 } from "../../../src/node/storage/log/journal-layout.ts";
 import { SIZES } from "../../../src/node/storage/sizes.ts";
-import { crypto, pattern } from "../../contract/storage-fixture.ts";
+import { crypto, pattern } from "../../framework/storage/storage-fixture.ts";
 
 export const CHECKSUMS = { crypto, salt: 0xfedc_ba98, ringSectors: RING_SECTORS };
 

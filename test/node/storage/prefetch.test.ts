@@ -6,8 +6,8 @@ import { KEY_BYTES_MAX } from "../../../src/core/base/limits.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { initDataDirectory, openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { createEnvironment, LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
-import { crypto, deps, IDENTITY } from "../../contract/storage-fixture.ts";
-import { scratch } from "./scratch.ts";
+import { scratch } from "../../framework/storage/scratch.ts";
+import { crypto, deps, IDENTITY } from "../../framework/storage/storage-fixture.ts";
 
 t.test("a state asks for the keys only while the disk is being read, and takes any key", async (t) => {
   const path = join(scratch(t), "data");

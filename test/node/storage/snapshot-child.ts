@@ -1,7 +1,14 @@
 import { HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import { deps, flush, flushOf, receiveWhole, stillTimers, write } from "../../contract/storage-fixture.ts";
+import {
+  deps,
+  flush,
+  flushOf,
+  receiveWhole,
+  stillTimers,
+  write,
+} from "../../framework/storage/storage-fixture.ts";
 
 /**
  * A process of its own that makes a snapshot of one directory and installs it in another, and kills itself at

@@ -1,7 +1,7 @@
 import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../../src/node/storage/directory/data-directory-error.ts";
-import { deps } from "../../contract/storage-fixture.ts";
+import { deps } from "../../framework/storage/storage-fixture.ts";
 import { isAsWritten } from "./flipped-log.ts";
 
 /**

@@ -8,7 +8,7 @@ import { certifiedHost } from "../../../src/cli/kvadm/secrets/certificate-option
 import { Authority } from "../../../src/system/certificates/authority.ts";
 import { signCertificate } from "../../../src/system/certificates/x509.ts";
 import { certificatesIn, expiryMsOf, hostsOf, isSignedBy } from "../../../src/system/io/certificates.ts";
-import { DAY_MS, issue } from "./site.ts";
+import { DAY_MS, issue } from "../../framework/certificates/site.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-authority-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -5,7 +5,7 @@ import * as asn from "@peculiar/asn1-x509";
 import t from "tap";
 import { revocationListsIn } from "../../../src/system/certificates/files.ts";
 import { Revocations } from "../../../src/system/certificates/revocations.ts";
-import { issue, revocationList } from "./site.ts";
+import { issue, revocationList } from "../../framework/certificates/site.ts";
 
 const root = issue("authority", "Zürich root");
 const branch = issue("authority", "branch", root);

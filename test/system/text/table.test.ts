@@ -1,7 +1,7 @@
 import t from "tap";
 import { shortened } from "../../../src/system/text/shortened.ts";
 import { columnsOf, formatTable, withShortCells } from "../../../src/system/text/table.ts";
-import { FakeTerminal } from "../../cli/fake-terminal.ts";
+import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";
 
 const HEADER = ["NODE", "ADDRESS", "ROLE", "ALARMS"];
 const ROWS = [

@@ -19,9 +19,9 @@ import { SnapshotKeys } from "../../../src/tools/kube/files/snapshot-keys.ts";
 import { etcdBuckets } from "../../../src/tools/migration/snapshot/kvd-to-etcd.ts";
 import { receivedStream } from "../../../src/tools/migration/snapshot/row-pages.ts";
 import { ScratchFile } from "../../../src/tools/migration/snapshot/scratch-file.ts";
-import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
-import { readerOf, snapshotOf } from "../migration/bolt/bolt-files.ts";
-import { QUIET_JOB as job, TrialDisk } from "./trial-disk.ts";
+import { readerOf, snapshotOf } from "../../framework/etcd/bolt-files.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
+import { QUIET_JOB as job, TrialDisk } from "../../framework/storage/trial-disk.ts";
 
 const SETTINGS = { recipients: [], fullEveryMs: 3_600_000, keep: {} };
 

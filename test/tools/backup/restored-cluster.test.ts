@@ -7,8 +7,8 @@ import { STREAM_START } from "../../../src/node/storage/format/snapshot-chunks.t
 import { makeManifest } from "../../../src/node/storage/format/snapshot-manifest.ts";
 import { emptyState, restoredState } from "../../../src/node/storage/state/founding-state.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
-import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
-import { TrialDisk } from "./trial-disk.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
+import { TrialDisk } from "../../framework/storage/trial-disk.ts";
 
 t.test("a restored node shows no revision or lease id that the lost cluster may have used", async (t) => {
   const { cluster, client, ended, node } = virtualCluster(3);

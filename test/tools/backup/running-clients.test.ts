@@ -7,8 +7,8 @@ import { openSnapshotSource } from "../../../src/node/storage/snapshots/snapshot
 import { restoredClusterId, restoredState } from "../../../src/node/storage/state/founding-state.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { saveWhole } from "../../../src/tools/backup/snapshot/whole-snapshot.ts";
-import { KeyedCluster } from "../../node/runtime/access/keyed-cluster.ts";
-import { memorySink, QUIET_JOB, TrialDisk } from "./trial-disk.ts";
+import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";
+import { memorySink, QUIET_JOB, TrialDisk } from "../../framework/storage/trial-disk.ts";
 
 const crypto = new SystemCrypto();
 const LONG = { ttlMs: 600_000 };

@@ -21,8 +21,8 @@ import { momentMsOf, planRestore } from "../../../src/tools/backup/restore/resto
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../src/tools/backup/run/rounds.ts";
 import { writeSnapshot } from "../../../src/tools/backup/snapshot/snapshot-job.ts";
-import { virtualCluster } from "../../node/runtime/virtual-cluster.ts";
-import { memorySink, TrialDisk } from "./trial-disk.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
+import { memorySink, TrialDisk } from "../../framework/storage/trial-disk.ts";
 import { changeBoth, contentOf, emptyModel, type Model } from "./trial-model.ts";
 
 const PATH = "/backup";

@@ -6,7 +6,7 @@ import { KVADM } from "../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { DevCluster } from "../../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../../cli/fake-terminal.ts";
+import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";
 
 t.test("a cluster of real processes serves, survives a kill, is found again, and ends", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kvd-dev-test-"));

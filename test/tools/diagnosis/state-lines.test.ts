@@ -9,7 +9,7 @@ import {
   stateFields,
   stateLines,
 } from "../../../src/tools/diagnosis/state-lines.ts";
-import { membershipOf } from "../../core/paxos/fixtures.ts";
+import { membershipOf } from "../../framework/fixtures/paxos.ts";
 
 const MARK = {
   watermark: slot(42),

@@ -2,7 +2,7 @@ import t from "tap";
 import { bucketEndMs, bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { activityOf } from "../../../src/tools/monitor/activity.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import { certificateFindings } from "../../../src/tools/monitor/certificate-findings.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const GOOD = { issuer_checksum: 7, authority_checksum: 9, certificate_fits_address: 1 };
 const NONE = { issuer_checksum: 0 };

@@ -1,7 +1,7 @@
 import t from "tap";
 import { slot } from "../../../src/core/base/ids.ts";
 import { clusterFindings } from "../../../src/tools/monitor/cluster-findings.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const clock = (offsetMs: number, boundMs = 2) => ({ clock: { offsetMs, boundMs } });
 const setting = (name: string, value: string) => ({ measures: { settings: new Map([[name, value]]) } });

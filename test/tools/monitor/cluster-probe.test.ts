@@ -2,7 +2,7 @@ import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import { slot } from "../../../src/core/base/ids.ts";
 import { checkCluster } from "../../../src/tools/monitor/cluster-probe.ts";
-import { pathTo, polled } from "./polled.ts";
+import { pathTo, polled } from "../../framework/fixtures/polled.ts";
 
 /** Checks a leader whose path to its follower has these round trips, before and after its test packets. */
 async function check(beforeMs: number, afterMs: number, figures: Record<string, number> = {}) {

@@ -3,7 +3,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { copyFigures, type ShrinkPhase, shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
 import { copyText, shrinkText } from "../../../src/tools/monitor/copy-text.ts";
 import { absenceOf, pollAgain } from "../../../src/tools/monitor/poll.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const MIB = 2 ** 20;
 

@@ -4,7 +4,7 @@ import { VERSION } from "../../../src/core/base/version.ts";
 import { shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 const SETTINGS = new Map([

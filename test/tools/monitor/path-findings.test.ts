@@ -4,7 +4,7 @@ import {
   leaderPathFindings,
   pathFindings,
 } from "../../../src/tools/monitor/path-findings.ts";
-import { pathTo, polled } from "./polled.ts";
+import { pathTo, polled } from "../../framework/fixtures/polled.ts";
 
 const from = (...peers: ReturnType<typeof pathTo>[]) =>
   polled([{ status: { role: "leader", serving: true, peers } }, {}]);

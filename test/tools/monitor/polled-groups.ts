@@ -4,7 +4,7 @@ import { ALL_HOME, EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import type { ShardView } from "../../../src/core/wire/clients/shard-codec.ts";
 import type { GroupStatus } from "../../../src/core/wire/status-messages.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const ONE = 1 as GroupId;
 const owners = ALL_HOME.map(() => ONE);

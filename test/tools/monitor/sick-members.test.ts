@@ -5,7 +5,7 @@ import type { CostReport, PathCost } from "../../../src/core/paxos/leader/write-
 import type { PathStatus } from "../../../src/core/wire/status-messages.ts";
 import { findingsOf } from "../../../src/tools/monitor/cluster-probe.ts";
 import { sickMembers } from "../../../src/tools/monitor/sick-members.ts";
-import { pathTo, polled } from "./polled.ts";
+import { pathTo, polled } from "../../framework/fixtures/polled.ts";
 
 const IDS = [1, 2, 3].map(nodeId);
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { briefStatusTable, statusTable } from "../../../src/tools/monitor/status-table.ts";
-import { polled } from "./polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 const SAME: Partial<NodeStatus> = {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ALL_HOME, EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { refuseOlderNodes, refuseUnreachable } from "../../../src/tools/shards/map-guards.ts";
-import { polled } from "../monitor/polled.ts";
+import { polled } from "../../framework/fixtures/polled.ts";
 import { reporting, VIEW } from "../monitor/polled-groups.ts";
 
 t.test("a node that is too old for shards, or may be, prevents the first change", async (t) => {

@@ -2,7 +2,7 @@ import t from "tap";
 import { ActivityView } from "../../../../src/cli/kvadm/live/activity-view.ts";
 import { jsonActivity } from "../../../../src/cli/kvadm/verbs/state/top.ts";
 import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
-import { polled } from "../../../tools/monitor/polled.ts";
+import { polled } from "../../../framework/fixtures/polled.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { canShowLive, type LiveSubject, showLive } from "../../../../src/cli/kvadm/live/live-view.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 import { shownScreen } from "../../shown-screen.ts";
 
 const NEVER_MS = 2 ** 30;

@@ -3,7 +3,7 @@ import { knownMembers, memberLines, memberRows } from "../../../../src/cli/kvadm
 import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
 import type { PolledMember } from "../../../../src/tools/monitor/poll.ts";
-import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
+import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const VIEW = {
   clusterId: new Uint8Array(32),

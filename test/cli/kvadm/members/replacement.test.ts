@@ -6,8 +6,8 @@ import type { Membership } from "../../../../src/core/paxos/membership/membershi
 import { withLearner, without, withVote } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { MembersView } from "../../../../src/core/wire/member-messages.ts";
 import { halfDone } from "../../../../src/tools/members/replacement.ts";
-import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const FOUNDERS = membershipOf(3);
 /** n4 came, and votes. */

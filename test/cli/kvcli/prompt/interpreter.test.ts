@@ -7,7 +7,7 @@ import { SharedClients } from "../../../../src/cli/shared/session/shared-clients
 import { firstWords } from "../../../../src/cli/shared/words/built-in-words.ts";
 import { CapturedTerminal } from "../../../../src/cli/shared/words/captured-terminal.ts";
 import { byteLines } from "../../../../src/system/files/byte-lines.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 /** A program whose verbs need no cluster. */
 const PROGRAM: Program = {

@@ -10,8 +10,8 @@ import { txnCommand } from "../../../../src/cli/kvcli/verbs/txn.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { nameOf } from "../../../../src/cli/shared/program/command.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-changes-test-"));
 const cluster = await sharedCluster(1);

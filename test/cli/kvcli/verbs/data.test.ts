@@ -10,8 +10,8 @@ import { lsCommand } from "../../../../src/cli/kvcli/verbs/ls.ts";
 import { putCommand } from "../../../../src/cli/kvcli/verbs/put.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { runAt } from "../../run-at.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { runAt } from "../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-verbs-test-"));
 const cluster = await sharedCluster(1);

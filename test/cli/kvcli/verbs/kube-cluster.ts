@@ -6,8 +6,8 @@ import type { Client } from "../../../../src/client/client.ts";
 import type { Job } from "../../../../src/core/base/job.ts";
 import { pause } from "../../../../src/system/io/system-timers.ts";
 import { objectIn } from "../../../../src/tools/kube/objects/stored-object.ts";
-import { withSharedCluster } from "../../../e2e/shared-cluster.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { withSharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 export const root = "/registry/";
 export const JOB: Job & { root: string } = {

@@ -8,9 +8,9 @@ import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
 import { openClient } from "../../../../src/client/open.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { REPOSITORY } from "../../../tidy/source-files.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { REPOSITORY } from "../../../framework/repository.ts";
 
 const cluster = await sharedCluster(1);
 const environment = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "20s" };

@@ -6,7 +6,7 @@ import { leaseCommand } from "../../../../src/cli/kvcli/verbs/lease.ts";
 import { touchCommand, ttlCommand } from "../../../../src/cli/kvcli/verbs/ttl.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../run-at.ts";
+import { runAt } from "../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-lease-test-"));
 const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });

@@ -6,9 +6,9 @@ import { electCommand, lockCommand } from "../../../../src/cli/kvcli/verbs/lock.
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../src/client/open.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { until } from "../../../until.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { until } from "../../../framework/until.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-lock-test-"));
 const cluster = await sharedCluster(1);

@@ -4,10 +4,10 @@ import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { present } from "../../../../src/core/base/assert.ts";
 import { pause } from "../../../../src/system/io/system-timers.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { withClient } from "../../../e2e/with-cluster.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
-import { runAt } from "../../run-at.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { withClient } from "../../../framework/clusters/with-cluster.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runAt } from "../../../framework/processes/run-at.ts";
 
 const cluster = await sharedCluster(1);
 const kvcli = (...argv: string[]) => runAt(cluster, KVCLI, argv, "30s");

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { runAt } from "../../run-at.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { runAt } from "../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-words-test-"));
 const cluster = await sharedCluster(1);

@@ -18,8 +18,8 @@ import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { Arguments } from "../../../../src/cli/shared/program/command.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
-import { sharedCluster } from "../../../e2e/shared-cluster.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-watch-test-"));
 const cluster = await sharedCluster(1);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const THREE = "start -n node-1\nstart -n node-2\nstart -n node-3\nwait -t 1\n";
 

@@ -5,7 +5,7 @@ import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { bookmarkOf } from "../../../../src/lab/debugger/bookmark.ts";
 import type { Execution, Moment } from "../../../../src/lab/debugger/execution.ts";
 import { Timeline } from "../../../../src/lab/debugger/timeline.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 /** A seed with one member and one client, which costs a third of the usual. */
 export const SMALL_SEED = "21";

@@ -9,7 +9,7 @@ import {
   type JsonObject,
   type TraceLine,
 } from "../../../../src/node/recorder/trace-line.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-trace-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -10,8 +10,8 @@ import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { SHELLS } from "../../../../src/cli/shared/program/completion.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { REPOSITORY } from "../../../tidy/source-files.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { REPOSITORY } from "../../../framework/repository.ts";
 
 async function script(program: Program, shell: string): Promise<string> {
   const terminal = new FakeTerminal();

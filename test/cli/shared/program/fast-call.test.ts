@@ -6,7 +6,7 @@ import { Arguments, type Command, nameOf } from "../../../../src/cli/shared/prog
 import { fastCall } from "../../../../src/cli/shared/program/fast-call.ts";
 import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const WORDS = [
   "a",

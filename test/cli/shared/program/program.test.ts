@@ -8,7 +8,7 @@ import { ConfirmedChangeError } from "../../../../src/cli/shared/program/error-r
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 async function run(program: Program, ...argv: string[]) {
   const terminal = new FakeTerminal();

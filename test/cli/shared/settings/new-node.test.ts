@@ -7,7 +7,7 @@ import { KVD } from "../../../../src/cli/kvd.ts";
 import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { NODE_OPTIONS } from "../../../../src/cli/shared/settings/new-node.ts";
 import { parseNodeKeys } from "../../../../src/node/settings/node-keys-text.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-new-node-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import t from "tap";
-import { REPOSITORY } from "../../../tidy/source-files.ts";
+import { REPOSITORY } from "../../../framework/repository.ts";
 
 const KVCLI = join(REPOSITORY, "bin/kvcli");
 /** An endpoint without a node: a command that contacts it exits with status 3. */

@@ -14,8 +14,8 @@ import { stepsOf } from "../../../../src/core/kv/operations/txn/txn-steps.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { operation } from "../../wire/operation-arbitraries.ts";
-import { put, putAll, text } from "../test-state.ts";
 
 const rights = (role: Rights["role"], prefix = ""): Rights => ({ id: "ada", role, prefix: text(prefix) });
 const SCOPED = rights("read-write", "app/");

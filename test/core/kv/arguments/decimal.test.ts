@@ -1,6 +1,6 @@
 import t from "tap";
 import { decimalText, parseDecimal, within64Bits } from "../../../../src/core/kv/arguments/decimal.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const SMALLEST = "-9223372036854775808";
 const LARGEST = "9223372036854775807";

@@ -2,7 +2,7 @@ import t from "tap";
 import { mergeJson } from "../../../../src/core/kv/arguments/json-merge.ts";
 import { type JsonTokens, jsonTokens, readJson } from "../../../../src/core/kv/arguments/json-tokens.ts";
 import { runToEnd } from "../../../../src/core/kv/pausable.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 function parsed(document: string): JsonTokens {
   const json = jsonTokens(text(document));

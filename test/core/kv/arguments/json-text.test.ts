@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { parseJson, printJson } from "../../../../src/core/kv/arguments/json-text.ts";
 import { invalidJsonReason } from "../../../../src/core/kv/arguments/json-tokens.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 function rewritten(document: string): string {
   const json = parseJson(text(document));

@@ -3,7 +3,7 @@ import t from "tap";
 import { AUDIT_KINDS, type AuditNote } from "../../../../src/core/kv/audit/entry.ts";
 import { type AuditQuestion, auditPage } from "../../../../src/core/kv/audit/page.ts";
 import { AuditTrail } from "../../../../src/core/kv/audit/trail.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const SOURCE = "10.0.0.1";
 

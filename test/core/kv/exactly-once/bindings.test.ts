@@ -7,8 +7,8 @@ import { decodeExecuted, encodeExecuted } from "../../../../src/core/kv/exactly-
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { Bench, code } from "../test-bench.ts";
-import { batch, command, put, testCrypto } from "../test-state.ts";
+import { Bench, code } from "../../../framework/fixtures/test-bench.ts";
+import { batch, command, put, testCrypto } from "../../../framework/fixtures/test-state.ts";
 
 const crypto = new SystemCrypto();
 

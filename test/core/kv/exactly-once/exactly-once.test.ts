@@ -6,8 +6,16 @@ import { Machine } from "../../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
-import { Bench, code } from "../test-bench.ts";
-import { batch, command, del, put, TestState, testCrypto, text } from "../test-state.ts";
+import { Bench, code } from "../../../framework/fixtures/test-bench.ts";
+import {
+  batch,
+  command,
+  del,
+  put,
+  TestState,
+  testCrypto,
+  text,
+} from "../../../framework/fixtures/test-state.ts";
 
 t.test("a result past its own time does not count, though its client does", async (t) => {
   const bench = new Bench();

@@ -5,9 +5,9 @@ import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import type { AppliedState } from "../../../../src/core/kv/state.ts";
+import { delRange, putAll, TestState, text } from "../../../framework/fixtures/test-state.ts";
 import { changesOf, Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { delRange, putAll, TestState, text } from "../test-state.ts";
 
 t.test("changes can be read from any revision and for any key, whatever was flushed", async () => {
   fc.assert(

@@ -2,8 +2,8 @@ import t from "tap";
 import { EVENT_ROW_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import { encodeEvents } from "../../../../src/core/kv/history/event-layout.ts";
 import { cutEvents, firstEventRow } from "../../../../src/core/kv/history/event-rows.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 import { record } from "../test-rows.ts";
-import { text } from "../test-state.ts";
 
 const event = (revision: number, valueBytes: number | undefined) => ({
   key: text("key"),

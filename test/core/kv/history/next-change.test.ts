@@ -4,9 +4,9 @@ import t from "tap";
 import { replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
 import { NextChange, type Standing } from "../../../../src/core/kv/history/next-change.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { put, putAll, text } from "../test-state.ts";
 
 t.test("a key's next change is found however often its search is interrupted by more of them", async () => {
   fc.assert(

@@ -3,9 +3,9 @@ import fc from "fast-check";
 import t from "tap";
 import { PastChanges } from "../../../../src/core/kv/history/past-changes.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { text } from "../test-state.ts";
 
 t.test("a key's changes come newest first, each once, however little is done in an iteration", async () => {
   fc.assert(

@@ -9,9 +9,9 @@ import {
 } from "../../../../src/core/kv/history/past-differences.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { put, putAll, text } from "../test-state.ts";
 
 const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };
 

@@ -4,9 +4,9 @@ import t from "tap";
 import { PastRange } from "../../../../src/core/kv/history/past-range.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { del, delRange, put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
-import { del, delRange, put, putAll, text } from "../test-state.ts";
 
 const NO_VALUE = new Uint8Array(0);
 const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };

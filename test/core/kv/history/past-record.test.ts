@@ -1,8 +1,8 @@
 import t from "tap";
 import { PastRecord } from "../../../../src/core/kv/history/past-record.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { del, put, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
-import { del, put, text } from "../test-state.ts";
 
 /** Revisions 1 to 8, the first three of which are forgotten. */
 function past(): Recorded {

@@ -10,8 +10,8 @@ import { changesAround } from "../../../../src/core/kv/history/revision-at.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import { resetTime } from "../../../../src/core/kv/operations/reset-time.ts";
 import { StateHash } from "../../../../src/core/kv/state-hash.ts";
-import { Bench } from "../test-bench.ts";
-import { command, testCrypto, text } from "../test-state.ts";
+import { Bench } from "../../../framework/fixtures/test-bench.ts";
+import { command, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 const put = (key: string, more = {}): Operation => ({
   kind: "put",

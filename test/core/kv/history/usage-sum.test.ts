@@ -3,8 +3,8 @@ import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import type { UsageCursor, UsageStep } from "../../../../src/core/kv/history/usage.ts";
 import { UsageSum } from "../../../../src/core/kv/history/usage-sum.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { putAll } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
-import { putAll } from "../test-state.ts";
 
 const KEYS = 2000;
 const QUERY = {

@@ -3,7 +3,7 @@ import t from "tap";
 import { equalBytes } from "../../../../src/core/base/bytes.ts";
 import { KeyIndex, keyHash, NOWHERE } from "../../../../src/core/kv/memtable/key-index.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const HASHES = {
   "spread keys": keyHash,

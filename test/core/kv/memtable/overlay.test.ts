@@ -5,8 +5,8 @@ import { knownHeads, knownRecords } from "../../../../src/core/kv/history/known-
 import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import type { Row } from "../../../../src/core/kv/slot-effects.ts";
+import { TestState, text } from "../../../framework/fixtures/test-state.ts";
 import { at, changeRows, effects, record } from "../test-rows.ts";
-import { TestState, text } from "../test-state.ts";
 
 const someKey = fc.oneof(
   fc

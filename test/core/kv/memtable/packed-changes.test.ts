@@ -6,8 +6,8 @@ import { encodeEvents } from "../../../../src/core/kv/history/event-layout.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { PackedChanges } from "../../../../src/core/kv/memtable/packed-changes.ts";
 import { packedEventRows } from "../../../../src/core/kv/memtable/packed-rows.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 import { record } from "../test-rows.ts";
-import { text } from "../test-state.ts";
 
 /** Without a length: a delete. */
 function change(key: string, revision: number, valueBytes?: number | null): ChangeRecord {

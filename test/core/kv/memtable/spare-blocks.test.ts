@@ -5,8 +5,8 @@ import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { BLOCK_BYTES_MAX } from "../../../../src/core/kv/memtable/packed-rows.ts";
 import { releaseBlocks, takeBlock } from "../../../../src/core/kv/memtable/spare-blocks.ts";
+import { TestState, text } from "../../../framework/fixtures/test-state.ts";
 import { at, changeRows, effects, record } from "../test-rows.ts";
-import { TestState, text } from "../test-state.ts";
 
 t.test("spare blocks take at most the memory of two flushes", async (t) => {
   const bound = (2 * FLUSH_BYTES_MAX) / BLOCK_BYTES_MAX;

@@ -2,8 +2,8 @@ import t from "tap";
 import { CLUSTER_0_5, CLUSTER_0_6 } from "../../../../src/core/base/cluster-version.ts";
 import { operationRefusal } from "../../../../src/core/kv/access/rights.ts";
 import { firstUnusedAt } from "../../../../src/core/kv/operations/advance-revision.ts";
-import { Asker, code } from "../test-bench.ts";
-import { put, text } from "../test-state.ts";
+import { Asker, code } from "../../../framework/fixtures/test-bench.ts";
+import { put, text } from "../../../framework/fixtures/test-state.ts";
 
 const advance = (to: number) => ({ kind: "advance-revision", to }) as const;
 

@@ -5,8 +5,8 @@ import type { Slot } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { encodeBindings } from "../../../../src/core/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { Bench, code } from "../test-bench.ts";
-import { batch, command, delRange, put, testCrypto, text } from "../test-state.ts";
+import { Bench, code } from "../../../framework/fixtures/test-bench.ts";
+import { batch, command, delRange, put, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 const WIPE = delRange("a", "b", { kind: "up-to", keys: 10 });
 

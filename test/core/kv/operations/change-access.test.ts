@@ -4,8 +4,8 @@ import type { AccessChange } from "../../../../src/core/kv/access/access-change.
 import { prefixGrant } from "../../../../src/core/kv/access/grants.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { decodePrincipal, encodePrincipal } from "../../../../src/core/kv/row-bodies.ts";
-import { Asker, code } from "../test-bench.ts";
-import { text } from "../test-state.ts";
+import { Asker, code } from "../../../framework/fixtures/test-bench.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 /** ada has the role app, which may write below `app/`. */
 function setUp({ isUpgraded = false } = {}) {

@@ -7,7 +7,15 @@ import type { KeyInterval } from "../../../../src/core/kv/key-record.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
-import { batch, command, del, put, TestState, testCrypto, text } from "../test-state.ts";
+import {
+  batch,
+  command,
+  del,
+  put,
+  TestState,
+  testCrypto,
+  text,
+} from "../../../framework/fixtures/test-state.ts";
 
 class WalkedState extends TestState {
   walked = 0;

@@ -1,8 +1,8 @@
 import t from "tap";
 import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
+import { Asker } from "../../../framework/fixtures/test-bench.ts";
+import { del, put } from "../../../framework/fixtures/test-state.ts";
 import { changesOf } from "../recorded.ts";
-import { Asker } from "../test-bench.ts";
-import { del, put } from "../test-state.ts";
 
 const compact = (revision: number) => ({ kind: "compact", revision }) as const;
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Condition } from "../../../../src/core/kv/arguments/operation-parts.ts";
 import { conditionFailure } from "../../../../src/core/kv/operations/condition.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const RECORD = { value: text("on"), createRevision: 3, modRevision: 7, version: 2, leaseId: 0 };
 const revision = (number: number): Condition => ({ kind: "revision", revision: number });

@@ -1,8 +1,8 @@
 import t from "tap";
 import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../../../src/core/base/limits.ts";
 import { invalidReason } from "../../../../src/core/kv/command.ts";
-import { Asker } from "../test-bench.ts";
-import { put } from "../test-state.ts";
+import { Asker } from "../../../framework/fixtures/test-bench.ts";
+import { put } from "../../../framework/fixtures/test-state.ts";
 
 const configure = (leaderLeaseMs: number) => ({ kind: "configure", leaderLeaseMs }) as const;
 

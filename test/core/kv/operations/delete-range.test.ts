@@ -1,7 +1,7 @@
 import t from "tap";
 import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
-import { Asker, asRepeat, code } from "../test-bench.ts";
-import { delRange, putAll, text } from "../test-state.ts";
+import { Asker, asRepeat, code } from "../../../framework/fixtures/test-bench.ts";
+import { delRange, putAll, text } from "../../../framework/fixtures/test-state.ts";
 
 function filled(): Asker {
   const asker = new Asker();

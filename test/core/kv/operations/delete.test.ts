@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Condition } from "../../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
-import { Asker, code } from "../test-bench.ts";
-import { del, put, text } from "../test-state.ts";
+import { Asker, code } from "../../../framework/fixtures/test-bench.ts";
+import { del, put, text } from "../../../framework/fixtures/test-state.ts";
 
 const delIf = (key: string, condition: Condition): Operation =>
   ({ ...del(key, true), condition }) as Operation;

@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Fence } from "../../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
-import { Asker, asRepeat, code } from "../test-bench.ts";
-import { del, delRange, modify, put, putAll, text, txn } from "../test-state.ts";
+import { Asker, asRepeat, code } from "../../../framework/fixtures/test-bench.ts";
+import { del, delRange, modify, put, putAll, text, txn } from "../../../framework/fixtures/test-state.ts";
 
 function under(fence: Fence, operation: Operation): Operation {
   return { ...operation, fence } as Operation;

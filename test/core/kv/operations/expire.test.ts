@@ -1,8 +1,8 @@
 import t from "tap";
 import { CLUSTER_0_6, CLUSTER_0_8, type ClusterVersion } from "../../../../src/core/base/cluster-version.ts";
 import { slot } from "../../../../src/core/base/ids.ts";
-import { Asker } from "../test-bench.ts";
-import { batch, text } from "../test-state.ts";
+import { Asker } from "../../../framework/fixtures/test-bench.ts";
+import { batch, text } from "../../../framework/fixtures/test-state.ts";
 
 /** The revisions that one slot takes, in which these end in this order. A number is a lease with so many keys. */
 function revisionsFor(clusterVersion: ClusterVersion, due: readonly (number | "ttl")[]) {

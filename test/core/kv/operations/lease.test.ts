@@ -3,8 +3,8 @@ import { BALLOT_ZERO } from "../../../../src/core/base/ids.ts";
 import { LEASE_KEYS_MAX, SLOT_KEYS_MAX } from "../../../../src/core/base/limits.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { Asker, Bench, code } from "../test-bench.ts";
-import { command, put, testCrypto, text } from "../test-state.ts";
+import { Asker, Bench, code } from "../../../framework/fixtures/test-bench.ts";
+import { command, put, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 const grant = (leaseId: number, ttlMs = 1000): Operation => ({ kind: "lease-grant", leaseId, ttlMs });
 const keepAlive = (leaseId: number): Operation => ({ kind: "lease-keep-alive", leaseId });

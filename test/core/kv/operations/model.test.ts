@@ -20,9 +20,9 @@ import { flushRows } from "../../../../src/core/kv/memtable/flush-batch.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { executionKey, Model } from "../../../../src/lab/oracles/reference/model.ts";
 import { ShownPast } from "../../../../src/lab/oracles/reference/shown-past.ts";
+import { Bench } from "../../../framework/fixtures/test-bench.ts";
+import { batch, command, TestState, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 import { changesOf } from "../recorded.ts";
-import { Bench } from "../test-bench.ts";
-import { batch, command, TestState, testCrypto, text } from "../test-state.ts";
 
 const KEYS = ["a", "ab", "b", "c"];
 const key = fc.constantFrom(...KEYS).map(text);

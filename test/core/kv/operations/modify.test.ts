@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Change } from "../../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
-import { Asker, asRepeat, code } from "../test-bench.ts";
-import { modify, put, text } from "../test-state.ts";
+import { Asker, asRepeat, code } from "../../../framework/fixtures/test-bench.ts";
+import { modify, put, text } from "../../../framework/fixtures/test-state.ts";
 
 type Row = readonly [kind: Change["kind"], stored: string | undefined, argument: string, expected: string];
 

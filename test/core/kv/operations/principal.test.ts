@@ -4,8 +4,8 @@ import type { Operation } from "../../../../src/core/kv/command.ts";
 import { invalidReason } from "../../../../src/core/kv/command.ts";
 import { leaseIdsOf } from "../../../../src/core/kv/lease-id.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { Asker, Bench, code } from "../test-bench.ts";
-import { command, put, testCrypto, text } from "../test-state.ts";
+import { Asker, Bench, code } from "../../../framework/fixtures/test-bench.ts";
+import { command, put, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 const verifier = (seed: number): Uint8Array => new Uint8Array(32).fill(seed);
 const create = (id: string, seed = 1, prefix = ""): Operation => {

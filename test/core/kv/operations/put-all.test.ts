@@ -1,6 +1,6 @@
 import t from "tap";
-import { Asker, code } from "../test-bench.ts";
-import { put, putAll, text } from "../test-state.ts";
+import { Asker, code } from "../../../framework/fixtures/test-bench.ts";
+import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 
 t.test("all entries are stored at one revision, or none", async (t) => {
   const asker = new Asker();

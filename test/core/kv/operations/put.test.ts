@@ -1,8 +1,8 @@
 import t from "tap";
 import type { Condition } from "../../../../src/core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
-import { Asker, asRepeat, code } from "../test-bench.ts";
-import { command, put, text } from "../test-state.ts";
+import { Asker, asRepeat, code } from "../../../framework/fixtures/test-bench.ts";
+import { command, put, text } from "../../../framework/fixtures/test-state.ts";
 
 const putIf = (key: string, value: string, condition: Condition): Operation =>
   ({ ...put(key, value), condition }) as Operation;

@@ -1,8 +1,8 @@
 import t from "tap";
 import { operationRefusal } from "../../../../src/core/kv/access/rights.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { Asker } from "../test-bench.ts";
-import { put, testCrypto, text } from "../test-state.ts";
+import { Asker } from "../../../framework/fixtures/test-bench.ts";
+import { put, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 const raise = (revision: number) => ({ kind: "raise-floor", revision }) as const;
 

@@ -3,7 +3,7 @@ import { type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
 import type { ShardMap } from "../../../../src/core/kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../../src/core/kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan } from "../../../../src/core/kv/shards/plans.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 export function nodesUpTo(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, index) => nodeId(index + 1));

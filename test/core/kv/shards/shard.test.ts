@@ -13,7 +13,7 @@ import {
   shardsIn,
   tagOf,
 } from "../../../../src/core/kv/shards/shard.ts";
-import { text } from "../test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const prefix = text("u/");
 

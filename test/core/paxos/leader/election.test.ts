@@ -5,7 +5,7 @@ import type { Effects } from "../../../../src/core/paxos/effects.ts";
 import { Election } from "../../../../src/core/paxos/leader/election.ts";
 import { QuorumSystem } from "../../../../src/core/paxos/membership/quorum.ts";
 import type { HeartbeatMessage, PreVoteMessage } from "../../../../src/core/paxos/messages.ts";
-import { Bench, b, membershipOf, messagesOf, n, SeededRandom, s } from "../fixtures.ts";
+import { Bench, b, membershipOf, messagesOf, n, SeededRandom, s } from "../../../framework/fixtures/paxos.ts";
 
 const WAIT_MS_MAX = 1.1 * ELECTION_TIMEOUT_MS_MIN;
 

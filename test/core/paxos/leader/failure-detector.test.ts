@@ -7,7 +7,7 @@ import {
 } from "../../../../src/core/base/limits.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { CALM } from "../../../../src/lab/world/simulated-network.ts";
-import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 // Whole nodes and a client. All times are virtual.
 

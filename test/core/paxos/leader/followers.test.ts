@@ -4,7 +4,7 @@ import { RESPONSIVE_MS } from "../../../../src/core/paxos/leader/failure-detecto
 import { Followers } from "../../../../src/core/paxos/leader/followers.ts";
 import { QuorumSystem } from "../../../../src/core/paxos/membership/quorum.ts";
 import type { Progress } from "../../../../src/core/paxos/messages.ts";
-import { membershipOf, n, s } from "../fixtures.ts";
+import { membershipOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const THREE = new QuorumSystem(membershipOf(3));
 const at = (learned: number, epoch = 1): Progress => {

@@ -2,7 +2,7 @@ import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { BALLOT_ZERO, NOBODY } from "../../../../src/core/base/ids.ts";
 import { HandOver, TakeOver } from "../../../../src/core/paxos/leader/hand-over.ts";
-import { Bench, b, messagesOf, n, s } from "../fixtures.ts";
+import { Bench, b, messagesOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const anyway = (): boolean => true;
 

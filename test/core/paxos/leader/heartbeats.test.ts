@@ -1,7 +1,7 @@
 import t from "tap";
 import { Heartbeats } from "../../../../src/core/paxos/leader/heartbeats.ts";
 import { QuorumSystem } from "../../../../src/core/paxos/membership/quorum.ts";
-import { b, membershipOf, n } from "../fixtures.ts";
+import { b, membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
 function heartbeats(count = 3): Heartbeats {
   return new Heartbeats(n(1), new QuorumSystem(membershipOf(count)), 0);

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Ballot } from "../../../../src/core/base/ids.ts";
 import type { Effects } from "../../../../src/core/paxos/effects.ts";
-import { Bench, messagesOf, s } from "../fixtures.ts";
+import { Bench, messagesOf, s } from "../../../framework/fixtures/paxos.ts";
 
 function leading(): { bench: Bench; ballot: Ballot } {
   const bench = new Bench();

@@ -3,7 +3,7 @@ import { BALLOT_ZERO } from "../../../../src/core/base/ids.ts";
 import { LEASE_MS_MAX } from "../../../../src/core/base/limits.ts";
 import { LeaderLease, LeaseGrants, reliedOnMs } from "../../../../src/core/paxos/leader/lease.ts";
 import { QuorumSystem } from "../../../../src/core/paxos/membership/quorum.ts";
-import { Bench, b, membershipOf, messagesOf, n, s } from "../fixtures.ts";
+import { Bench, b, membershipOf, messagesOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const LEASE_MS = 250;
 

@@ -18,7 +18,7 @@ import {
   n,
   s,
   textOf,
-} from "../fixtures.ts";
+} from "../../../framework/fixtures/paxos.ts";
 import { LeaderBench, progress, promise } from "../leader-bench.ts";
 
 const LEARNER = withLearner(membershipOf(3), joining(4));

@@ -4,7 +4,16 @@ import { Log } from "../../../../src/core/paxos/log/log.ts";
 import type { LogEntry } from "../../../../src/core/paxos/log/log-reader.ts";
 import { QuorumSystem } from "../../../../src/core/paxos/membership/quorum.ts";
 import type { PromiseMessage, SlotReport } from "../../../../src/core/paxos/messages.ts";
-import { b, batch, entryOf, FRESH_LOG, membershipOf, n, s, textOf } from "../fixtures.ts";
+import {
+  b,
+  batch,
+  entryOf,
+  FRESH_LOG,
+  membershipOf,
+  n,
+  s,
+  textOf,
+} from "../../../framework/fixtures/paxos.ts";
 
 const BALLOT = b(9, 1);
 

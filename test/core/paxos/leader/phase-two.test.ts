@@ -3,7 +3,7 @@ import type { Ballot } from "../../../../src/core/base/ids.ts";
 import { IN_FLIGHT_BYTES_MAX, IN_FLIGHT_SLOTS_MAX } from "../../../../src/core/base/limits.ts";
 import type { Effects } from "../../../../src/core/paxos/effects.ts";
 import { FULL_LOAD } from "../../../../src/core/paxos/leader/leadership.ts";
-import { Bench, batch, messagesOf, s } from "../fixtures.ts";
+import { Bench, batch, messagesOf, s } from "../../../framework/fixtures/paxos.ts";
 
 const PROGRESS = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Ballot } from "../../../../src/core/base/ids.ts";
 import type { Effects } from "../../../../src/core/paxos/effects.ts";
-import { Bench, b, batch, GRANTED, messagesOf, s } from "../fixtures.ts";
+import { Bench, b, batch, GRANTED, messagesOf, s } from "../../../framework/fixtures/paxos.ts";
 
 const PROGRESS = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
 

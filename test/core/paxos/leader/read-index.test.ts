@@ -1,7 +1,7 @@
 import t from "tap";
 import { type LeaderPosition, ReadIndex } from "../../../../src/core/paxos/leader/read-index.ts";
 import { Outbox } from "../../../../src/core/paxos/outbox.ts";
-import { n, s } from "../fixtures.ts";
+import { n, s } from "../../../framework/fixtures/paxos.ts";
 
 class Position implements LeaderPosition {
   isServing = true;

@@ -3,7 +3,7 @@ import { ballot, NOBODY, type NodeId } from "../../../../src/core/base/ids.ts";
 import type { Effects } from "../../../../src/core/paxos/effects.ts";
 import { RemoteRead } from "../../../../src/core/paxos/leader/remote-read.ts";
 import { Outbox } from "../../../../src/core/paxos/outbox.ts";
-import { messagesOf, n, s } from "../fixtures.ts";
+import { messagesOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 function idOf(effects: Effects): number {
   return messagesOf(effects, "read-index")[0]?.id ?? -1;

@@ -1,6 +1,6 @@
 import t from "tap";
+import { membershipOf, SeededRandom } from "../../../framework/fixtures/paxos.ts";
 import { Cluster } from "../cluster.ts";
-import { membershipOf, SeededRandom } from "../fixtures.ts";
 
 t.test("a chosen value whose only witness lost it comes back from what a quorum accepted", async (t) => {
   let isSilent = false;

@@ -7,7 +7,7 @@ import type {
   HeartbeatAckMessage,
 } from "../../../../src/core/paxos/messages.ts";
 import { NOOP } from "../../../../src/core/paxos/value.ts";
-import { Bench, b, batch, entryOf, messagesOf, n, s } from "../fixtures.ts";
+import { Bench, b, batch, entryOf, messagesOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 /** Tells the bench how far another member is. */
 function tell(bench: Bench, from: number, learned: number): void {

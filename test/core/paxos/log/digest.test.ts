@@ -1,7 +1,7 @@
 import t from "tap";
 import { ChainDigest, DigestRing } from "../../../../src/core/paxos/log/digest.ts";
 import { NOOP } from "../../../../src/core/paxos/value.ts";
-import { batch, crypto, s } from "../fixtures.ts";
+import { batch, crypto, s } from "../../../framework/fixtures/paxos.ts";
 
 t.test("the digest depends on the past, the slot, the kind and the bytes", async (t) => {
   const chain = new ChainDigest(crypto);

@@ -2,7 +2,7 @@ import t from "tap";
 import { ChainDigest } from "../../../../src/core/paxos/log/digest.ts";
 import type { AcceptMessage, HeartbeatMessage } from "../../../../src/core/paxos/messages.ts";
 import { NOOP } from "../../../../src/core/paxos/value.ts";
-import { Bench, b, batch, crypto, entryOf, messagesOf, s } from "../fixtures.ts";
+import { Bench, b, batch, crypto, entryOf, messagesOf, s } from "../../../framework/fixtures/paxos.ts";
 
 function heartbeat(round: number, node: number, chosen: number, digest = 0): HeartbeatMessage {
   const ballot = b(round, node);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { LogTail } from "../../../../src/core/paxos/log/log-tail.ts";
-import { s } from "../fixtures.ts";
+import { s } from "../../../framework/fixtures/paxos.ts";
 
 t.test("a tail ends at the bound that is reached first", async (t) => {
   const tail = new LogTail({ slots: 1000, bytes: 100_000 }, s(1));

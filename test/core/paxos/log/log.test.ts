@@ -1,7 +1,7 @@
 import t from "tap";
 import { Log } from "../../../../src/core/paxos/log/log.ts";
 import type { LogEntry } from "../../../../src/core/paxos/log/log-reader.ts";
-import { b, batch, entryOf, FRESH_LOG, s } from "../fixtures.ts";
+import { b, batch, entryOf, FRESH_LOG, s } from "../../../framework/fixtures/paxos.ts";
 
 const NO_READER = { read: () => undefined };
 

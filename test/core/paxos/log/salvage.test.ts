@@ -3,7 +3,7 @@ import t from "tap";
 import { type Slot, slot } from "../../../../src/core/base/ids.ts";
 import type { LogEntry, RecoveredLog } from "../../../../src/core/paxos/log/log-reader.ts";
 import { Salvage, type SurvivingLog, UnequalValuesError } from "../../../../src/core/paxos/log/salvage.ts";
-import { bal, entryAt } from "../../../contract/storage-fixture.ts";
+import { bal, entryAt } from "../../../framework/storage/storage-fixture.ts";
 
 interface Left {
   readonly firstKept?: number;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { lowestOf, SlotSet } from "../../../../src/core/paxos/log/slot-set.ts";
-import { SeededRandom, s } from "../fixtures.ts";
+import { SeededRandom, s } from "../../../framework/fixtures/paxos.ts";
 
 t.test("it has the same slots as a plain set, after any changes", async (t) => {
   const random = new SeededRandom(1);

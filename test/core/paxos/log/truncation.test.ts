@@ -3,7 +3,7 @@ import { Log } from "../../../../src/core/paxos/log/log.ts";
 import type { LogTailBounds } from "../../../../src/core/paxos/log/log-tail.ts";
 import { Truncation } from "../../../../src/core/paxos/log/truncation.ts";
 import { Outbox } from "../../../../src/core/paxos/outbox.ts";
-import { FRESH_LOG, s } from "../fixtures.ts";
+import { FRESH_LOG, s } from "../../../framework/fixtures/paxos.ts";
 
 const EVERYTHING = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
 

@@ -4,7 +4,7 @@ import type { GoverningMembership, Membership } from "../../../../src/core/paxos
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import { Outbox } from "../../../../src/core/paxos/outbox.ts";
 import { MEMBERSHIP_CODEC } from "../../../../src/core/wire/members/membership-codec.ts";
-import { entryFor, joining, membershipOf, n, s } from "../fixtures.ts";
+import { entryFor, joining, membershipOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const GENESIS: GoverningMembership = { since: s(1), membership: membershipOf(3) };
 const GROWN = withLearner(membershipOf(3), joining(4));

@@ -3,7 +3,6 @@ import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import { namesNoDisks, withDisks } from "../../../../src/core/paxos/membership/founding.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { isStep, withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
-import { Cluster, type Node } from "../cluster.ts";
 import {
   Bench,
   b,
@@ -16,7 +15,8 @@ import {
   SeededRandom,
   s,
   unfounded,
-} from "../fixtures.ts";
+} from "../../../framework/fixtures/paxos.ts";
+import { Cluster, type Node } from "../cluster.ts";
 import { promise } from "../leader-bench.ts";
 
 const NEW = unfounded(membershipOf(3));

@@ -9,7 +9,7 @@ import {
   without,
   withVote,
 } from "../../../../src/core/paxos/membership/membership-step.ts";
-import { joining, membershipOf, n } from "../fixtures.ts";
+import { joining, membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
 const THREE = membershipOf(3);
 const GROWN = withLearner(THREE, joining(4));

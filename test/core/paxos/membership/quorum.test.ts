@@ -1,6 +1,6 @@
 import t from "tap";
 import { QuorumSystem, type VoterSet } from "../../../../src/core/paxos/membership/quorum.ts";
-import { membershipOf, n } from "../fixtures.ts";
+import { membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
 t.test("every two quorums of 1 to 7 voters share a voter", async (t) => {
   for (let count = 1; count <= 7; count++) {

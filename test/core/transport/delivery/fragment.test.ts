@@ -9,7 +9,7 @@ import {
   reassemblyBytesMax,
 } from "../../../../src/core/transport/delivery/fragment.ts";
 import { MemoryBudget } from "../../../../src/core/transport/delivery/memory-budget.ts";
-import { numbered, SeededRandom } from "../lossy-world.ts";
+import { numbered, SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 t.test("a message comes together from its pieces in any order, repeats included", async (t) => {
   const random = new SeededRandom(1);

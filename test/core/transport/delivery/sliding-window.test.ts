@@ -1,6 +1,6 @@
 import t from "tap";
 import { SlidingWindow } from "../../../../src/core/transport/delivery/sliding-window.ts";
-import { SeededRandom } from "../lossy-world.ts";
+import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 t.test("every number is new once; too old ones never are", async (t) => {
   for (const start of [0, 2 ** 32 - 100, 2 ** 47]) {

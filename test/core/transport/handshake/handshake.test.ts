@@ -13,7 +13,7 @@ import {
 } from "../../../../src/core/transport/handshake/plain-handshake.ts";
 import { ChecksumProtection } from "../../../../src/core/transport/packets/protection.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { SeededRandom } from "../lossy-world.ts";
+import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 const protection = new ChecksumProtection(new SystemCrypto());
 const GREETING = {

@@ -6,8 +6,8 @@ import { HALF_OPEN_CALM } from "../../../../src/core/transport/handshake/recepti
 import { PACKET_TYPE, writeHeader } from "../../../../src/core/transport/packets/packet.ts";
 import { ChecksumProtection } from "../../../../src/core/transport/packets/protection.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../encrypted-endpoint.ts";
-import { type Host, LossyWorld } from "../lossy-world.ts";
+import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../../../framework/simulation/encrypted-endpoint.ts";
+import { type Host, LossyWorld } from "../../../framework/simulation/lossy-world.ts";
 
 const OTHER = new SystemCrypto().keyPair(new Uint8Array(32).fill(9));
 const NOTHING = new Uint8Array(0);

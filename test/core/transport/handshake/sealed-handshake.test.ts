@@ -15,8 +15,8 @@ import {
 import { KEY_LIFETIME } from "../../../../src/core/transport/packets/cipher-protection.ts";
 import { ChecksumProtection } from "../../../../src/core/transport/packets/protection.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../encrypted-endpoint.ts";
-import { indexOf, LossyWorld, numbered, SeededRandom } from "../lossy-world.ts";
+import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../../../framework/simulation/encrypted-endpoint.ts";
+import { indexOf, LossyWorld, numbered, SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 const OTHER = new SystemCrypto().keyPair(new Uint8Array(32).fill(9));
 

@@ -3,7 +3,7 @@ import { Cookies } from "../../../../src/core/transport/handshake/cookies.ts";
 import { SOURCES_MAX, Sources } from "../../../../src/core/transport/handshake/sources.ts";
 import { TokenBucket } from "../../../../src/core/transport/handshake/token-bucket.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { SeededRandom } from "../lossy-world.ts";
+import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 const RATE = { perSecond: 10, burst: 3 };
 

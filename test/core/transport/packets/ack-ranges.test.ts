@@ -5,7 +5,7 @@ import {
   AckBlock,
   AckRanges,
 } from "../../../../src/core/transport/packets/ack-ranges.ts";
-import { SeededRandom } from "../lossy-world.ts";
+import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 function roundTrip(ranges: AckRanges, delayMs = 0): { block: AckBlock; numbers: number[] } {
   const bytes = new Uint8Array(ACK_BLOCK_BYTES_MAX);

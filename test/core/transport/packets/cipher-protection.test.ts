@@ -3,7 +3,7 @@ import { CIPHERS, type Cipher, TAG_BYTES } from "../../../../src/core/base/seams
 import { CipherProtection, OLD_KEYS_MS } from "../../../../src/core/transport/packets/cipher-protection.ts";
 import { PACKET_TYPE, writeHeader } from "../../../../src/core/transport/packets/packet.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { SeededRandom } from "../lossy-world.ts";
+import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 const LIFETIME = { packets: 100, ms: 60_000 };
 

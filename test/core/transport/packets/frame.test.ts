@@ -13,7 +13,7 @@ import {
   writeWhole,
 } from "../../../../src/core/transport/packets/frame.ts";
 import { readU48 } from "../../../../src/core/transport/packets/octets.ts";
-import { SeededRandom } from "../lossy-world.ts";
+import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 const ID = 2 ** 47 + 2 ** 31 + 5;
 

@@ -6,7 +6,7 @@ import { packetsIn } from "../../../../src/core/transport/packets/joined-packets
 import { PACKET_TYPE, writeHeader } from "../../../../src/core/transport/packets/packet.ts";
 import { ChecksumProtection, type Protection } from "../../../../src/core/transport/packets/protection.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { indexOf, LossyWorld, numbered } from "../lossy-world.ts";
+import { indexOf, LossyWorld, numbered } from "../../../framework/simulation/lossy-world.ts";
 
 const crypto = new SystemCrypto();
 const plain = new ChecksumProtection(crypto);

@@ -3,7 +3,7 @@ import { EVENTS_PAGE_MAX } from "../../../../src/core/base/limits.ts";
 import { decodeReply } from "../../../../src/core/wire/client-codec.ts";
 import { encodePayload, MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
 import { kvd } from "../../../../src/core/wire/schema.generated.js";
-import { text } from "../../kv/test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const HEAD = { id: 1, applied: 1, revision: 9, servedBy: "n1", leader: null };
 const EVENT = { key: text("a"), revision: 7, previousRevision: 5, record: null, previous: null };

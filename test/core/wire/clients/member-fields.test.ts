@@ -8,7 +8,7 @@ import {
 } from "../../../../src/core/wire/client-codec.ts";
 import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../../src/core/wire/request-messages.ts";
-import { membershipOf } from "../../paxos/fixtures.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const ADD = { kind: "add", name: "n4", address: { host: "127.0.0.1", port: 7404 }, vote: true } as const;
 const CHANGE = { kind: "change-members", id: 1, timeoutMs: 1, epoch: 3, dryRun: false } as const;

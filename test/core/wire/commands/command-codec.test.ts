@@ -10,8 +10,8 @@ import {
   encodeBatch,
   encodeCommand,
 } from "../../../../src/core/wire/commands/command-codec.ts";
-import { amount, count, identity } from "../arbitraries.ts";
-import { survivesDamage } from "../hostile-bytes.ts";
+import { amount, count, identity } from "../../../framework/fixtures/arbitraries.ts";
+import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 import { operation } from "../operation-arbitraries.ts";
 
 const WHO: RequestIdentity = {

@@ -6,7 +6,7 @@ import type { Operation } from "../../../../src/core/kv/command.ts";
 import { OPERATIONS } from "../../../../src/core/kv/operations/all.ts";
 import { encodeOperation, readOperation } from "../../../../src/core/wire/commands/operation-codec.ts";
 import { decodeBytes } from "../../../../src/core/wire/payload.ts";
-import { survivesDamage } from "../hostile-bytes.ts";
+import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 import { operation } from "../operation-arbitraries.ts";
 
 const decode = (bytes: Uint8Array): Operation | string => decodeBytes(bytes, readOperation);

@@ -5,7 +5,7 @@ import { slot } from "../../../../src/core/base/ids.ts";
 import type { Result } from "../../../../src/core/kv/command.ts";
 import { OPERATIONS } from "../../../../src/core/kv/operations/all.ts";
 import { decodeReply, encodeReply } from "../../../../src/core/wire/client-codec.ts";
-import { result } from "../arbitraries.ts";
+import { result } from "../../../framework/fixtures/arbitraries.ts";
 
 const HEAD = { id: 1, applied: slot(2), revision: 3, servedBy: "n1", leader: undefined };
 /** The result as it arrives, or why it does not. */

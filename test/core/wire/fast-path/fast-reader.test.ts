@@ -24,8 +24,6 @@ import { readFastRequest, writeFastRequest } from "../../../../src/core/wire/fas
 import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../../src/core/wire/request-messages.ts";
 import { declarationOf } from "../../../../src/core/wire/requests.ts";
-import { bal } from "../../../contract/storage-fixture.ts";
-import { del, put } from "../../kv/test-state.ts";
 import {
   count,
   hint,
@@ -37,7 +35,9 @@ import {
   request,
   shape,
   slot,
-} from "../arbitraries.ts";
+} from "../../../framework/fixtures/arbitraries.ts";
+import { del, put } from "../../../framework/fixtures/test-state.ts";
+import { bal } from "../../../framework/storage/storage-fixture.ts";
 
 /** A field that no version knows. It leaves the bytes behind it to the general decoder. */
 const UNKNOWN = Uint8Array.of(15 * 8, 0);

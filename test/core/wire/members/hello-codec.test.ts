@@ -10,8 +10,8 @@ import {
 } from "../../../../src/core/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../../src/core/wire/members/hello-messages.ts";
 import { payloadKind } from "../../../../src/core/wire/payload.ts";
-import { hello, helloReply } from "../hello-arbitraries.ts";
-import { survivesDamage } from "../hostile-bytes.ts";
+import { hello, helloReply } from "../../../framework/fixtures/hello-arbitraries.ts";
+import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
 t.test("hellos and their answers come back as they were sent", async () => {
   fc.assert(

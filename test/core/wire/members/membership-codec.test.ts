@@ -8,8 +8,8 @@ import {
   encodeMembership,
   MEMBERSHIP_CODEC,
 } from "../../../../src/core/wire/members/membership-codec.ts";
-import { bytes, shape } from "../arbitraries.ts";
-import { survivesDamage } from "../hostile-bytes.ts";
+import { bytes, shape } from "../../../framework/fixtures/arbitraries.ts";
+import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
 const membership: fc.Arbitrary<Membership> = fc
   .uniqueArray(fc.integer({ min: 1, max: 1023 }), { minLength: 1, maxLength: 7 })

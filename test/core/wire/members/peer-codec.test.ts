@@ -6,9 +6,9 @@ import type { Message } from "../../../../src/core/paxos/messages.ts";
 import { decodePeer, encodePeer } from "../../../../src/core/wire/members/peer-codec.ts";
 import { NO_PIGGYBACK } from "../../../../src/core/wire/members/received.ts";
 import { payloadKind } from "../../../../src/core/wire/payload.ts";
-import { amount, group } from "../arbitraries.ts";
-import { survivesDamage } from "../hostile-bytes.ts";
-import { message } from "../message-arbitraries.ts";
+import { amount, group } from "../../../framework/fixtures/arbitraries.ts";
+import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
+import { message } from "../../../framework/fixtures/message-arbitraries.ts";
 
 const GROUP = 0 as GroupId;
 const BALLOT = 1025 as Ballot;

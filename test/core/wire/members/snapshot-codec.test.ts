@@ -8,7 +8,7 @@ import {
   type SnapshotMessage,
 } from "../../../../src/core/wire/members/snapshot-codec.ts";
 import { payloadKind } from "../../../../src/core/wire/payload.ts";
-import { survivesDamage } from "../hostile-bytes.ts";
+import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
 const GROUP = 0 as GroupId;
 const hash = fc.uint8Array({ minLength: 32, maxLength: 32 });

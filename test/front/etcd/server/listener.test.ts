@@ -41,8 +41,8 @@ import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts"
 import { METHODS } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { freePorts } from "../../../../src/tools/dev/ports.ts";
-import { DAY_MS, issue } from "../../../system/certificates/site.ts";
-import { until } from "../../../until.ts";
+import { DAY_MS, issue } from "../../../framework/certificates/site.ts";
+import { until } from "../../../framework/until.ts";
 
 const PUT = "/etcdserverpb.KV/Put";
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();

@@ -1,8 +1,8 @@
 import t from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { sharedDoor } from "../shared-door.ts";
-import { textOf } from "./watcher.ts";
+import { sharedDoor } from "../../../framework/etcd/shared-door.ts";
+import { textOf } from "../../../framework/etcd/watcher.ts";
 
 const name = bytesOf("job");
 const keyOf = (lease: bigint): string => `job/${lease.toString(16)}`;

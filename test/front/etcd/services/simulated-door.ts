@@ -14,7 +14,7 @@ import {
   type Messages,
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
-import { KeyedCluster } from "../../../node/runtime/access/keyed-cluster.ts";
+import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 
 type Unary =
   | `KV.${"Range" | "Put" | "DeleteRange" | "Txn" | "Compact"}`

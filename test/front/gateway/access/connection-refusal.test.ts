@@ -7,7 +7,7 @@ import {
   answerPlainHttp,
   refuseConnection,
 } from "../../../../src/front/gateway/access/connection-refusal.ts";
-import { TEST_CERT, TEST_KEY } from "../certificate.ts";
+import { TEST_CERT, TEST_KEY } from "../../../framework/certificates/certificate.ts";
 
 /** A connection whose other side takes what comes and never closes. */
 function connection() {

@@ -4,7 +4,7 @@ import type { Authentication } from "../../../../src/front/gateway/access/access
 import { ANONYMOUS } from "../../../../src/front/gateway/access/access.ts";
 import { HttpError } from "../../../../src/front/gateway/http/http-error.ts";
 import { idempotencyIdentity } from "../../../../src/front/gateway/http/idempotency.ts";
-import { refusal } from "../../../client/world.ts";
+import { refusal } from "../../../framework/simulation/fake-nodes.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const crypto = { sha256: (bytes: Uint8Array) => new Uint8Array(createHash("sha256").update(bytes).digest()) };

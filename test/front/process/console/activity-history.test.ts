@@ -1,7 +1,7 @@
 import t from "tap";
 import { ActivityHistory, SAMPLE_MS } from "../../../../src/front/process/console/activity-history.ts";
 import { Timings } from "../../../../src/node/runtime/health/measures.ts";
-import { polled } from "../../../tools/monitor/polled.ts";
+import { polled } from "../../../framework/fixtures/polled.ts";
 
 t.test("the history keeps one hour, and each sample covers only its own period", async (t) => {
   let nowMs = 0;

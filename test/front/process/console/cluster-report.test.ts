@@ -3,7 +3,7 @@ import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { slot } from "../../../../src/core/base/ids.ts";
 import { VERSION } from "../../../../src/core/base/version.ts";
 import { clusterReport, loneReport } from "../../../../src/front/process/console/cluster-report.ts";
-import { polled } from "../../../tools/monitor/polled.ts";
+import { polled } from "../../../framework/fixtures/polled.ts";
 
 const FOLLOWER = {
   role: "follower",

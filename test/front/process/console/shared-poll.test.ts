@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
 import { SharedPoll } from "../../../../src/front/process/console/shared-poll.ts";
-import { threeNodes } from "../../../client/world.ts";
+import { threeNodes } from "../../../framework/simulation/fake-nodes.ts";
 
 t.test("viewers share one poll, and no client outlives its use", async (t) => {
   const { world } = threeNodes();

@@ -9,7 +9,7 @@ import {
   withVote,
 } from "../../../../src/core/paxos/membership/membership-step.ts";
 import { GoverningHistory } from "../../../../src/lab/oracles/protocol/governing-history.ts";
-import { batch, entryFor, joining, membershipOf, n, unfounded } from "../../../core/paxos/fixtures.ts";
+import { batch, entryFor, joining, membershipOf, n, unfounded } from "../../../framework/fixtures/paxos.ts";
 
 const GROWN = withLearner(membershipOf(3), joining(4));
 

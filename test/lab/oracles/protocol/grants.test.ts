@@ -4,7 +4,7 @@ import type { Message } from "../../../../src/core/paxos/messages.ts";
 import { NO_EFFECTS } from "../../../../src/core/paxos/outbox.ts";
 import { Grants } from "../../../../src/lab/oracles/protocol/grants.ts";
 import type { Step } from "../../../../src/node/runtime/step.ts";
-import { b, n, s } from "../../../core/paxos/fixtures.ts";
+import { b, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const progress = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
 const beat: Message = {

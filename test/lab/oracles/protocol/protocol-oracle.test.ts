@@ -15,7 +15,7 @@ import { NO_EFFECTS } from "../../../../src/core/paxos/outbox.ts";
 import { NOOP, type Value } from "../../../../src/core/paxos/value.ts";
 import { DiskRecord } from "../../../../src/lab/oracles/disk-record.ts";
 import { ProtocolOracle } from "../../../../src/lab/oracles/protocol/protocol-oracle.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const [N1, N2, N3] = [nodeId(1), nodeId(2), nodeId(3)];
 const [B1, B2, B3] = [ballot(1, N1), ballot(2, N2), ballot(3, N2)];

@@ -3,7 +3,7 @@ import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { Member } from "../../../../src/core/paxos/membership/membership.ts";
 import type { Remote } from "../../../../src/core/transport/handshake/keyring.ts";
 import { PinnedKeys } from "../../../../src/node/runtime/access/pinned-keys.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
 const holderOf = (fill: number): Remote => ({ kind: "node", key: key(fill), clusterKey: key(0) });

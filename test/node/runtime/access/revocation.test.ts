@@ -1,6 +1,6 @@
 import t from "tap";
 import { newToken, verifierOf } from "../../../../src/system/io/principal-token.ts";
-import { credentialsOf, KeyedCluster } from "./keyed-cluster.ts";
+import { credentialsOf, KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 
 const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 

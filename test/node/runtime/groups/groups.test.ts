@@ -3,7 +3,7 @@ import { nodeId } from "../../../../src/core/base/ids.ts";
 import { HOME_AGE_MS_MAX } from "../../../../src/core/base/limits.ts";
 import { awaitMoves, awaitOrder } from "../../../../src/lab/shards/recovery.ts";
 import { Groups } from "../../../../src/node/runtime/groups/groups.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 /** A cluster without faults in virtual time, with `p/` spread over some groups. */
 async function spreadCluster(members: number, groups: number) {

@@ -7,7 +7,7 @@ import {
   replacesRecord,
 } from "../../../../src/core/kv/history/change-record.ts";
 import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
-import { text } from "../../../core/kv/test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 /** An in-memory history for tests. It counts the changes that are read. */
 export class EventLog implements EventReader {

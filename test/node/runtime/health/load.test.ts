@@ -2,7 +2,7 @@ import t from "tap";
 import type { LoadQuestion } from "../../../../src/core/base/load-report.ts";
 import { LINEARIZABLE } from "../../../../src/core/wire/request-messages.ts";
 import { COUNTED_PRINCIPALS_MAX, Load, SAMPLES_MAX } from "../../../../src/node/runtime/health/load.ts";
-import { text } from "../../../core/kv/test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 function read(load: Load, key: string, principal = "app", nowMs = 0): void {
   const request = { kind: "get", id: 1, timeoutMs: 1, key: text(key), consistency: LINEARIZABLE } as const;

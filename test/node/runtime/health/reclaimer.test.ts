@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test("history below the floor stays while there is space, and then goes from its old end", async (t) => {
   const { cluster, client, ended, leader } = virtualCluster(1);

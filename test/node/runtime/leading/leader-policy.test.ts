@@ -3,7 +3,7 @@ import { present } from "../../../../src/core/base/assert.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import { moveText } from "../../../../src/tools/monitor/last-move.ts";
 import { sickMembers } from "../../../../src/tools/monitor/sick-members.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 // All times are virtual.
 

@@ -2,8 +2,8 @@ import t from "tap";
 import { nodeId, slot } from "../../../../src/core/base/ids.ts";
 import type { StatePoint } from "../../../../src/core/wire/members/received.ts";
 import { Agreement } from "../../../../src/node/runtime/members/agreement.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const SELF = nodeId(1);
 /** The hash of a correct state. */

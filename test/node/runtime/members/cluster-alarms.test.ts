@@ -1,5 +1,5 @@
 import t from "tap";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test("every member shows an alarm for as long as it lasts, and does not take it for its own", async (t) => {
   const { cluster, client, ended, node } = virtualCluster(3);

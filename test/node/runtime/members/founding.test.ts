@@ -6,8 +6,8 @@ import type { Membership } from "../../../../src/core/paxos/membership/membershi
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
 import { Founding } from "../../../../src/node/runtime/members/founding.ts";
-import { entryFor, membershipOf, unfounded } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { entryFor, membershipOf, unfounded } from "../../../framework/fixtures/paxos.ts";
 import { FakeLeader } from "../requests/fake-leader.ts";
 
 const GENESIS = unfounded(membershipOf(3));

@@ -8,8 +8,8 @@ import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
 import { encodeWelcome, Handshakes } from "../../../../src/node/runtime/members/handshakes.ts";
 import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
-import { membershipOf, n } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
 t.test(
   "a welcome fits one datagram, however many members there are and however long their names",

@@ -4,8 +4,8 @@ import type { LinkId, Withdrawable } from "../../../../src/core/transport/servic
 import { GRACE_BYTES_MAX, GRACE_MS } from "../../../../src/node/runtime/members/late-accepts.ts";
 import { PeerSender } from "../../../../src/node/runtime/members/peer-sender.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const FOLLOWER = nodeId(2);
 

@@ -3,7 +3,7 @@ import { MEMBERS_MAX } from "../../../../src/core/base/limits.ts";
 import { isStep, withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { MemberStep } from "../../../../src/core/wire/member-messages.ts";
 import { isAsWanted, nextMembership } from "../../../../src/node/runtime/members/next-membership.ts";
-import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
+import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const THREE = membershipOf(3);
 const ADD: MemberStep = {

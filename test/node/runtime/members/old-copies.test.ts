@@ -4,7 +4,7 @@ import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 for (const [name, groups] of [
   ["home", 0],

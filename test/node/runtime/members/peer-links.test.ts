@@ -18,8 +18,8 @@ import { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
 import type { PeerRecord } from "../../../../src/node/storage/storage.ts";
-import { joining, membershipOf, unfounded } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { joining, membershipOf, unfounded } from "../../../framework/fixtures/paxos.ts";
 
 const CLUSTER = new Uint8Array(32).fill(7);
 const DISK = new Uint8Array(16).fill(1);

@@ -3,8 +3,8 @@ import { ballot, nodeId, slot } from "../../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { PeerSender } from "../../../../src/node/runtime/members/peer-sender.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 const [N2, N3] = [nodeId(2), nodeId(3)];
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
 import { ownMember, Roster } from "../../../../src/node/runtime/members/roster.ts";
-import { joining, membershipOf, n } from "../../../core/paxos/fixtures.ts";
+import { joining, membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 
 const GENESIS = membershipOf(1);
 const JOINED = withLearner(withLearner(GENESIS, joining(2)), joining(3), "joining");

@@ -2,8 +2,8 @@ import t from "tap";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
 import { MembershipUpkeep } from "../../../../src/node/runtime/members/upkeep.ts";
-import { joining, membershipOf } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 import { FakeLeader } from "../requests/fake-leader.ts";
 
 const JOINING = withLearner(membershipOf(3), joining(4), "joining");

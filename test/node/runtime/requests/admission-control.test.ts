@@ -9,9 +9,9 @@ import { type Origin, Replies } from "../../../../src/node/runtime/replies.ts";
 import { AdmissionControl } from "../../../../src/node/runtime/requests/admission-control.ts";
 import { PastReads } from "../../../../src/node/runtime/requests/reads/past-reads.ts";
 import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
-import { text } from "../../../core/kv/test-state.ts";
-import { fakeContext } from "../fake-context.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 /** A queue whose window takes one put at a time. */
 function setUp() {

@@ -1,8 +1,8 @@
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { newToken } from "../../../../src/system/io/principal-token.ts";
-import { KeyedCluster } from "../access/keyed-cluster.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test("the trail names the principal and its address, whichever node it asked", async (t) => {
   const cluster = new KeyedCluster();

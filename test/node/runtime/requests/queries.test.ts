@@ -6,8 +6,8 @@ import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import type { ReplyBody } from "../../../../src/core/wire/reply-messages.ts";
 import { Queries } from "../../../../src/node/runtime/requests/queries.ts";
-import { text } from "../../../core/kv/test-state.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 import { EventLog } from "../health/event-log.ts";
 
 const [REVOKED, OTHER] = [1 as LinkId, 2 as LinkId];

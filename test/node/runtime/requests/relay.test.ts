@@ -8,7 +8,7 @@ import type { Request } from "../../../../src/core/wire/request-messages.ts";
 import type { Group } from "../../../../src/node/runtime/group.ts";
 import { Replies } from "../../../../src/node/runtime/replies.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 
 const [LEADER, OTHER, CLIENT] = [1 as LinkId, 2 as LinkId, 3 as LinkId];
 const ORIGIN = { link: CLIENT, id: 9 };

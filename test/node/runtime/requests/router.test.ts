@@ -21,10 +21,10 @@ import { Replies } from "../../../../src/node/runtime/replies.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import { Router } from "../../../../src/node/runtime/requests/router.ts";
 import type { EncodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
-import { text } from "../../../core/kv/test-state.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
-import { request as anyRequest } from "../../../core/wire/arbitraries.ts";
-import { fakeContext } from "../fake-context.ts";
+import { request as anyRequest } from "../../../framework/fixtures/arbitraries.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
 
 const CLIENT = 1 as LinkId;
 const MEMBER = 2 as LinkId;

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { WaitNotices } from "../../../../src/node/runtime/requests/wait-notices.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 
 const [CLIENT, OTHER, MEMBER] = [1, 2, 3] as [LinkId, LinkId, LinkId];
 

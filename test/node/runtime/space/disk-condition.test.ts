@@ -5,7 +5,7 @@ import { DISK_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import { failureOf } from "../../../../src/lab/overload/cluster.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { CALM } from "../../../../src/lab/world/simulated-network.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 /** The free bytes at each level. The reserve is 256 MiB. */
 const [FULL, CRITICAL, EXHAUSTED] = [200e6, 100e6, 1e6];

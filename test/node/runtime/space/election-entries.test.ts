@@ -1,7 +1,7 @@
 import t from "tap";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test("reads go on through elections although every disk is exhausted", async (t) => {
   const { cluster, client, ended, leader } = virtualCluster(3);

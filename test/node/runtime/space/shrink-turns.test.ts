@@ -3,8 +3,8 @@ import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeShrink } from "../../../../src/core/wire/members/shrink-codec.ts";
 import { ShrinkTurns } from "../../../../src/node/runtime/space/shrink-turns.ts";
-import { membershipOf } from "../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../fake-context.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
+import { membershipOf } from "../../../framework/fixtures/paxos.ts";
 
 /** Members 1 and 2 hear each other at once. Any further member is silent. */
 function pair(members: number) {

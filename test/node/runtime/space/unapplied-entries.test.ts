@@ -1,5 +1,5 @@
 import t from "tap";
-import { virtualCluster } from "../virtual-cluster.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test("a follower keeps space for an entry until it has applied it", async (t) => {
   const { cluster, client, ended, leader } = virtualCluster(3);

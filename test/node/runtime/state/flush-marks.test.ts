@@ -4,7 +4,7 @@ import { withLearner, without } from "../../../../src/core/paxos/membership/memb
 import type { Value } from "../../../../src/core/paxos/value.ts";
 import { FlushMarks } from "../../../../src/node/runtime/state/flush-marks.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { batch, entryFor, joining, membershipOf, n, s } from "../../../core/paxos/fixtures.ts";
+import { batch, entryFor, joining, membershipOf, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const crypto = new SystemCrypto();
 const GROWN = withLearner(membershipOf(3), joining(4));

@@ -7,7 +7,7 @@ import type { Value } from "../../../../src/core/paxos/value.ts";
 import { State } from "../../../../src/node/runtime/state/state.ts";
 import type { StateStorage } from "../../../../src/node/storage/storage.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
-import { command, put, TestState } from "../../../core/kv/test-state.ts";
+import { command, put, TestState } from "../../../framework/fixtures/test-state.ts";
 
 /** Slots applied in one iteration. */
 const ITERATION_SLOTS = 64;

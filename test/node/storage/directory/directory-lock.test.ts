@@ -5,8 +5,8 @@ import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { initDataDirectory, openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { KernelLock } from "../../../../src/node/storage/directory/kernel-lock.ts";
-import { crypto, deps, IDENTITY } from "../../../contract/storage-fixture.ts";
-import { codeOf, initialised, scratch } from "../scratch.ts";
+import { codeOf, initialised, scratch } from "../../../framework/storage/scratch.ts";
+import { crypto, deps, IDENTITY } from "../../../framework/storage/storage-fixture.ts";
 
 const open = (path: string) => openDataDirectory(path, deps);
 

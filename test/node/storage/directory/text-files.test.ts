@@ -7,8 +7,8 @@ import {
   secretsPath,
   writeSecrets,
 } from "../../../../src/node/storage/directory/text-files.ts";
-import { crypto, deps, IDENTITY } from "../../../contract/storage-fixture.ts";
-import { codeOf, initialised, scratch } from "../scratch.ts";
+import { codeOf, initialised, scratch } from "../../../framework/storage/scratch.ts";
+import { crypto, deps, IDENTITY } from "../../../framework/storage/storage-fixture.ts";
 
 t.test("a directory is made with its secrets, which only its owner reads", async (t) => {
   const path = scratch(t);

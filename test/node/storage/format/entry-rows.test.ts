@@ -11,7 +11,7 @@ import {
   sealRecord,
 } from "../../../../src/node/storage/format/record.ts";
 import { entryKey } from "../../../../src/node/storage/format/schema.ts";
-import { crypto, entryAt, pattern } from "../../../contract/storage-fixture.ts";
+import { crypto, entryAt, pattern } from "../../../framework/storage/storage-fixture.ts";
 
 /** The bytes of the value in the first row, in a short one and in a long one. */
 const [HEAD, SHORT, LONG] = [1973, 1991, 16_351];

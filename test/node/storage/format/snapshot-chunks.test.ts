@@ -14,7 +14,7 @@ import {
   streamOf,
 } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { CHUNK_BYTES } from "../../../../src/node/storage/snapshot.ts";
-import { comparable, crypto, pattern } from "../../../contract/storage-fixture.ts";
+import { comparable, crypto, pattern } from "../../../framework/storage/storage-fixture.ts";
 
 function cut(rows: readonly StoredRow[]) {
   let progress = STREAM_START;

@@ -4,7 +4,7 @@ import t from "tap";
 import type { Timers } from "../../../../src/core/base/seams.ts";
 import { HangGuard } from "../../../../src/node/storage/lmdb/hang-guard.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
-import { fatal } from "../../../contract/storage-fixture.ts";
+import { fatal } from "../../../framework/storage/storage-fixture.ts";
 
 t.test("a pending commit is a stall after seconds, and ends the process after five minutes", async (t) => {
   let tick = (): void => undefined;

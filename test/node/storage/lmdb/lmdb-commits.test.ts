@@ -3,8 +3,8 @@ import { DISK_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import { commitOrFail } from "../../../../src/node/storage/lmdb/hang-guard.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { TableEnd } from "../../../../src/node/storage/lmdb/table-end.ts";
-import { fatal, stillTimers } from "../../../contract/storage-fixture.ts";
-import { scratch } from "../scratch.ts";
+import { scratch } from "../../../framework/storage/scratch.ts";
+import { fatal, stillTimers } from "../../../framework/storage/storage-fixture.ts";
 
 const ROW = new Uint8Array(2000);
 

@@ -4,7 +4,7 @@ import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { eventKey } from "../../../../src/node/storage/format/schema.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { readAhead } from "../../../../src/node/storage/lmdb/lmdb-read-ahead.ts";
-import { scratch } from "../scratch.ts";
+import { scratch } from "../../../framework/storage/scratch.ts";
 
 const keyAt = (revision: number) => eventKey(HOME_GROUP, revision, 0);
 

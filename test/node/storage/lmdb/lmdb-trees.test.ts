@@ -4,7 +4,7 @@ import t from "tap";
 import { DATA_FILE } from "../../../../src/node/storage/format/schema.ts";
 import { checkLmdbFile } from "../../../../src/node/storage/lmdb/lmdb-check.ts";
 import { createEnvironment, LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
-import { scratch } from "../scratch.ts";
+import { scratch } from "../../../framework/storage/scratch.ts";
 
 t.test(
   "in a deep tree whose pages lie all over the file, any key that leaves its place is found",

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import t from "tap";
 import { mapBytes } from "../../../../src/node/storage/lmdb/map-bytes.ts";
-import { scratch } from "../scratch.ts";
+import { scratch } from "../../../framework/storage/scratch.ts";
 
 t.test("a map fits the address space, or there is a reason", async (t) => {
   t.equal(mapBytes(2 ** 47), 2 ** 40);

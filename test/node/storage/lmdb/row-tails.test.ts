@@ -5,8 +5,8 @@ import { PAGE_BYTES } from "../../../../src/node/storage/disk.ts";
 import { eventKey, TAILS_TABLE } from "../../../../src/node/storage/format/schema.ts";
 import { checkLmdbFile } from "../../../../src/node/storage/lmdb/lmdb-check.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
-import { pattern } from "../../../contract/storage-fixture.ts";
-import { scratch } from "../scratch.ts";
+import { scratch } from "../../../framework/storage/scratch.ts";
+import { pattern } from "../../../framework/storage/storage-fixture.ts";
 
 /** Around each length at which a row gains or loses its tail. */
 const LENGTHS = [1, 2, 3, 4, 5].flatMap((pages) =>

@@ -7,7 +7,7 @@ import {
   FIRST_POSITION,
   RING_SECTORS,
 } from "../../../../src/node/storage/log/journal-layout.ts";
-import { memoryDisk } from "../memory-disk.ts";
+import { memoryDisk } from "../../../framework/storage/memory-disk.ts";
 import { CHECKSUMS, rowOf } from "../memory-ring.ts";
 
 t.test("a commit that passes the end of the ring is whole when it is done", async (t) => {

@@ -11,7 +11,7 @@ import {
   RING_SECTORS,
   SECTOR_BYTES,
 } from "../../../../src/node/storage/log/journal-layout.ts";
-import { crypto } from "../../../contract/storage-fixture.ts";
+import { crypto } from "../../../framework/storage/storage-fixture.ts";
 import { CHECKSUMS, MemoryRing, rowOf } from "../memory-ring.ts";
 
 const SMALL = [rowOf("entries", 1, 300), rowOf("entries", 2), rowOf("groups", 3, 70)];

@@ -4,6 +4,7 @@ import t, { type Test } from "tap";
 import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { readIdentity, readLogOffline } from "../../../../src/node/storage/offline/offline-log.ts";
+import { codeOf, initialised, scratch } from "../../../framework/storage/scratch.ts";
 import {
   bal,
   comparable,
@@ -15,8 +16,7 @@ import {
   pattern,
   promise,
   write,
-} from "../../../contract/storage-fixture.ts";
-import { codeOf, initialised, scratch } from "../scratch.ts";
+} from "../../../framework/storage/storage-fixture.ts";
 
 const journalOf = (path: string): string => join(path, "log", "journal");
 const open = (path: string) => openDataDirectory(path, deps);

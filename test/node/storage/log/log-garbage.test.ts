@@ -3,6 +3,7 @@ import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { lmdb } from "../../../../src/system/io/lmdb-engine.ts";
+import { initialised, scratch } from "../../../framework/storage/scratch.ts";
 import {
   deps,
   entryWrite,
@@ -14,8 +15,7 @@ import {
   stillTimers,
   truncate,
   write,
-} from "../../../contract/storage-fixture.ts";
-import { initialised, scratch } from "../scratch.ts";
+} from "../../../framework/storage/storage-fixture.ts";
 
 t.test("a few large slots that were truncated leave the disk without another write", async (t) => {
   const ticks: (() => void)[] = [];

@@ -7,6 +7,7 @@ import {
   readSnapshotsOffline,
   readStateOffline,
 } from "../../../../src/node/storage/offline/offline-state.ts";
+import { initialised } from "../../../framework/storage/scratch.ts";
 import {
   crypto,
   deps,
@@ -17,8 +18,7 @@ import {
   pattern,
   promise,
   write,
-} from "../../../contract/storage-fixture.ts";
-import { initialised } from "../scratch.ts";
+} from "../../../framework/storage/storage-fixture.ts";
 
 t.test("a state says how far it is, while its node runs and afterwards", async (t) => {
   const path = await initialised(t);

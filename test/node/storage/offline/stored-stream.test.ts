@@ -7,7 +7,8 @@ import { openDataDirectory } from "../../../../src/node/storage/data-directory.t
 import { openChunk } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { NodeSnapshot } from "../../../../src/node/storage/offline/stored-stream.ts";
 import { CHUNK_BYTES } from "../../../../src/node/storage/snapshot.ts";
-import { snapshotOf } from "../../../contract/snapshot-contract.ts";
+import { initialised } from "../../../framework/storage/scratch.ts";
+import { snapshotOf } from "../../../framework/storage/snapshot-contract.ts";
 import {
   bytesOf,
   crypto,
@@ -21,8 +22,7 @@ import {
   promise,
   record,
   write,
-} from "../../../contract/storage-fixture.ts";
-import { initialised } from "../scratch.ts";
+} from "../../../framework/storage/storage-fixture.ts";
 
 /** A running node with a snapshot of so many values, and the contents of its chunks. */
 async function snapshotWith(t: Test, keys: number, valueBytes: number) {

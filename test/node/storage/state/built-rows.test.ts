@@ -23,6 +23,8 @@ import { outlineOf } from "../../../../src/node/storage/snapshot.ts";
 import { writeChunks } from "../../../../src/node/storage/state/built-rows.ts";
 import { COMMIT_KEYS_MAX } from "../../../../src/node/storage/state/staged-keys.ts";
 import { ValueReferences } from "../../../../src/node/storage/state/value-references.ts";
+import { manifestAt } from "../../../framework/fixtures/fake-snapshots.ts";
+import { memoryDisk } from "../../../framework/storage/memory-disk.ts";
 import {
   bytesOf,
   comparable,
@@ -31,9 +33,7 @@ import {
   keyRow,
   pattern,
   record,
-} from "../../../contract/storage-fixture.ts";
-import { manifestAt } from "../../runtime/state/snapshots/fake-snapshots.ts";
-import { memoryDisk } from "../memory-disk.ts";
+} from "../../../framework/storage/storage-fixture.ts";
 
 t.test("a key refers to its change, and gets its value back when a later row removes that", async (t) => {
   const path = mkdtempSync(join(tmpdir(), "kvd-built-"));

@@ -4,8 +4,8 @@ import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { ChangeSearch } from "../../../../src/node/storage/state/change-search.ts";
-import { crypto, pattern } from "../../../contract/storage-fixture.ts";
-import { text } from "../../../core/kv/test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
+import { crypto, pattern } from "../../../framework/storage/storage-fixture.ts";
 
 const record = (seed: number) => ({
   value: pattern(900, seed),

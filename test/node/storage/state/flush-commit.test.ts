@@ -6,6 +6,9 @@ import { openDataDirectory } from "../../../../src/node/storage/data-directory.t
 import { userKey } from "../../../../src/node/storage/format/schema.ts";
 import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { PinnedState } from "../../../../src/node/storage/state/pinned-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
+import { newStorage, threadDeps } from "../../../framework/storage/disk-machine.ts";
+import { initialised } from "../../../framework/storage/scratch.ts";
 import {
   comparable,
   fatal,
@@ -14,10 +17,7 @@ import {
   keyRow,
   pattern,
   record,
-} from "../../../contract/storage-fixture.ts";
-import { text } from "../../../core/kv/test-state.ts";
-import { newStorage, threadDeps } from "../disk-machine.ts";
-import { initialised } from "../scratch.ts";
+} from "../../../framework/storage/storage-fixture.ts";
 
 for (const [where, length] of [
   ["the main thread", 3],

@@ -2,10 +2,10 @@ import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { openStateThread } from "../../../../src/node/daemon/state-thread.ts";
-import { PastStore } from "../../../contract/past-contract.ts";
-import { learn } from "../../../contract/snapshot-contract.ts";
-import { del } from "../../../core/kv/test-state.ts";
-import { afterEachPiece, newStorage, put } from "../disk-machine.ts";
+import { del } from "../../../framework/fixtures/test-state.ts";
+import { afterEachPiece, newStorage, put } from "../../../framework/storage/disk-machine.ts";
+import { PastStore } from "../../../framework/storage/past-contract.ts";
+import { learn } from "../../../framework/storage/snapshot-contract.ts";
 
 const KEYS = Array.from({ length: 80 }, (_, key) => key);
 

@@ -7,8 +7,8 @@ import type { StoredRow } from "../../../../src/node/storage/format/snapshot-chu
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { emptyState } from "../../../../src/node/storage/state/founding-state.ts";
-import { bytesOf, crypto, deps, IDENTITY, record } from "../../../contract/storage-fixture.ts";
-import { scratch } from "../scratch.ts";
+import { scratch } from "../../../framework/storage/scratch.ts";
+import { bytesOf, crypto, deps, IDENTITY, record } from "../../../framework/storage/storage-fixture.ts";
 
 function row(key: number, value?: string): StoredRow {
   const table = "keys";

@@ -7,8 +7,8 @@ import { STATE_TABLES, userKey } from "../../../../src/node/storage/format/schem
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import type { StateMark } from "../../../../src/node/storage/snapshot.ts";
 import { PinnedState } from "../../../../src/node/storage/state/pinned-state.ts";
-import { crypto } from "../../../contract/storage-fixture.ts";
-import { text } from "../../../core/kv/test-state.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
+import { crypto } from "../../../framework/storage/storage-fixture.ts";
 
 const DISK = { wait: async () => undefined, beginWrite: () => undefined, onUnsynced: () => undefined };
 const OLD = Array.from({ length: 15 }, (_, index) => `k${110 + 10 * index}`);

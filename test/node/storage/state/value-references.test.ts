@@ -12,10 +12,16 @@ import { eventKey, STATE_TABLES, userKey } from "../../../../src/node/storage/fo
 import { decodeStoredRow } from "../../../../src/node/storage/format/stored-row.ts";
 import { LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { stateBase } from "../../../../src/node/storage/offline/offline-base.ts";
-import { installFrom, snapshotOf } from "../../../contract/snapshot-contract.ts";
-import { crypto, deps, flush, flushOf, pattern } from "../../../contract/storage-fixture.ts";
-import { del, TestState, text, txn } from "../../../core/kv/test-state.ts";
-import { afterEachPiece, contentOf, newStorage, put, setUp } from "../disk-machine.ts";
+import { del, TestState, text, txn } from "../../../framework/fixtures/test-state.ts";
+import {
+  afterEachPiece,
+  contentOf,
+  newStorage,
+  put,
+  setUp,
+} from "../../../framework/storage/disk-machine.ts";
+import { installFrom, snapshotOf } from "../../../framework/storage/snapshot-contract.ts";
+import { crypto, deps, flush, flushOf, pattern } from "../../../framework/storage/storage-fixture.ts";
 
 t.test("a large value takes its space once: when written, installed, and compacted", async (t) => {
   const { storage, state, model, write } = await setUp(t);

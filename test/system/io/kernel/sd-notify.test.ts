@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { openSdNotify } from "../../../../src/system/io/kernel/sd-notify.ts";
-import { listenAsManager, NEEDS_LINUX } from "./service-manager.ts";
+import { listenAsManager, NEEDS_LINUX } from "../../../framework/processes/service-manager.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-notify-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

@@ -5,8 +5,8 @@ import { CLOCK_ERROR_MS, doubtIn } from "../../../../src/tools/backup/format/rou
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { believedMs } from "../../../../src/tools/backup/run/clocks.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
-import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
-import { QUIET_JOB as job, TrialDisk } from "../trial-disk.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+import { QUIET_JOB as job, TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
 const [NOW_MS, DAY_MS] = [1_900_000_000_000, 86_400_000];
 

@@ -14,9 +14,9 @@ import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts"
 import { DiskRoom, type RoomGauge } from "../../../../src/tools/backup/run/disk-room.ts";
 import { type BackupSettings, Rounds } from "../../../../src/tools/backup/run/rounds.ts";
 import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../cli/run-at.ts";
-import { until } from "../../../until.ts";
-import { QUIET_JOB } from "../trial-disk.ts";
+import { runAt } from "../../../framework/processes/run-at.ts";
+import { QUIET_JOB } from "../../../framework/storage/trial-disk.ts";
+import { until } from "../../../framework/until.ts";
 
 const RESERVE = 2 ** 20;
 const AMPLE = 2 ** 30;

@@ -8,8 +8,8 @@ import { ReplayedState } from "../../../../src/tools/backup/restore/replayed-sta
 import { planRestore } from "../../../../src/tools/backup/restore/restore-plan.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
-import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
-import { QUIET_JOB as job, TrialDisk } from "../trial-disk.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+import { QUIET_JOB as job, TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
 const HOUR_MS = 3_600_000;
 

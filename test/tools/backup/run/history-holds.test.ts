@@ -2,8 +2,8 @@ import t from "tap";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
-import { virtualCluster } from "../../../node/runtime/virtual-cluster.ts";
-import { TrialDisk } from "../trial-disk.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+import { TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
 const ALL = Number.MAX_SAFE_INTEGER;
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
 import { KeptSnapshots } from "../../../../src/tools/backup/snapshot/kept-snapshots.ts";
-import { manifestAt } from "../../../node/runtime/state/snapshots/fake-snapshots.ts";
+import { manifestAt } from "../../../framework/fixtures/fake-snapshots.ts";
 
 t.test("a save that makes no progress for five minutes stops keeping its snapshots", async (t) => {
   let pass = (_ms: number): void => undefined;

@@ -4,7 +4,7 @@ import { fieldChanges } from "../../../../src/tools/kube/objects/field-changes.t
 import { objectIn } from "../../../../src/tools/kube/objects/stored-object.ts";
 import { at } from "../../../../src/tools/kube/objects/tree.ts";
 import { restoredValue } from "../../../../src/tools/kube/objects/update.ts";
-import { RECORDING, valuesOf } from "../recorded.ts";
+import { RECORDING, valuesOf } from "../../../framework/etcd/recorded-kubernetes.ts";
 
 const read = (value: Uint8Array) => objectIn({ value })!;
 

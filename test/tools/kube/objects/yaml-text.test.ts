@@ -4,7 +4,7 @@ import t from "tap";
 import { parse } from "yaml";
 import { parseExactly } from "../../../../src/tools/kube/objects/json-text.ts";
 import { yamlText } from "../../../../src/tools/kube/objects/yaml-text.ts";
-import { AWKWARD_TEXT } from "../awkward-text.ts";
+import { AWKWARD_TEXT } from "../../../framework/etcd/awkward-text.ts";
 
 t.test("both versions of YAML read every text as itself", async () => {
   fc.assert(

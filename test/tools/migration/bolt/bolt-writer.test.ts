@@ -3,7 +3,7 @@ import t from "tap";
 import { HEADER, PAGE_KIND } from "../../../../src/tools/migration/bolt/bolt-layout.ts";
 import { newRow } from "../../../../src/tools/migration/bolt/bolt-writer.ts";
 import { revisionKey } from "../../../../src/tools/migration/snapshot/buckets.ts";
-import { readerOf, snapshotOf } from "./bolt-files.ts";
+import { readerOf, snapshotOf } from "../../../framework/etcd/bolt-files.ts";
 
 const rowsOf = (length: number, valueBytes: number) =>
   Array.from({ length }, (_, at) => newRow(revisionKey(at), Buffer.alloc(valueBytes, at)));

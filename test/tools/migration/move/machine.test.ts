@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import t from "tap";
-import { canMount, PRIVATE_MOUNTS } from "../../../private-mounts.ts";
+import { canMount, PRIVATE_MOUNTS } from "../../../framework/processes/private-mounts.ts";
 
 const MACHINE = new URL("../../../../src/tools/migration/move/machine.js", import.meta.url);
 const skip = !canMount && "needs mount namespaces";

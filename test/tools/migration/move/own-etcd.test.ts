@@ -4,12 +4,12 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { freePorts } from "../../../../src/tools/dev/ports.ts";
 import { observe } from "../../../../src/tools/migration/move/etcd-process.ts";
 import { formatRecord, recordName } from "../../../../src/tools/migration/move/etcd-record.ts";
 import { ownEtcd } from "../../../../src/tools/migration/move/own-etcd.ts";
-import { until } from "../../../until.ts";
+import { isInstalled } from "../../../framework/processes/processes.ts";
+import { until } from "../../../framework/until.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kvd-own-"));
 t.teardown(() => rmSync(directory, { recursive: true }));

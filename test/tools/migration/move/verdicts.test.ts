@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
-import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { Reading } from "../../../../src/tools/migration/move/etcd-flags.ts";
 import { assumedFlags, setupOf } from "../../../../src/tools/migration/move/member-setup.ts";
 import { settingsOfVersion, verdictsOf } from "../../../../src/tools/migration/move/verdicts.ts";
+import { isInstalled } from "../../../framework/processes/processes.ts";
 
 const TLS = {
   "listen-client-urls": "https://127.0.0.1:2379,https://10.0.0.1:2379",

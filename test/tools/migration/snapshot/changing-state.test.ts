@@ -12,12 +12,12 @@ import { decode } from "../../../../src/system/etcd-protocol/codec.ts";
 import { readRevisionKey } from "../../../../src/tools/migration/snapshot/buckets.ts";
 import { etcdBuckets } from "../../../../src/tools/migration/snapshot/kvd-to-etcd.ts";
 import { ScratchFile } from "../../../../src/tools/migration/snapshot/scratch-file.ts";
-import { snapshotOf as nodeSnapshotOf } from "../../../contract/snapshot-contract.ts";
-import { crypto } from "../../../contract/storage-fixture.ts";
-import { del } from "../../../core/kv/test-state.ts";
-import { put, setUp } from "../../../node/storage/disk-machine.ts";
-import { QUIET_JOB } from "../../backup/trial-disk.ts";
-import { readerOf, snapshotOf } from "../bolt/bolt-files.ts";
+import { readerOf, snapshotOf } from "../../../framework/etcd/bolt-files.ts";
+import { del } from "../../../framework/fixtures/test-state.ts";
+import { put, setUp } from "../../../framework/storage/disk-machine.ts";
+import { snapshotOf as nodeSnapshotOf } from "../../../framework/storage/snapshot-contract.ts";
+import { crypto } from "../../../framework/storage/storage-fixture.ts";
+import { QUIET_JOB } from "../../../framework/storage/trial-disk.ts";
 
 const KEYS = 5000;
 

@@ -19,7 +19,7 @@ import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { readRevisionKey } from "../../../../src/tools/migration/snapshot/buckets.ts";
 import { etcdBuckets } from "../../../../src/tools/migration/snapshot/kvd-to-etcd.ts";
 import { ScratchFile } from "../../../../src/tools/migration/snapshot/scratch-file.ts";
-import { readerOf, snapshotOf } from "../bolt/bolt-files.ts";
+import { readerOf, snapshotOf } from "../../../framework/etcd/bolt-files.ts";
 
 type Given = (StateRow | ReplacedRow) & { readonly holdsKey?: true };
 

@@ -2,8 +2,6 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { EtcdCluster } from "../../../../bench/systems/etcd-cluster.ts";
-import { isInstalled } from "../../../../bench/systems/processes.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { EtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
 import { GrpcClient, type RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
@@ -12,6 +10,8 @@ import { openEtcdFile } from "../../../../src/tools/migration/snapshot/etcd-file
 import { entriesAbove, segmentsIn } from "../../../../src/tools/migration/snapshot/etcd-log.ts";
 import { readEtcdStore } from "../../../../src/tools/migration/snapshot/etcd-store.ts";
 import { ScratchFile } from "../../../../src/tools/migration/snapshot/scratch-file.ts";
+import { EtcdCluster } from "../../../framework/etcd/etcd-cluster.ts";
+import { isInstalled } from "../../../framework/processes/processes.ts";
 
 const skip = !isInstalled("etcd") && "needs etcd";
 const SEED = Number(process.env["SEED"] ?? 1);

@@ -9,7 +9,7 @@ import { accessOf, keyOptionsOf } from "../../../../../src/cli/shared/session/cl
 import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
 import { readKeyFile } from "../../../../../src/system/io/key-file.ts";
 import { formatToken, newToken } from "../../../../../src/system/io/principal-token.ts";
-import { FakeTerminal } from "../../../fake-terminal.ts";
+import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-contexts-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

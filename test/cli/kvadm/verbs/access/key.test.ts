@@ -7,8 +7,8 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { parseToken } from "../../../../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../../../fake-terminal.ts";
-import { runAt } from "../../../run-at.ts";
+import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-key-test-"));
 const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });

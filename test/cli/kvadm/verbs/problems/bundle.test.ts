@@ -7,7 +7,7 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import type { Program } from "../../../../../src/cli/shared/program/program.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../run-at.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-bundle-test-"));
 const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });

@@ -6,8 +6,8 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { Operator } from "../../../../../src/client/operator.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { until } from "../../../../until.ts";
-import { runAt } from "../../../run-at.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
+import { until } from "../../../../framework/until.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-check-test-"));
 const cluster = await DevCluster.up({ dir, nodes: 3 });

@@ -11,7 +11,7 @@ import type { Operation } from "../../../../../src/core/kv/command.ts";
 import type { Value } from "../../../../../src/core/paxos/value.ts";
 import { encodeBatch, encodeCommand } from "../../../../../src/core/wire/commands/command-codec.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { FakeTerminal } from "../../../fake-terminal.ts";
+import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 
 const lineOf = (value: Value) =>
   slotLine({ slot: slot(7), ballot: ballot(12, nodeId(1)), value, chosen: false });

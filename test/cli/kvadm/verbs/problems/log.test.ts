@@ -5,7 +5,7 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../run-at.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-log-test-"));
 const cluster = await DevCluster.up({ dir, nodes: 1 });

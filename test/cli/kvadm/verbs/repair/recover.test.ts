@@ -21,8 +21,8 @@ import {
 import { LmdbEnvironment } from "../../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { FIRST_POSITION } from "../../../../../src/node/storage/log/journal-layout.ts";
 import { journalOperation } from "../../../../../src/node/storage/log/journal-recovery.ts";
-import { bytesOf, crypto, deps } from "../../../../contract/storage-fixture.ts";
-import { FakeTerminal } from "../../../fake-terminal.ts";
+import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { bytesOf, crypto, deps } from "../../../../framework/storage/storage-fixture.ts";
 import {
   genesisOf,
   type Left,

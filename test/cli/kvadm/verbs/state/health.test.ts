@@ -6,7 +6,7 @@ import { diskFindings, measureDisk } from "../../../../../src/cli/kvadm/verbs/st
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import type { Finding } from "../../../../../src/tools/monitor/findings.ts";
-import { runAt } from "../../../run-at.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "kvd-disk-probe-"));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));

@@ -15,8 +15,8 @@ import { encodeQuiescence } from "../../../../../src/core/wire/members/quiescenc
 import { dropsAt } from "../../../../../src/node/daemon/machine-figures.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../../src/system/io/system-random.ts";
-import { pathTo, polled } from "../../../../tools/monitor/polled.ts";
-import { FakeTerminal } from "../../../fake-terminal.ts";
+import { pathTo, polled } from "../../../../framework/fixtures/polled.ts";
+import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 
 const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };
 const CLIENT = { host: "10.0.0.1", port: 40_000 };

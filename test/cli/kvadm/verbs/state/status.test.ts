@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
-import { runAt } from "../../../run-at.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-status-test-"));
 const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 2 });

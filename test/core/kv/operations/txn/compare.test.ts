@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Compare, Relation } from "../../../../../src/core/kv/arguments/operation-parts.ts";
 import { holds } from "../../../../../src/core/kv/operations/txn/compare.ts";
-import { text } from "../../test-state.ts";
+import { text } from "../../../../framework/fixtures/test-state.ts";
 
 const KEY = text("k");
 const RECORD = { value: text("m"), createRevision: 3, modRevision: 7, version: 2, leaseId: 0 };

@@ -2,7 +2,7 @@ import t from "tap";
 import type { TxnStep } from "../../../../../src/core/kv/arguments/operation-parts.ts";
 import type { OperationOf } from "../../../../../src/core/kv/command.ts";
 import { invalidTxnReason } from "../../../../../src/core/kv/operations/txn/invalid-txn-reason.ts";
-import { text, txn } from "../../test-state.ts";
+import { text, txn } from "../../../../framework/fixtures/test-state.ts";
 
 const putStep = (key: string, value = ""): TxnStep => ({
   kind: "put",

@@ -6,8 +6,8 @@ import {
   txnOperation,
 } from "../../../../../src/client/arguments/txn.ts";
 import { invalidReason } from "../../../../../src/core/kv/command.ts";
-import { Asker, asRepeat, code } from "../../test-bench.ts";
-import { putAll, text, txn } from "../../test-state.ts";
+import { Asker, asRepeat, code } from "../../../../framework/fixtures/test-bench.ts";
+import { putAll, text, txn } from "../../../../framework/fixtures/test-state.ts";
 
 const JOBS = { prefix: "j/" };
 

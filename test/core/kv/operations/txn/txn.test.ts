@@ -2,8 +2,8 @@ import t from "tap";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../../../../src/core/base/limits.ts";
 import type { TxnStep } from "../../../../../src/core/kv/arguments/operation-parts.ts";
 import type { KeyRecord } from "../../../../../src/core/kv/key-record.ts";
-import { Asker, asRepeat, code } from "../../test-bench.ts";
-import { put, putAll, text, txn } from "../../test-state.ts";
+import { Asker, asRepeat, code } from "../../../../framework/fixtures/test-bench.ts";
+import { put, putAll, text, txn } from "../../../../framework/fixtures/test-state.ts";
 
 const EXISTS = { target: "exists", key: text("a"), exists: true } as const;
 const getStep = (key: string): TxnStep => ({ kind: "get", key: text(key) });

@@ -8,8 +8,8 @@ import type {
   WatchResponse,
 } from "../../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../../src/system/etcd-protocol/schema.ts";
+import { eventTexts, under } from "../../../../framework/etcd/watcher.ts";
 import { bytes, SimulatedDoor, sent } from "../simulated-door.ts";
-import { eventTexts, under } from "../watcher.ts";
 
 function linesOf(response: Sparse<WatchResponse>): string[] {
   const { created, canceled, cancelReason, compactRevision, events, header } = response;

@@ -8,8 +8,8 @@ import type { ChangeMembersRequest, MemberStep } from "../../../../../src/core/w
 import type { ReplyBody } from "../../../../../src/core/wire/reply-messages.ts";
 import type { Origin } from "../../../../../src/node/runtime/replies.ts";
 import { MemberChanges } from "../../../../../src/node/runtime/requests/operator/member-changes.ts";
-import { joining, membershipOf, n } from "../../../../core/paxos/fixtures.ts";
-import { fakeContext } from "../../fake-context.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { joining, membershipOf, n } from "../../../../framework/fixtures/paxos.ts";
 import { FakeLeader } from "../fake-leader.ts";
 
 const THREE = membershipOf(3);

@@ -10,7 +10,7 @@ import {
   type PastRequest,
   pastAnswer,
 } from "../../../../../src/node/runtime/requests/reads/past-answer.ts";
-import { TestState, text } from "../../../../core/kv/test-state.ts";
+import { TestState, text } from "../../../../framework/fixtures/test-state.ts";
 import { EventLog } from "../../health/event-log.ts";
 
 const LINEARIZABLE = { level: "linearizable" } as const;

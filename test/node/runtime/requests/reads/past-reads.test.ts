@@ -6,7 +6,7 @@ import {
   PastReads,
   WORK_PER_ITERATION,
 } from "../../../../../src/node/runtime/requests/reads/past-reads.ts";
-import { text } from "../../../../core/kv/test-state.ts";
+import { text } from "../../../../framework/fixtures/test-state.ts";
 
 /** Runs reads of known cost, and records the outcome and iteration of each. */
 class Bench {

@@ -4,8 +4,8 @@ import { keyTagOf } from "../../../../../src/core/kv/access/certified.ts";
 import { prefixGrant } from "../../../../../src/core/kv/access/grants.ts";
 import type { Operation } from "../../../../../src/core/kv/command.ts";
 import { readAnswer } from "../../../../../src/node/runtime/requests/reads/read-answer.ts";
-import { Bench } from "../../../../core/kv/test-bench.ts";
-import { command, put, text } from "../../../../core/kv/test-state.ts";
+import { Bench } from "../../../../framework/fixtures/test-bench.ts";
+import { command, put, text } from "../../../../framework/fixtures/test-state.ts";
 
 const READ = { id: 1, timeoutMs: 1, consistency: { level: "linearizable" } } as const;
 

@@ -8,7 +8,7 @@ import type { Consistency } from "../../../../../src/core/wire/request-messages.
 import type { Consensus } from "../../../../../src/node/runtime/consensus.ts";
 import { Reads } from "../../../../../src/node/runtime/requests/reads/reads.ts";
 import type { State } from "../../../../../src/node/runtime/state/state.ts";
-import { fakeContext } from "../../fake-context.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 
 type Told = Freshness | string;
 

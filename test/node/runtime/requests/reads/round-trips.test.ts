@@ -1,6 +1,6 @@
 import t from "tap";
 import { linearizableGet, NodeClient } from "../../../../../src/lab/node-client.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 const ROUND_TRIP_MS = 40;
 

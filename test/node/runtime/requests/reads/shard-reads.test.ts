@@ -8,7 +8,7 @@ import { ALL_SHARDS } from "../../../../../src/core/kv/shards/shard.ts";
 import { LINEARIZABLE } from "../../../../../src/core/wire/request-messages.ts";
 import { invalidReadReason } from "../../../../../src/node/runtime/requests/reads/read-answer.ts";
 import { readRefusal, watchEnd } from "../../../../../src/node/runtime/requests/reads/shard-reads.ts";
-import { text } from "../../../../core/kv/test-state.ts";
+import { text } from "../../../../framework/fixtures/test-state.ts";
 
 const prefix = text("u/");
 const RANGE = {

@@ -5,7 +5,7 @@ import { present } from "../../../../../src/core/base/assert.ts";
 import { slot } from "../../../../../src/core/base/ids.ts";
 import { keyText } from "../../../../../src/core/kv/key-text.ts";
 import { awaitMoves } from "../../../../../src/lab/shards/recovery.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { ChangeRecord } from "../../../../../src/core/kv/history/change-record.ts";
 import { eventBytes, WatchPage } from "../../../../../src/node/runtime/requests/watches/watch-page.ts";
-import { text } from "../../../../core/kv/test-state.ts";
+import { text } from "../../../../framework/fixtures/test-state.ts";
 
 function event(key: string, revision: number): ChangeRecord {
   return { key: text(key), revision, record: undefined, previousRevision: 0 };

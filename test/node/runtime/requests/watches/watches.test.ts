@@ -11,8 +11,8 @@ import {
   WATCHES_MAX,
   Watches,
 } from "../../../../../src/node/runtime/requests/watches/watches.ts";
-import { text } from "../../../../core/kv/test-state.ts";
-import { fakeContext } from "../../fake-context.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { text } from "../../../../framework/fixtures/test-state.ts";
 import { EventLog } from "../../health/event-log.ts";
 
 type Page = Extract<ReplyBody, { kind: "events" }>;

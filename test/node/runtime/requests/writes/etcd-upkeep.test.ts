@@ -3,7 +3,7 @@ import { CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts"
 import { Expiries } from "../../../../../src/core/kv/expiries.ts";
 import type { Member } from "../../../../../src/core/paxos/membership/membership.ts";
 import { EtcdUpkeep } from "../../../../../src/node/runtime/requests/writes/etcd-upkeep.ts";
-import { fakeContext } from "../../fake-context.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 
 /** At cluster time 0 and revision 9. The leases have the ids 1, 2 and so on. */
 function newLeader({ hasDoor = true, compacted = 0, leaseEndsMs = [] as number[] }): EtcdUpkeep {

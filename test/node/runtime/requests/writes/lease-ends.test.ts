@@ -7,9 +7,16 @@ import { Machine } from "../../../../../src/core/kv/machine.ts";
 import type { GroupContext } from "../../../../../src/node/runtime/group-context.ts";
 import { LeaseEnds } from "../../../../../src/node/runtime/requests/writes/lease-ends.ts";
 import { type Admitted, Proposals } from "../../../../../src/node/runtime/requests/writes/proposals.ts";
-import { Bench } from "../../../../core/kv/test-bench.ts";
-import { batch, command, put, TestState, testCrypto, text } from "../../../../core/kv/test-state.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
+import { Bench } from "../../../../framework/fixtures/test-bench.ts";
+import {
+  batch,
+  command,
+  put,
+  TestState,
+  testCrypto,
+  text,
+} from "../../../../framework/fixtures/test-state.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 const renewal = (leaseId: number): Operation => ({ kind: "lease-keep-alive", leaseId });
 

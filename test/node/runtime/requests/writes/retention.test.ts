@@ -7,7 +7,7 @@ import {
   needsOf,
   type Reason,
 } from "../../../../../src/node/runtime/requests/writes/retention.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 const NONE = Number.POSITIVE_INFINITY;
 const FREE: Needs = { undo: 50, etcd: NONE, backups: NONE, move: NONE, floor: 70, excess: 0, deferred: 0 };

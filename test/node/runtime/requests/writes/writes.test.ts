@@ -20,7 +20,7 @@ import {
   EmptyBatchPacer,
   type Load,
 } from "../../../../../src/node/runtime/requests/writes/writes.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 t.test("the next empty batch waits for the last one, and a tenth of a second", async (t) => {
   const pace = new EmptyBatchPacer();

@@ -1,8 +1,8 @@
 import t from "tap";
 import { nodeId, slot } from "../../../../../src/core/base/ids.ts";
 import { LOG_PIN_MS, Pins } from "../../../../../src/node/runtime/state/snapshots/pins.ts";
-import { IDENTITY } from "../../../../contract/storage-fixture.ts";
-import { fakeContext } from "../../fake-context.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { IDENTITY } from "../../../../framework/storage/storage-fixture.ts";
 
 const N2 = nodeId(2);
 

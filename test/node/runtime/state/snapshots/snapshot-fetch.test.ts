@@ -9,9 +9,9 @@ import {
   WINDOW_CHUNKS_MIN,
 } from "../../../../../src/node/runtime/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
-import { receiveWhole } from "../../../../contract/storage-fixture.ts";
-import { fakeContext } from "../../fake-context.ts";
-import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { chunkOf, FakeSnapshots, manifestAt } from "../../../../framework/fixtures/fake-snapshots.ts";
+import { receiveWhole } from "../../../../framework/storage/storage-fixture.ts";
 
 const at = (value: number): Slot => value as Slot;
 const N2 = nodeId(2);

@@ -2,8 +2,8 @@ import t from "tap";
 import type { Slot } from "../../../../../src/core/base/ids.ts";
 import type { SnapshotPeriod } from "../../../../../src/node/runtime/node-deps.ts";
 import { SnapshotMaker } from "../../../../../src/node/runtime/state/snapshots/snapshot-maker.ts";
-import { fakeContext } from "../../fake-context.ts";
-import { FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { FakeSnapshots, manifestAt } from "../../../../framework/fixtures/fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;
 

@@ -3,8 +3,8 @@ import type { Slot } from "../../../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import type { ReplyBody } from "../../../../../src/core/wire/reply-messages.ts";
 import { SnapshotSavers } from "../../../../../src/node/runtime/state/snapshots/snapshot-savers.ts";
-import { fakeContext } from "../../fake-context.ts";
-import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { chunkOf, FakeSnapshots, manifestAt } from "../../../../framework/fixtures/fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;
 const [ANNA, BORIS] = [1 as LinkId, 2 as LinkId];

@@ -4,9 +4,9 @@ import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../../src/core/wire/
 import { Pins } from "../../../../../src/node/runtime/state/snapshots/pins.ts";
 import type { SnapshotMaker } from "../../../../../src/node/runtime/state/snapshots/snapshot-maker.ts";
 import { SnapshotServer } from "../../../../../src/node/runtime/state/snapshots/snapshot-server.ts";
-import { IDENTITY } from "../../../../contract/storage-fixture.ts";
-import { fakeContext } from "../../fake-context.ts";
-import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { chunkOf, FakeSnapshots, manifestAt } from "../../../../framework/fixtures/fake-snapshots.ts";
+import { IDENTITY } from "../../../../framework/storage/storage-fixture.ts";
 
 const at = (value: number): Slot => value as Slot;
 const N2 = nodeId(2);

@@ -2,10 +2,10 @@ import t from "tap";
 import { Client } from "../../../../../src/client/client.ts";
 import { PeerSender } from "../../../../../src/node/runtime/members/peer-sender.ts";
 import { Snapshots } from "../../../../../src/node/runtime/state/snapshots/snapshots.ts";
-import { IDENTITY } from "../../../../contract/storage-fixture.ts";
-import { fakeContext } from "../../fake-context.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
-import { FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
+import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
+import { FakeSnapshots, manifestAt } from "../../../../framework/fixtures/fake-snapshots.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
+import { IDENTITY } from "../../../../framework/storage/storage-fixture.ts";
 
 const PUTS = 20;
 

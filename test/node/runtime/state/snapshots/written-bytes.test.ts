@@ -5,8 +5,8 @@ import { CALM } from "../../../../../src/lab/world/simulated-network.ts";
 import type { RowOperation } from "../../../../../src/node/storage/format/record.ts";
 import { SIZES } from "../../../../../src/node/storage/sizes.ts";
 import { saveWhole } from "../../../../../src/tools/backup/snapshot/whole-snapshot.ts";
-import { memorySink, QUIET_JOB } from "../../../../tools/backup/trial-disk.ts";
-import { virtualCluster } from "../../virtual-cluster.ts";
+import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
+import { memorySink, QUIET_JOB } from "../../../../framework/storage/trial-disk.ts";
 
 const [KEYS, VALUE_BYTES] = [100, 40_000];
 /** No node keeps a snapshot for itself. */

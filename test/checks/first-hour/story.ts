@@ -1,0 +1,131 @@
+import { strict as assert } from "node:assert";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { present } from "../../../src/core/base/assert.ts";
+import { NAMES, type Site } from "../../framework/machines/site.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
+
+const INSTALL = "apt install ./kvd_*.deb";
+const PURGE = "KVD_PURGE_DATA=yes apt purge --yes kvd";
+const BACKUP_KEYS = "kvadm key ls | grep -c '^kvd-backup-'";
+
+/** A new user's first hour with three stock machines. Rejects at the first deviation. */
+export async function tellStory(site: Site): Promise<void> {
+  for (const name of NAMES) await assert.rejects(site.run(name, "command -v node || command -v nodejs"));
+  for (const chapter of [followReadme, reboot, rejoinAfterTrial, moveBackup, restore]) {
+    console.log(`== ${chapter.name}`);
+    await chapter(site);
+    await site.expectSound(NAMES);
+    for (const name of NAMES) assert.equal(await site.run(name, "kvcli get -o raw greeting"), "hello");
+    assert.equal(await site.run("n1", BACKUP_KEYS), "3\n", "only members have keys for backups");
+  }
+  await purge(site);
+}
+
+/** The fenced blocks under a heading of a document. */
+function documented(path: string, heading: string): readonly string[] {
+  const sections = readFileSync(join(REPOSITORY, path), "utf8").split(/^#+ /m);
+  const section = present(
+    sections.find((text) => text.startsWith(`${heading}\n`)),
+    `${path} has the heading ${heading}`,
+  );
+  return [...section.matchAll(/^ *```\w*\n(.*?)^ *```$/gms)].map(([, block = ""]) => block);
+}
+
+/** Types each line that has a prompt. The lines below it must appear, except for those with figures, which vary. */
+async function typeBlock(site: Site, block: string | undefined): Promise<void> {
+  const squeezed = (text: string): string => text.replace(/ +/g, " ").trim();
+  for (const turn of present(block, "the README has the block").split(/^(?=n\d# )/m)) {
+    const [, name = "", line = "", shown = ""] = present(
+      /^(n\d)# (.*?)\n(.*)/s.exec(turn) ?? undefined,
+      "a prompt",
+    );
+    const screen = squeezed(await site.type(name, line));
+    for (const expected of shown.split("\n").filter((one) => !/\d/.test(one)))
+      assert.ok(screen.includes(squeezed(expected)), `the README shows '${expected}' after '${line}'`);
+  }
+}
+
+async function followReadme(site: Site): Promise<void> {
+  for (const block of documented("README.md", "Run one node")) await typeBlock(site, block);
+  await site.expectSound(["n1"]);
+  assert.match(await site.run("n1", "kvadm status -o json"), /"engine":"mended"/);
+  await assert.rejects(site.run("n1", "kvadm member add n2 10.0.0.2"), /kvadm cluster secure --address/);
+  await encryptByMistake(site);
+
+  const [encrypt, ...joins] = documented("README.md", "Grow to three machines");
+  await typeBlock(site, encrypt);
+  await site.expectSound(["n1"]);
+  await site.run("n1", "! ls -d /var/backups/kvd/before-*");
+  await assert.rejects(site.run("n1", "runuser -u nobody -- kvcli get greeting"), /only encrypted/);
+  for (const block of joins) await typeBlock(site, block);
+  await site.expectSound(NAMES);
+
+  for (const block of documented("README.md", "Operate it")) await typeBlock(site, block);
+}
+
+/** The user omits the address, then names a wrong one, forgets the restart, and starts over. */
+async function encryptByMistake(site: Site): Promise<void> {
+  const secure = (options: string) => site.run("n1", `kvadm cluster secure ${options}`);
+  await assert.rejects(secure(""), /--address is missing/);
+  await secure("--address 10.0.0.2");
+  await assert.rejects(site.run("n1", "kvadm member add n3 10.0.0.3"), /first run systemctl restart kvd/);
+  await assert.rejects(secure("--address 10.0.0.1"), /delete that file and \/etc\/kvd\/admin/);
+  await site.run("n1", "rm -r /etc/kvd/n1.node /etc/kvd/admin");
+}
+
+async function reboot(site: Site): Promise<void> {
+  await site.powerOff();
+  await site.boot();
+}
+
+/** n3 is installed anew, and someone starts it before it has its node file. */
+async function rejoinAfterTrial(site: Site): Promise<void> {
+  await site.type("n1", "kvadm member remove n3");
+  await site.run("n3", `${PURGE}; ${INSTALL}; systemctl start kvd`);
+  await site.eventually("n3", "kvadm backup ls /var/backups/kvd");
+  await site.type("n1", "kvadm member add n3 10.0.0.3");
+  await site.type("n1", "scp n3.node 10.0.0.3:/etc/kvd/");
+  assert.match(await site.type("n3", "kvadm status"), /has not used \/etc\/kvd\/n3.node/);
+  await assert.rejects(site.run("n3", "kvadm doctor"), /has not used \/etc\/kvd\/n3.node/);
+  await assert.rejects(site.run("n3", "systemctl restart kvd"));
+  await site.eventually("n3", "systemctl is-failed kvd");
+  assert.equal(await site.run("n3", "systemctl show kvd --property=NRestarts --value"), "0\n");
+  const status = await site.type("n3", "journalctl -u kvd -n 8 -o cat");
+  const [, moveAway, start] = /as in: (.*)\. Then run: (.*)/.exec(status) ?? [];
+  await site.type("n3", `${moveAway} && ${start}`);
+}
+
+async function moveBackup(site: Site): Promise<void> {
+  await site.run("n1", documented("docs/RECOVERY.md", "Schedule backups").join(""));
+}
+
+/** n1 and n2 keep their systems. n3 stands for a new machine, and gets kvd from the tarball. */
+async function restore(site: Site): Promise<void> {
+  const [prepare = "", onEach = ""] = documented("docs/RECOVERY.md", "A lost cluster");
+  for (const name of NAMES) await site.run(name, "systemctl stop kvd-backup.timer kvd-backup kvd");
+  await site.run("n3", `${PURGE}; rm -r /var/backups/kvd; tar -xf kvd-*.tar.gz`);
+  await site.run("n3", "kvd-*/bin/kvd init --single --data-dir /tmp/unpacked; kvd-*/install");
+  await site.run("n1", `cp -a /etc/kvd/admin prod\n${prepare}`);
+  await site.run(
+    "n1",
+    "install -d -o kvd /srv/restored; echo BACKUP_DIR=/srv/restored >> /etc/default/kvd-backup",
+  );
+  for (const name of NAMES) {
+    if (name !== "n1") for (const path of ["/mnt/kvd.snap", "/mnt/restored"]) site.copy("n1", path, name);
+    const script = name === "n3" ? onEach.replace(/.*# if it exists/, "") : onEach;
+    await site.run(name, script.replace("n1.node", `${name}.node`));
+  }
+}
+
+async function purge(site: Site): Promise<void> {
+  console.log("== the tarball upgrades itself, and all is removed");
+  await site.type("n3", "kvd-*/install && kvadm is-ready n3 && kvd-*/install --remove");
+  for (const name of ["n1", "n2"]) {
+    assert.match(await site.type(name, PURGE), /the backup in \/var\/backups\/kvd stays/);
+    assert.equal(await site.run(name, "test ! -e /var/lib/kvd; find /etc -name '*.node*'"), "");
+  }
+  const remains =
+    "apt-get -qq check; dpkg --audit; find /usr -name 'kvd*' -o -name 'kvcli*'; ! pgrep -a -u kvd";
+  for (const name of NAMES) assert.equal(await site.run(name, remains), "");
+}

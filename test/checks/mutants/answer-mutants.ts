@@ -1,0 +1,150 @@
+import * as libraryCall from "../../../src/client/calls/call.ts";
+import { Round } from "../../../src/client/calls/quorum-reads.ts";
+import { slot } from "../../../src/core/base/ids.ts";
+import * as call from "../../../src/core/calls/call.ts";
+import * as bindings from "../../../src/core/kv/exactly-once/bindings.ts";
+import { PastRecord } from "../../../src/core/kv/history/past-record.ts";
+import { Replies } from "../../../src/node/runtime/replies.ts";
+import { Queries } from "../../../src/node/runtime/requests/queries.ts";
+import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
+import { Staleness } from "../../../src/node/runtime/requests/reads/staleness.ts";
+import { WatchPage } from "../../../src/node/runtime/requests/watches/watch-page.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
+import { during, override } from "./override.ts";
+
+/** Rules of the answers that clients get. */
+export const ANSWER_MUTANTS: readonly Mutant[] = [
+  {
+    name: "follower-reads-too-early",
+    breaks: "a node answers a linearizable read before it has applied up to the index",
+    invariants: [21],
+    detectors: [SWARM, testFile("node/runtime/requests/reads/reads")],
+    apply() {
+      override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
+    },
+  },
+  {
+    name: "quorum-read-unconfirmed",
+    breaks: "a client takes a stale value for linearizable, whatever its quorum says",
+    invariants: [28],
+    detectors: [testFile("client/calls/quorum-reads.long")],
+    apply() {
+      override(Round.prototype, "confirms", () => () => true);
+    },
+  },
+  {
+    name: "forgotten-means-absent",
+    breaks: "a read of the past shows a forgotten record as absent",
+    invariants: [22],
+    // A node lacks such a record only after a snapshot for 0.2.0, or when its disk had no space for the copy.
+    detectors: [testFile("node/storage/state/replaced-records")],
+    apply() {
+      override(PastRecord.prototype, "run", (run) => (budget) => {
+        const found = run(budget);
+        return found?.kind === "forgotten" ? { kind: "known", record: undefined } : found;
+      });
+    },
+  },
+  {
+    name: "session-token-ignored",
+    breaks: "a node answers a sequential read although it is behind the session",
+    invariants: [23],
+    detectors: [SWARM],
+    apply() {
+      override(Reads.prototype, "begin", (begin) => (origin, request) => {
+        const { consistency } = request;
+        if (consistency.level !== "sequential") return begin(origin, request);
+        begin(origin, { ...request, consistency: { ...consistency, token: slot(1) } });
+      });
+    },
+  },
+  {
+    name: "stale-beyond-its-bound",
+    breaks: "a node takes its state for fresh, however old it is",
+    invariants: [28],
+    detectors: [SWARM],
+    apply() {
+      override(Staleness.prototype, "ageMs", (ageMs) => (nowMs) => ageMs(nowMs) && 0);
+    },
+  },
+  {
+    name: "node-calls-unknown-refused",
+    breaks: "a node reports a request of unknown outcome as not applied",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(
+        Replies.prototype,
+        "refuse",
+        (refuse) => (origin, reason) => refuse(origin, { ...reason, outcome: "not_applied" }),
+      );
+    },
+  },
+  {
+    name: "client-calls-unknown-refused",
+    breaks: "the client reports a change that timed out as not applied",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(call, "timeUp", (timeUp) => (...args) => ({ ...timeUp(...args), outcome: "not_applied" }));
+    },
+  },
+  {
+    name: "repeat-called-not-applied",
+    breaks:
+      "a call that repeats a request id fails as not applied, although the first call may have been applied",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(libraryCall, "verdictOnRepeat", () => (final) => final);
+    },
+  },
+  {
+    name: "request-id-of-any-principal",
+    breaks: "the requests of two principals count as one if they have the same id",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(bindings, "boundClient", () => (client) => client);
+    },
+  },
+  {
+    name: "fingerprints-collide",
+    breaks: "another command under a used id is taken for a repeat, and so acknowledged but never applied",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(
+        bindings,
+        "encodeBindings",
+        (encode) => (senders) => encode(senders.map((sender) => ({ ...sender, hash: "" }))),
+      );
+    },
+  },
+  {
+    name: "watch-skips-at-install",
+    breaks: "a waiting watch skips the first change that a snapshot has brought",
+    invariants: [42],
+    detectors: [testFile("node/runtime/state/snapshots/snapshots")],
+    apply() {
+      const isInstalling = during(Queries.prototype, "onInstalled");
+      override(
+        WatchPage.prototype,
+        "passed",
+        (passed) => (revision) => passed(revision + Number(isInstalling())),
+      );
+    },
+  },
+  {
+    name: "watch-leaves-one-out",
+    breaks: "a page of events claims to include the revision after them",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(WatchPage.prototype, "answer", (answer, page) => () => {
+        const body = answer();
+        return body.kind === "events" && !page.isEmpty ? { ...body, next: body.next + 1 } : body;
+      });
+    },
+  },
+];

@@ -1,0 +1,157 @@
+import { BackupHolds } from "../../../src/core/kv/backup-holds.ts";
+import * as machine from "../../../src/core/kv/machine.ts";
+import * as advance from "../../../src/core/kv/operations/advance-revision.ts";
+import * as sideLog from "../../../src/core/kv/side-log.ts";
+import { ClockWatch } from "../../../src/node/runtime/requests/writes/clock-watch.ts";
+import * as retention from "../../../src/node/runtime/requests/writes/retention.ts";
+import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";
+import * as records from "../../../src/tools/backup/format/backup-record.ts";
+import * as roundTimes from "../../../src/tools/backup/format/round-times.ts";
+import * as plans from "../../../src/tools/backup/restore/restore-plan.ts";
+import * as sideFeed from "../../../src/tools/backup/run/side-feed.ts";
+import * as thinning from "../../../src/tools/backup/run/thinning.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+const BY_TRIAL = { invariants: [], detectors: [testFile("tools/backup/trial")] };
+const BY_CLOCKS = { invariants: [], detectors: [testFile("tools/backup/jumping-clock.long")] };
+
+/** The rules of backups and restores. */
+export const BACKUP_MUTANTS: readonly Mutant[] = [
+  {
+    name: "compaction-ignores-backups",
+    breaks: "the history stays until each live backup has it: the leader sees no hold",
+    invariants: [48],
+    detectors: [SWARM],
+    apply: () => override(retention, "oldestHold", () => () => undefined),
+  },
+  {
+    name: "backups-share-one-hold",
+    breaks: "the history stays for the slowest backup: any backup's report releases it",
+    invariants: [48],
+    detectors: [SWARM],
+    apply: () =>
+      override(
+        BackupHolds.prototype,
+        "onMark",
+        (onMark) => (progress, store) => onMark({ ...progress, backup: 1 }, store),
+      ),
+  },
+  {
+    name: "backup-continues-any-history",
+    breaks: "a run proves that it continues the same history: it goes on without its mark",
+    ...BY_TRIAL,
+    apply() {
+      override(
+        sideFeed,
+        "sidePageAt",
+        (pageAt) => (position, reader) =>
+          pageAt(position, reader).catch(() => reader.client.operator.sideLog(0)),
+      );
+    },
+  },
+  {
+    name: "backup-trusts-its-files",
+    breaks: "a backup offers and continues only sound files: it checks neither size nor hash",
+    ...BY_TRIAL,
+    apply() {
+      override(BackupDirectory.prototype, "check", () => async () => undefined);
+      override(
+        BackupDirectory.prototype,
+        "records",
+        (_, directory) =>
+          function* ({ name, count }) {
+            for (let index = 0; index < count; index++) yield directory.record(name, index);
+          },
+      );
+    },
+  },
+  {
+    name: "backup-hides-gaps",
+    breaks: "a backup offers no moment in a gap: every folder counts as continuing the one before",
+    ...BY_TRIAL,
+    apply() {
+      override(records, "continues", () => () => true);
+    },
+  },
+  {
+    name: "backup-full-copy-alone",
+    breaks: "the moment of a full copy is true: it lacks what was written during the copy",
+    ...BY_TRIAL,
+    apply() {
+      override(plans, "planRestore", (planRestore) => async (directory, atMs, job) => {
+        const plan = await planRestore(directory, atMs, job);
+        return atMs === plan.full.until_ms ? { ...plan, changes: [] } : plan;
+      });
+    },
+  },
+  ...["leases", "expiries", "principals", "audit"].map(
+    (table): Mutant => ({
+      name: `backup-lacks-${table}`,
+      breaks: `a moment has all that the cluster held: the side log's rows of ${table} are not restored`,
+      ...BY_TRIAL,
+      apply() {
+        override(
+          sideLog,
+          "changedRow",
+          (rowOf) => (entry) => (entry.change.kind === table ? undefined : rowOf(entry)),
+        );
+      },
+    }),
+  ),
+  {
+    name: "backup-forgets-its-rule",
+    breaks: "a directory remembers what it keeps: a run without --keep applies the default",
+    invariants: [],
+    detectors: [testFile("tools/backup/run/thinning")],
+    apply() {
+      override(thinning, "keepRuleOf", (ruleOf) => (_, named) => ruleOf(undefined, named));
+    },
+  },
+  {
+    name: "restore-trusts-every-time",
+    breaks: "no moment is mistaken: a restore ignores that changes got wrong times",
+    ...BY_CLOCKS,
+    apply() {
+      override(roundTimes, "doubtIn", () => () => undefined);
+    },
+  },
+  {
+    name: "backup-ages-by-the-wall-clock",
+    breaks: "a wrong clock deletes nothing: a leap of the clock makes folders old",
+    invariants: [],
+    detectors: [testFile("tools/backup/run/thinning")],
+    apply() {
+      override(thinning, "keptRecords", (kept) => (folders, rule, newest) => {
+        const byWall = (copy: typeof newest) => ({ ...copy, cluster_time_ms: copy.until_ms });
+        const dated = folders.map((folder) => ({ ...folder, copy: folder.copy && byWall(folder.copy) }));
+        return kept(dated, rule, byWall(newest));
+      });
+    },
+  },
+  {
+    name: "leader-notes-no-jump",
+    breaks: "no moment is mistaken: the history answers for a time at which the clock stood still",
+    ...BY_CLOCKS,
+    apply() {
+      override(ClockWatch.prototype, "next", () => () => undefined);
+    },
+  },
+  {
+    name: "restore-skips-a-fixed-gap",
+    breaks: "revisions never fall: a restored cluster ignores the clock",
+    ...BY_TRIAL,
+    apply() {
+      override(advance, "firstUnusedAt", () => () => 0);
+    },
+  },
+  {
+    name: "restore-reads-before-skip",
+    breaks: "revisions never fall: a restored node answers reads before its first batch",
+    invariants: [],
+    detectors: [testFile("tools/backup/restored-cluster")],
+    apply() {
+      overrideGetter(machine.Machine.prototype, "mustSkip", () => false);
+    },
+  },
+];

@@ -1,0 +1,218 @@
+import { BALLOT_ZERO, nodeOf } from "../../../src/core/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../src/core/base/limits.ts";
+import { Election } from "../../../src/core/paxos/leader/election.ts";
+import { FailureDetector } from "../../../src/core/paxos/leader/failure-detector.ts";
+import { HandOver, TakeOver } from "../../../src/core/paxos/leader/hand-over.ts";
+import { Heartbeats } from "../../../src/core/paxos/leader/heartbeats.ts";
+import { Leadership } from "../../../src/core/paxos/leader/leadership.ts";
+import * as lease from "../../../src/core/paxos/leader/lease.ts";
+import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
+import { Replica } from "../../../src/core/paxos/replica.ts";
+import { Patience } from "../../../src/node/runtime/leading/patience.ts";
+import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
+import { during, override, overrideGetter, silence } from "./override.ts";
+
+/** Rules of leaders: how they serve reads, and when they stop leading. */
+export const LEADING_MUTANTS: readonly Mutant[] = [
+  {
+    name: "leader-lease-too-long",
+    breaks: "a leader relies on its lease for five seconds too long",
+    invariants: [26],
+    detectors: [SWARM, testFile("core/paxos/leader/lease")],
+    apply() {
+      override(lease, "reliedOnMs", (reliedOnMs) => (leaseMs) => reliedOnMs(leaseMs) + 5000);
+    },
+  },
+  {
+    name: "grant-not-kept",
+    breaks: "an acceptor promises another ballot while a lease that it has granted forbids it",
+    invariants: [27],
+    detectors: [SWARM, testFile("core/paxos/leader/lease")],
+    apply() {
+      override(lease.LeaseGrants.prototype, "allows", () => () => true);
+    },
+  },
+  {
+    name: "refusal-ends-grant",
+    breaks: "an acceptor takes a refusal of the leader's port for the end of the lease that it has granted",
+    invariants: [27],
+    detectors: [SWARM, testFile("core/paxos/leader/failure-detector")],
+    apply() {
+      const refused = new WeakSet<Replica>();
+      let isWaived = false;
+      override(Replica.prototype, "step", (step, replica) => (input, nowMs) => {
+        if (input.kind === "refused") refused.add(replica);
+        if (input.kind === "received" && input.message.kind === "heartbeat") refused.delete(replica);
+        isWaived = refused.has(replica);
+        return step(input, nowMs);
+      });
+      override(
+        lease.LeaseGrants.prototype,
+        "allows",
+        (allows) =>
+          (...asked) =>
+            isWaived || allows(...asked),
+      );
+    },
+  },
+  {
+    name: "pre-vote-on-hearsay",
+    breaks: "a voter grants a pre-vote although it trusts the leader",
+    invariants: [],
+    detectors: [testFile("core/paxos/leader/failure-detector")],
+    apply() {
+      override(Election.prototype, "objectsTo", () => () => false);
+    },
+  },
+  {
+    name: "silence-is-proof",
+    breaks: "an overdue heartbeat counts as a refusal",
+    invariants: [],
+    detectors: [testFile("core/paxos/leader/failure-detector")],
+    apply() {
+      override(Election.prototype, "takeProbe", (takeProbe, election) => (nowMs) => {
+        if (takeProbe(nowMs)) election.onLeaderRefused(nowMs);
+        return false;
+      });
+    },
+  },
+  {
+    name: "leader-not-probed",
+    breaks: "a follower sends nothing that a dead leader's port could refuse",
+    invariants: [],
+    detectors: [testFile("core/paxos/leader/failure-detector")],
+    apply() {
+      override(FailureDetector.prototype, "takeProbe", () => () => false);
+    },
+  },
+  {
+    name: "read-not-confirmed",
+    breaks: "a read gets its index before a quorum has confirmed it",
+    invariants: [28],
+    detectors: [SWARM, explorer("reads")],
+    apply() {
+      override(Leadership.prototype, "isConfirmed", () => () => true);
+    },
+  },
+  {
+    name: "read-confirmed-by-an-older-round",
+    breaks: "the answer to an older heartbeat confirms a read that came later",
+    invariants: [29],
+    detectors: [SWARM, explorer("reads")],
+    apply() {
+      override(
+        Heartbeats.prototype,
+        "isConfirmed",
+        (isConfirmed) => (round) => isConfirmed(Math.min(round, 1)),
+      );
+    },
+  },
+  {
+    name: "question-votes-at-any-ballot",
+    breaks: "a follower's question counts as its vote although it has promised a higher ballot",
+    invariants: [29],
+    detectors: [explorer("voted-reads")],
+    apply: () =>
+      override(
+        Leadership.prototype,
+        "read",
+        (read, { ballot }) =>
+          (from, id, held) =>
+            read(from, id, held && ballot),
+      ),
+  },
+  {
+    name: "serves-before-own-entry",
+    breaks: "a leader serves before an entry of its own ballot is chosen",
+    invariants: [30],
+    detectors: [SWARM, explorer("early-reads")],
+    apply() {
+      const isAsked = during(Leadership.prototype, "isServingAt");
+      overrideGetter(PhaseTwo.prototype, "isSettled", (isSettled) => isSettled || isAsked());
+    },
+  },
+  {
+    name: "window-exceeded",
+    breaks: "a leader proposes one slot more than may be in flight",
+    invariants: [40],
+    detectors: [testFile("core/paxos/leader/phase-two")],
+    apply() {
+      silence("I40");
+      override(
+        PhaseTwo.prototype,
+        "hasCapacity",
+        (hasCapacity, phase) => (bytes) => hasCapacity(bytes) || phase.inFlight === IN_FLIGHT_SLOTS_MAX,
+      );
+    },
+  },
+  {
+    name: "proposes-after-hand-over",
+    breaks: "a leader goes on proposing while it hands over",
+    invariants: [],
+    detectors: [SWARM, explorer("hand-over")],
+    apply() {
+      const isAsked = during(Leadership.prototype, "isOpen");
+      overrideGetter(HandOver.prototype, "isUnderWay", (isUnderWay) => isUnderWay && !isAsked());
+    },
+  },
+  {
+    name: "late-hand-over-obeyed",
+    breaks: "a node stands when a former leader asks it to, although another one leads",
+    invariants: [],
+    detectors: [explorer("hand-over")],
+    apply() {
+      // The request passes the replica's check as one of the present leader, and then gets its own ballot back.
+      let asked = BALLOT_ZERO;
+      override(
+        TakeOver.prototype,
+        "onHandOver",
+        (onHandOver) =>
+          (_ballot, ...rest) =>
+            onHandOver(asked, ...rest),
+      );
+      override(
+        TakeOver.prototype,
+        "take",
+        (take) =>
+          ({ learned }, ...rest) =>
+            take({ learned, promised: BALLOT_ZERO }, ...rest),
+      );
+      override(Replica.prototype, "step", (step, replica) => (input, nowMs) => {
+        if (input.kind !== "received" || input.message.kind !== "hand-over") return step(input, nowMs);
+        asked = input.message.ballot;
+        const ballot = replica.view(nowMs).promised;
+        return step({ ...input, from: nodeOf(ballot), message: { ...input.message, ballot } }, nowMs);
+      });
+    },
+  },
+  {
+    name: "leadership-goes-round",
+    breaks: "a move that has not helped does not delay the next one",
+    invariants: [50],
+    detectors: [testFile("lab/leading-trial.long")],
+    apply: () => override(Patience.prototype, "isOnTrial", () => () => false),
+  },
+  {
+    name: "one-slow-write-moves-the-leader",
+    breaks: "a leader hands over at the first advice",
+    invariants: [50],
+    detectors: [testFile("lab/leading-trial.long")],
+    apply: () => override(Patience.prototype, "weigh", () => () => "move"),
+  },
+  {
+    name: "slow-leader-stays",
+    breaks: "a leader stays, however slow it is",
+    invariants: [50],
+    detectors: [testFile("lab/leading-trial.long")],
+    apply: () => override(Patience.prototype, "weigh", () => () => "watch"),
+  },
+  {
+    name: "overtaken-leader-stays",
+    breaks: "a leader leaves a voter behind that has promised a higher ballot",
+    invariants: [],
+    detectors: [explorer("overtaken")],
+    apply() {
+      overrideGetter(Heartbeats.prototype, "isOvertakenByMinority", () => false);
+    },
+  },
+];

@@ -1,0 +1,65 @@
+import * as assertions from "../../../src/core/base/assert.ts";
+
+type Callable = (...args: never[]) => unknown;
+
+/**
+ * Replaces a method of a prototype, or a function that a module exports. For each call, `replace` gets the
+ * original function and the object that was called, and returns the function to run instead.
+ */
+export function override<Name extends string, Owner extends Record<Name, Callable>>(
+  owner: Owner,
+  name: Name,
+  replace: (original: Owner[Name], self: Owner) => Owner[Name],
+): void {
+  const original: Callable = owner[name];
+  function replacement(this: Owner, ...args: never[]): unknown {
+    return replace(original.bind(this) as Owner[Name], this)(...args);
+  }
+  const { $setters } = owner as { readonly $setters?: Record<string, (replacement: Callable) => void> };
+  const set = $setters?.[name];
+  if (set !== undefined) set(replacement);
+  else if (original === undefined) throw new Error(`${name} is no method`);
+  else Object.assign(owner, { [name]: replacement });
+}
+
+/** Replaces the value that a getter of a prototype returns. */
+export function overrideGetter<Owner extends object, Name extends keyof Owner & string>(
+  owner: Owner,
+  name: Name,
+  replace: (value: Owner[Name], self: Owner) => Owner[Name],
+): void {
+  const original = Object.getOwnPropertyDescriptor(owner, name)?.get;
+  if (original === undefined) throw new Error(`${name} is no getter`);
+  Object.defineProperty(owner, name, {
+    get(this: Owner) {
+      return replace(original.call(this), this);
+    },
+  });
+}
+
+/** Returns a function that tells whether this method is running, to limit an override to one caller. */
+export function during<Name extends string>(
+  owner: NoInfer<Record<Name, Callable>>,
+  name: Name,
+): () => boolean {
+  let depth = 0;
+  override<string, Record<string, Callable>>(owner, name, (original) => (...args) => {
+    depth++;
+    try {
+      return original(...args);
+    } finally {
+      depth--;
+    }
+  });
+  return () => depth > 0;
+}
+
+/** Turns off the assertions whose message begins with `start`, so that an oracle has to see the consequence. */
+export function silence(start: string): void {
+  const module: { assert(condition: boolean, message: string): void } = assertions;
+  override(
+    module,
+    "assert",
+    (assert) => (holds, message) => assert(holds || message.startsWith(start), message),
+  );
+}

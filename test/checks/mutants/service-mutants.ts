@@ -1,0 +1,67 @@
+import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
+import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
+import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
+import { Log } from "../../../src/core/paxos/log/log.ts";
+import { Steering } from "../../../src/node/runtime/leading/steering.ts";
+import { explorer, type Mutant, testFile } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+const TRIAL = testFile("lab/overload/service-trial.long");
+const FAR_BEHIND = testFile("core/paxos/far-behind");
+
+/** The rules by which a member votes however far behind it is, and by which one bad disk stops no cluster. */
+export const SERVICE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "unfit-leader-stays",
+    breaks: "a leader keeps the lead although its disk is full or stalled",
+    invariants: [46, 47],
+    detectors: [testFile("lab/fitness-trial.long")],
+    apply: () => override(Steering.prototype, "run", () => () => undefined),
+  },
+  {
+    name: "no-vote-above-a-gap",
+    breaks: "a member that is far behind accepts nothing until it has caught up",
+    invariants: [46],
+    detectors: [TRIAL, FAR_BEHIND],
+    apply: () =>
+      override(Acceptor.prototype, "onAccept", (onAccept, acceptor) => (from, message) => {
+        const { learned } = Reflect.get(acceptor, "_log") as Log;
+        return message.slot > learned + 64 ? "postponed" : onAccept(from, message);
+      }),
+  },
+  {
+    name: "votes-on-disk-forgotten",
+    breaks: "a promise omits the votes above the gap that have left memory",
+    invariants: [7],
+    detectors: [explorer("far-behind"), FAR_BEHIND],
+    apply() {
+      let isReporting = false;
+      override(Acceptor.prototype, "onPrepare", (onPrepare) => (from, message) => {
+        isReporting = true;
+        const verdict = onPrepare(from, message);
+        isReporting = false;
+        return verdict;
+      });
+      override(
+        Log.prototype,
+        "read",
+        (read, log) => (slot) =>
+          isReporting && slot > log.learned && !log.isInMemory(slot) ? undefined : read(slot),
+      );
+    },
+  },
+  {
+    name: "overruled-leader-goes-on",
+    breaks: "a leader announces a watermark above a proposal of its own that has lost",
+    invariants: [31],
+    detectors: [testFile("core/paxos/leader/phase-two")],
+    apply: () => overrideGetter(PhaseTwo.prototype, "isOverruled", () => false),
+  },
+  {
+    name: "serves-after-one-window",
+    breaks: "a new leader proposes its own entry although phase 1 has covered only one window",
+    invariants: [7, 9],
+    detectors: [explorer("far-behind"), FAR_BEHIND],
+    apply: () => override(PhaseOne.prototype, "isWhole", () => () => true),
+  },
+];

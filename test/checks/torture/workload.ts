@@ -1,0 +1,83 @@
+import type { Client } from "../../../src/client/client.ts";
+import { openClient } from "../../../src/client/open.ts";
+import type { History } from "../../../src/lab/oracles/history/history.ts";
+import { KeyRing } from "../../../src/lab/workload/key-ring.ts";
+import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
+import { NodeCaller } from "../../framework/clusters/node-caller.ts";
+import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
+import { DoorWorker } from "./door-worker.ts";
+import { Worker } from "./worker.ts";
+
+export interface WorkloadOptions {
+  readonly cluster: DevCluster;
+  readonly clients: number;
+  /** Further clients, which use the etcd doors. */
+  readonly doorClients?: number;
+  /** Each client waits up to this long between two requests. */
+  readonly thinkMsMax: number;
+}
+
+/** Clients that never pause. Their puts, gets and deletes are all recorded in one history. */
+export class Workload {
+  readonly keys: KeyRing;
+  readonly #workers: readonly Worker[];
+  readonly #doorWorkers: readonly DoorWorker[];
+  readonly #closeable: readonly { close(): void }[];
+  #running: Promise<unknown> = Promise.resolve();
+
+  private constructor(
+    keys: KeyRing,
+    workers: readonly Worker[],
+    doorWorkers: readonly DoorWorker[],
+    closeable: readonly { close(): void }[],
+  ) {
+    this.#doorWorkers = doorWorkers;
+    this.keys = keys;
+    this.#workers = workers;
+    this.#closeable = closeable;
+  }
+
+  static async open(options: WorkloadOptions, history: History, random: SeededRandom): Promise<Workload> {
+    const { cluster, thinkMsMax } = options;
+    const names = Array.from({ length: options.clients }, (_, index) => `c${index + 1}`);
+    const doorNames = Array.from({ length: options.doorClients ?? 0 }, (_, index) => `d${index + 1}`);
+    const keys = new KeyRing([...names, ...doorNames]);
+    const clients = await Promise.all(names.map(() => openClient(cluster.access)));
+    const callers = await Promise.all(
+      cluster.addresses().map((endpoint) => NodeCaller.open(endpoint, cluster.keyFile)),
+    );
+    const workers = names.map((name, index) => {
+      const client = clients[index] as Client;
+      return new Worker({ name, client, callers, history, keys, random: random.fork(), thinkMsMax });
+    });
+    const doors = doorsOf(cluster);
+    const doorWorkers = doorNames.map(
+      (name) => new DoorWorker({ name, doors, history, keys, random: random.fork(), thinkMsMax }),
+    );
+    return new Workload(keys, workers, doorWorkers, [...clients, ...callers, ...doors]);
+  }
+
+  start(): void {
+    this.#running = Promise.all([...this.#workers, ...this.#doorWorkers].map((worker) => worker.run()));
+  }
+
+  /** Resolves once every client has its last answer. Rejects when one of them failed in an unexpected way. */
+  async stop(): Promise<void> {
+    for (const worker of [...this.#workers, ...this.#doorWorkers]) worker.stop();
+    await this.#running;
+  }
+
+  /** Reads each key once, linearizably, and records that in the history. All clients share the work. */
+  async readAll(keys: Iterable<string>): Promise<void> {
+    const waiting = [...keys];
+    const drain = async (worker: Worker): Promise<void> => {
+      for (let key = waiting.pop(); key !== undefined; key = waiting.pop()) await worker.read(key);
+    };
+    await Promise.all(this.#workers.map(drain));
+  }
+
+  close(): void {
+    for (const each of this.#closeable) each.close();
+  }
+}

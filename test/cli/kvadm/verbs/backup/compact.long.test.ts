@@ -1,0 +1,189 @@
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import t from "tap";
+import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { openClient } from "../../../../../src/client/open.ts";
+import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { runAt } from "../../../../framework/processes/run-at.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-compact-test-"));
+const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 3 });
+const alone = await DevCluster.up({ dir: join(dir, "alone"), nodes: 1 });
+const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+t.teardown(async () => {
+  client.close();
+  await cluster.down();
+  await alone.down();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+const kvadmAt = (of: DevCluster, ...argv: string[]) => runAt(of, KVADM, argv, "60s");
+
+const kvadm = (...argv: string[]) => kvadmAt(cluster, ...argv);
+
+const PUTS = 60;
+for (let at = 0; at < PUTS; at++) await client.put("key", `${at}`);
+
+t.test("a dry run says what would go, and nothing goes", async (t) => {
+  const told = await kvadm("compact", "--dry-run", "--keep", "10", "-o", "json");
+  t.equal(told.status, 0);
+  const { kind, nodes } = JSON.parse(told.stdout);
+  t.equal(kind, "compact_log");
+  t.match(nodes, [{ node: "n1", kept: 10 }, { node: "n2" }, { node: "n3" }]);
+  t.ok(nodes[0].slots > 0);
+  const again = JSON.parse((await kvadm("compact", "--dry-run", "--keep", "10", "-o", "json")).stdout);
+  t.ok(again.nodes[0].slots >= nodes[0].slots);
+});
+
+t.test("every node drops its log, down to what was to be kept, and says what it freed", async (t) => {
+  const { status, stdout, stderr } = await kvadm("compact", "--keep", "10", "-o", "json");
+  t.equal(status, 0);
+  t.equal(stderr, "");
+  const { nodes } = JSON.parse(stdout);
+  t.equal(nodes.length, 3);
+  for (const node of nodes) t.ok(node.slots >= 0 && node.kept >= 10 && node.bytes >= 0, JSON.stringify(node));
+  t.ok(nodes.some((node: { slots: number }) => node.slots > 0));
+  t.match(await kvadm("compact"), { status: 0, stdout: /^NODE +FREED +BYTES +KEPT +LOG +DISK\nn1 +\d+ / });
+  t.match(await client.put("key", "after"), { version: PUTS + 1 });
+});
+
+t.test("a single node makes a snapshot before it shortens its log", async (t) => {
+  const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+  t.teardown(() => own.close());
+  for (let at = 0; at < 20; at++) await own.put("key", `${at}`);
+  const { status, stdout, stderr } = await kvadmAt(alone, "compact", "-o", "json");
+  t.equal(status, 0, stderr);
+  const [node] = JSON.parse(stdout).nodes;
+  t.ok(node.slots >= 20, stdout);
+  await alone.restart("n1");
+  await alone.waitForLeader();
+  t.equal(new TextDecoder().decode((await own.get("key")).record?.value), "19");
+});
+
+t.test(
+  "the space of deleted keys returns, as du counts it, and the directory is no copy afterwards",
+  async (t) => {
+    const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+    t.teardown(() => own.close());
+    const directory = join(alone.dir, "n1");
+    const du = (): number =>
+      1024 * Number.parseInt(execFileSync("du", ["-sk", directory], { encoding: "utf8" }), 10);
+    for (let at = 0; at < 12; at++) await own.put(`large${at}`, new Uint8Array(1_000_000));
+    await kvadmAt(alone, "compact");
+    t.ok(du() > 24_000_000, "state and snapshot have the values");
+    for (let at = 0; at < 12; at++) await own.delete(`large${at}`);
+    await own.operator.compact((await own.put("last", "")).revision);
+    const { status, stdout, stderr } = await kvadmAt(alone, "compact", "-o", "json");
+    t.equal(status, 0, stderr);
+    const [node] = JSON.parse(stdout).nodes;
+    t.ok(node.bytes > 22_000_000, stdout);
+    t.ok(du() < 7_000_000 && Math.abs(node.disk_bytes - du()) < 500_000, `${du()}: ${stdout}`);
+    t.match(
+      readFileSync(join(directory, "inode"), "utf8"),
+      `${statSync(join(directory, "log/data.mdb")).ino} `,
+    );
+    await alone.restart("n1");
+    await alone.waitForLeader();
+    t.equal(new TextDecoder().decode((await own.get("key")).record?.value), "19");
+  },
+);
+
+t.test(
+  "after a clock that was far ahead, the doctor says so, and a reset brings back the time",
+  async (t) => {
+    const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+    t.teardown(() => own.close());
+    const restart = () => alone.restart("n1").then(() => alone.waitForLeader());
+    const reset = (...more: string[]) => kvadmAt(alone, "compact", "--reset-time", ...more);
+    const { NODE_OPTIONS = "" } = process.env;
+    process.env["NODE_OPTIONS"] = "--import=data:text/javascript,Date.now=(now=>()=>now()+1e9)(Date.now)";
+    await restart().finally(() => Object.assign(process.env, { NODE_OPTIONS }));
+    await own.put("key", "ahead");
+    t.match(await reset(), { status: 1, stderr: /correct them first/ }, "the clock is still wrong");
+    await restart();
+    t.match((await kvadmAt(alone, "doctor")).stdout, /the time of changes is 277h\d+m ahead.*--reset-time/s);
+    t.match(await reset("--history", "1"), { status: 2 });
+    t.match(await reset("--dry-run"), { status: 0, stdout: /would be set back by 277h/ });
+    t.match(await reset(), { status: 0, stdout: /is set back by 277h/ });
+    t.match(await reset(), { status: 1 }, "a second reset discards nothing");
+    const { revision } = await own.put("key", "right");
+    t.match(await own.revisionAt(new Date()), { revision });
+    t.match((await kvadmAt(alone, "audit")).stdout, /reset the time of changes/);
+  },
+);
+
+t.test("history is forgotten up to a revision, and the log stays", async (t) => {
+  t.match(await kvadm("compact", "--history", "1798517944"), { status: 2, stderr: /does not exist yet/ });
+  const dry = await kvadm("compact", "--history", "40", "--dry-run");
+  t.match(dry, { status: 0, stdout: "changes up to revision 40 would be forgotten\n" });
+  const done = await kvadm("compact", "--history", "40");
+  t.match(done, {
+    status: 0,
+    stdout: "changes up to revision 40 are forgotten, 40 revisions more than before\n",
+  });
+  const kept: number[] = [];
+  for await (const { revision } of client.history("key")) kept.push(revision);
+  t.equal(kept.at(-1), 41);
+  const again = JSON.parse((await kvadm("compact", "--history", "41", "-o", "json")).stdout);
+  t.match(again, { kind: "compact_history", dry_run: false, compacted: 41, revisions: 1 });
+});
+
+t.test("an age is turned into the last revision that is surely so old", async (t) => {
+  t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to be that old/ });
+  const young = await kvadm("compact", "--history", "1ms", "--dry-run");
+  t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be forgotten\n` });
+  const { now } = Date;
+  const before = new Date(now() - 3_600_000).toISOString();
+  Date.now = () => now() - 3_599_999;
+  const behind = await kvadm("compact", "--history", before, "--dry-run").finally(() => (Date.now = now));
+  t.match(behind.stdout, /up to revision 0 /, "a clock that is behind does not make the time a recent one");
+  for (const wrong of ["soon", "-1", "1x", "3d"]) {
+    t.match(await kvadm("compact", `--history=${wrong}`), { status: 2 });
+  }
+  t.match(await kvadm("compact", "--keep", "some"), { status: 2 });
+});
+
+t.test("it says what the history holds, and frees that once no backup needs it", async (t) => {
+  const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
+  t.teardown(() => own.close());
+  await own.operator.markSideLog();
+  for (let at = 0; at < 4; at++) await own.put("large", new Uint8Array(1_048_000));
+  t.match(await kvadmAt(alone, "compact"), {
+    stderr: /1\.\dM +data\n +3\.\dM +history.*by itself within 1h.*kvadm compact --history now\n$/s,
+  });
+  t.match(await kvadmAt(alone, "compact", "--history", "now", "--dry-run"), {
+    status: 0,
+    stderr: /keeps 4 revisions that a backup.*--force/,
+  });
+  t.match(await kvadmAt(alone, "compact", "--force"), { status: 2 });
+  const { stdout, stderr } = await kvadmAt(alone, "compact", "--history", "now", "--force", "-o", "json");
+  t.match(stderr, /^warning: --force discards 4 revisions/);
+  const [history, files] = stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  t.has(history, { unsaved_revisions: 4 });
+  t.equal(files.nodes[0].history_bytes, 0);
+  t.ok(files.nodes[0].bytes > 3_000_000, stdout);
+});
+
+t.test("it waits for a busy member as long as --timeout allows", async (t) => {
+  const { leader } = await client.status(cluster.addresses()[0]!);
+  const { pid } = cluster.list().find(({ id }) => id !== leader?.name)!;
+  process.kill(pid!, "SIGSTOP");
+  const [done] = await Promise.all([
+    kvadm("compact", "--dry-run"),
+    sleep(2500).then(() => process.kill(pid!, "SIGCONT")),
+  ]);
+  t.match(done, { status: 0 });
+});
+
+t.test("a silent member is reported, and the others shorten their logs", async (t) => {
+  await cluster.kill("n3");
+  const { status, stdout } = await kvadm("compact", "--keep", "5");
+  t.equal(status, 7);
+  t.match(stdout, /n3 +no answer\n$/);
+});

@@ -1,0 +1,92 @@
+import t from "tap";
+import { KVADM } from "../../../../src/cli/kvadm.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { KVD } from "../../../../src/cli/kvd.ts";
+import { KVLAB } from "../../../../src/cli/kvlab.ts";
+import type { Command, Run } from "../../../../src/cli/shared/program/command.ts";
+import { nameOf } from "../../../../src/cli/shared/program/command.ts";
+import type { Program } from "../../../../src/cli/shared/program/program.ts";
+import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+
+/** The same command, but for what it does: `seen` gets its arguments. */
+function silent(command: Command, seen: Run["args"][]): Command {
+  return {
+    ...command,
+    ...(command.commands && { commands: command.commands.map((inner) => silent(inner, seen)) }),
+    ...(command.run && {
+      run: async ({ args }: Run) => {
+        seen.push(args);
+        return 0;
+      },
+    }),
+  };
+}
+
+interface Verb {
+  readonly words: readonly string[];
+  readonly command: Command;
+}
+
+function verbsOf(commands: readonly Command[], before: readonly string[] = []): readonly Verb[] {
+  return commands.flatMap((command) => {
+    const words = [...before, nameOf(command)];
+    return command.commands === undefined ? [{ words, command }] : verbsOf(command.commands, words);
+  });
+}
+
+/** The arguments that the parser requires. */
+function needed({ usage, options, positionals }: Command): readonly string[] {
+  const flags = Object.entries(options ?? {}).filter(([, { demandOption }]) => demandOption);
+  return [
+    ...(usage.match(/(?<=<)\w+/g) ?? []).map((name) => `${positionals?.[name]?.choices?.[0] ?? "x"}`),
+    ...flags.map(([name, { choices }]) => `--${name}=${choices?.[0] ?? "x"}`),
+  ];
+}
+
+t.test("every option that is a yes or no takes the usual words for it, at every verb", async (t) => {
+  let count = 0;
+  for (const program of [KVCLI, KVADM, KVD, KVLAB]) {
+    const seen: Run["args"][] = [];
+    const harmless: Program = { ...program, commands: program.commands.map((one) => silent(one, seen)) };
+    for (const { words, command } of verbsOf(program.commands)) {
+      const flags = Object.entries({ ...program.options, ...command.options }).filter(
+        ([, { type }]) => type === "boolean",
+      );
+      for (const [name, { alias }] of flags) {
+        const spellings = [`--${name}`, ...(typeof alias === "string" ? [`-${alias}`] : [])];
+        for (const spelling of spellings)
+          for (const [value, meant] of [
+            ["yes", true],
+            ["TRUE", true],
+            ["1", true],
+            ["on", true],
+            ["No", false],
+            ["0", false],
+            ["off", false],
+          ] as const) {
+            const argv = [...words, ...needed(command), `${spelling}=${value}`];
+            const terminal = new FakeTerminal();
+            t.equal(await runProgram(harmless, argv, terminal), 0, `${argv.join(" ")} ${terminal.stderr}`);
+            t.equal(seen.pop()?.flag(name), meant, `${program.name} ${argv.join(" ")}`);
+            count++;
+          }
+      }
+    }
+  }
+  t.ok(count > 500, `${count} were tried`);
+});
+
+t.test("any other word is refused with those that are taken", async (t) => {
+  for (const word of ["--dry-run=maybe", "--dry-run=", "-y=2", "-y7", "--quiet=ja", "--help=perhaps"]) {
+    const terminal = new FakeTerminal();
+    t.equal(await runProgram(KVCLI, ["del", "--prefix", "a/", word], terminal), 2, word);
+    t.match(terminal.stderr, /is neither; write yes or no \(also true, on, 1 and false, off, 0\)/, word);
+  }
+});
+
+t.test("help that is asked for by a word is help, and runs nothing", async (t) => {
+  const terminal = new FakeTerminal();
+  t.equal(await runProgram(KVCLI, ["del", "--prefix", "a/", "--yes", "--help=yes"], terminal), 0);
+  t.match(terminal.stdout, /delete keys, one after another/);
+});

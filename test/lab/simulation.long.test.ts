@@ -1,0 +1,36 @@
+import t from "tap";
+import type { SimulationResult } from "../../src/lab/simulation.ts";
+import { FAULTS } from "../../src/lab/world/swarm-plan.ts";
+import { runSeed } from "../framework/simulation/swarm-run.ts";
+
+const SMALL = { faultsForMs: 5000 };
+const TRANSPORTS = ["packets", "encrypted"] as const;
+
+/** A small cluster with each transport, run twice. */
+const SEEDS = [67, 34];
+const runs = new Map<string, { first: SimulationResult; again: SimulationResult }>();
+
+t.before(async () => {
+  for (const seed of SEEDS) {
+    const first = await runSeed(seed, SMALL);
+    runs.set(first.plan.transport, { first, again: await runSeed(seed, SMALL) });
+  }
+});
+
+for (const transport of TRANSPORTS) {
+  t.test(`the same seed gives the same run to the byte, over ${transport}`, async (t) => {
+    const { first, again } = runs.get(transport) ?? {};
+    t.ok(first !== undefined);
+    t.equal(first?.failure, undefined, first?.failure ?? "clean");
+    t.strictSame(again, first);
+  });
+}
+
+t.test("another seed gives another run", async (t) => {
+  t.not(runs.get("packets")?.first.digest, runs.get("encrypted")?.first.digest);
+});
+
+t.test("a run in which too little happens has failed", async (t) => {
+  const few = await runSeed(21, { faultsForMs: 1000, answersMin: 1, faultKindsMin: FAULTS.length + 1 });
+  t.match(few.failure, /a run injects enough kinds of faults/);
+});

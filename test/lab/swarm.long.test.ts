@@ -1,0 +1,60 @@
+import t from "tap";
+import { STORAGE_PATHS } from "../../src/node/storage/sizes.ts";
+import { ADVICE, KEPT_SEEDS, missedBy } from "../framework/simulation/kept-seeds.ts";
+import { RUNS, runSeed } from "../framework/simulation/swarm-run.ts";
+
+/** SEEDS=a..b runs those instead. */
+const ASKED = process.env["SEEDS"];
+const [FIRST, LAST] = (ASKED ?? "1..6").split("..").map(Number) as [number, number];
+/**
+ * These need a damaged state, a snapshot on a full disk, a large old value, or a flush in the last moment of a shrink, so a few
+ * clusters may miss them. The storage trial demands all but the full disk.
+ */
+const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^flush-held$/;
+/** Enough for a machine that has other things to do. */
+const MS_PER_SEED_MAX = 180_000;
+
+/** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
+const DIGESTS = [3134118527, 3942648797, 155131348, 3260781438, 1125555321, 4259934011];
+
+const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
+const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
+const occurred = new Set<string>();
+
+t.setTimeout((seeds.length + kept.length) * MS_PER_SEED_MAX);
+
+for (const seed of seeds) {
+  t.test(`seed ${seed}: nothing acknowledged is lost, and the cluster recovers`, async (t) => {
+    const { failure, digest, virtualMs, answered, counts } = await runSeed(seed);
+    t.equal(failure, undefined, failure ?? "clean");
+    t.ok(virtualMs >= 60_000 && answered >= 1000, `${virtualMs} ms, ${answered} answers`);
+    for (const name of counts.keys()) occurred.add(name);
+    const before = DIGESTS[seed - 1];
+    if (before !== undefined)
+      t.equal(digest, before, "the digest is as before; if you meant to change it, say why in the commit");
+  });
+}
+
+for (const one of kept) {
+  t.test(`kept seed ${one.seed} passes, and still reaches its case: ${one.about}`, async (t) => {
+    const { failure, counts } = await RUNS[one.run](one.seed);
+    t.equal(failure, undefined, failure ?? "clean");
+    t.same(missedBy(one, counts), [], ADVICE);
+    if (one.run === "swarm") for (const name of counts.keys()) occurred.add(name);
+  });
+}
+
+if (ASKED === undefined)
+  t.test("together the seeds take the paths of the storage, and meet the faults of disks", async (t) => {
+    const faults = ["power-cut", "blackout", "torn-rows", "full-disk", "slow-disk", "damage", "flipped-bit"];
+    const expected = [
+      ...STORAGE_PATHS.filter((path) => !RARE_PATHS.test(path)).map((path) => `storage:${path}`),
+      ...faults.map((fault) => `fault:${fault}`),
+      ...["message:accept", "message:promise", "request:mutate", "reply:result"],
+    ];
+    t.same(
+      expected.filter((name) => !occurred.has(name)),
+      [],
+      "if one is missing, add it to a case in test/framework/simulation/kept-seeds.ts, and run `npm run check -- seeds`",
+    );
+  });

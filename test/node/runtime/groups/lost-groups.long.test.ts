@@ -1,0 +1,173 @@
+import t from "tap";
+import { Client } from "../../../../src/client/client.ts";
+import { present } from "../../../../src/core/base/assert.ts";
+import { type GroupId, HOME_GROUP, nodeId } from "../../../../src/core/base/ids.ts";
+import { keyText, textBytes } from "../../../../src/core/kv/key-text.ts";
+import { ALL_HOME, groupOf } from "../../../../src/core/kv/shards/map.ts";
+import type { MovePart } from "../../../../src/core/kv/shards/owned-shards.ts";
+import { lossPlan } from "../../../../src/core/kv/shards/plans.ts";
+import { awaitMoves, awaitOrder } from "../../../../src/lab/shards/recovery.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+
+const ONE = 1 as GroupId;
+const KEYS = Array.from({ length: 8 }, (_, tag) => `p/{${tag}}`);
+const ALL = KEYS.map((key) => `${key}=v`);
+
+/** Five nodes with keys in home, and an empty group 1 on n3, n4 and n5. */
+async function fiveNodes() {
+  const { cluster, client, ended, node } = virtualCluster(5);
+  const change: typeof client.shards.change = (plan) => ended(client.shards.change(plan));
+  await cluster.runFor(2000);
+  await ended(Promise.all(KEYS.map((key) => client.put(key, "v"))));
+  await change(() => [{ kind: "add-group", members: [3, 4, 5].map(nodeId), isPinned: true }]);
+  await ended(client.operator.handOver("n1"));
+  const assign = (id: GroupId) =>
+    client.shards.change(() => [
+      { kind: "assign", prefix: textBytes("p/"), targets: ALL_HOME.map(() => id) },
+    ]);
+  const killMajority = (): void => {
+    for (const id of [4, 5]) node(id).kill();
+  };
+  return {
+    ...{ cluster, client, ended, node, change, assign, killMajority },
+    /** Moves all shards to `to`, and kills n4 and n5 as soon as `group` has logged this part. */
+    async failAt(to: GroupId, group: GroupId, kind: MovePart["kind"]): Promise<void> {
+      const { ownedShards } = cluster.ledger.replicaOf(group).machine;
+      const before = ownedShards.part;
+      let isHit = false;
+      const look = (): void => {
+        isHit = ownedShards.part !== before && ownedShards.part?.kind === kind;
+        if (isHit) killMajority();
+        else cluster.scheduler.after(0.05, look);
+      };
+      look();
+      await ended(assign(to));
+      await cluster.runFor(5000, () => isHit);
+      await cluster.runFor(2000);
+    },
+    lose: (survivor?: number) =>
+      change(({ map }) =>
+        lossPlan(
+          map,
+          present(groupOf(map, ONE), "group 1 exists"),
+          survivor === undefined ? undefined : nodeId(survivor),
+          [1, 2, 3].map(nodeId),
+        ),
+      ),
+    async entries(): Promise<readonly string[]> {
+      const got = await ended(Promise.all(KEYS.map((key) => client.get(key))));
+      return got.flatMap(({ record }, at) => (record ? [`${KEYS[at]}=${keyText(record.value)}`] : []));
+    },
+  };
+}
+
+t.test(
+  "a move to a group without a majority is cancelled, and the group deletes its copy when it returns",
+  async (t) => {
+    const { cluster, ended, node, change, assign, failAt, entries } = await fiveNodes();
+    await failAt(ONE, HOME_GROUP, "offered");
+    await change(() => [{ kind: "cancel-moves" }]);
+    await awaitMoves(cluster);
+    t.same(cluster.ledger.map.prefixes, []);
+    t.same(await entries(), ALL);
+    for (const id of [4, 5]) node(id).start();
+    await cluster.runFor(5000);
+    t.match(cluster.ledger.replicaOf(ONE).machine, {
+      keyCount: 0,
+      ownedShards: { part: { kind: "forgotten" } },
+    });
+    await change(() => [{ kind: "add-group", members: [3, 4, 5].map(nodeId), isPinned: true }]);
+    await ended(assign(2 as GroupId));
+    await awaitMoves(cluster);
+    t.same(await entries(), ALL);
+  },
+);
+
+for (const [group, kind] of [
+  [ONE, "copying"],
+  [HOME_GROUP, "released"],
+  [ONE, "adopted"],
+] as const) {
+  t.test(`no key is lost with a target group that fails at '${kind}'`, async (t) => {
+    const { cluster, client, ended, failAt, lose, entries } = await fiveNodes();
+    await failAt(ONE, group, kind);
+    await lose(3);
+    await awaitMoves(cluster);
+    t.same(await entries(), ALL);
+    for (const name of ["n4", "n5"])
+      await ended(
+        client.operator.changeMembers({ epoch: cluster.membership.epoch, step: { kind: "remove", name } }),
+      );
+    await ended(client.shards.spread("p/", 0));
+    await awaitMoves(cluster);
+    t.same(await entries(), ALL);
+  });
+}
+
+for (const [group, kind] of [
+  [HOME_GROUP, "copying"],
+  [ONE, "offered"],
+  [ONE, "released"],
+  [HOME_GROUP, "adopted"],
+] as const) {
+  t.test(`a source group that fails at '${kind}' is recovered from its survivor`, async (t) => {
+    const { cluster, ended, assign, failAt, lose, entries } = await fiveNodes();
+    await ended(assign(ONE));
+    await awaitMoves(cluster);
+    await failAt(HOME_GROUP, group, kind);
+    await lose(3);
+    await awaitMoves(cluster);
+    t.same(await entries(), ALL);
+  });
+}
+
+t.test("a group that was given up serves nothing when its members return, and revisions rise", async (t) => {
+  const { cluster, client, ended, node, assign, killMajority, lose, entries } = await fiveNodes();
+  await ended(assign(ONE));
+  await awaitMoves(cluster);
+  const { revision } = await ended(client.put("p/{0}", "v"));
+  killMajority();
+  await t.rejects(ended(client.put("p/{0}", "v")), {
+    message: /group 1 has lost its majority, kvadm doctor/,
+  });
+  await lose();
+  for (const id of [4, 5]) node(id).start();
+  await t.rejects(ended(client.get("p/{0}", { timeoutMs: 3000 })), { message: /declared lost/ });
+  await awaitMoves(cluster);
+  t.same(await entries(), []);
+  t.ok((await ended(client.put("p/{0}", "new"))).revision > revision);
+  await t.resolves(awaitOrder(cluster), "every node has deleted the group");
+});
+
+t.test("a group that is only cut off has stopped serving before another one starts", async (t) => {
+  const { cluster, client, ended, assign, lose } = await fiveNodes();
+  await ended(assign(ONE));
+  await awaitMoves(cluster);
+  const host = cluster.newHost("c2");
+  host.start(() => undefined);
+  const isolated = new Client(
+    { endpoints: cluster.members.map(({ address }) => address) },
+    cluster.seams(host),
+  );
+  await ended(isolated.put("p/{0}", "v"));
+  for (const one of ["n1", "n2", "n3", "c1"]) {
+    for (const other of ["n4", "n5", "c2"]) {
+      cluster.network.cut(one, other);
+      cluster.network.cut(other, one);
+    }
+  }
+  await cluster.runFor(1000);
+  await lose(3);
+  const isServed = (asker: Client) =>
+    asker.get("p/{0}", { timeoutMs: 1500 }).then(
+      () => true,
+      () => false,
+    );
+  const rounds: string[] = [];
+  while (rounds.length < 20 && rounds.at(-1) !== "new") {
+    const hasNew = await ended(isServed(client));
+    const hasOld = await ended(isServed(isolated));
+    rounds.push(`${hasNew ? "new" : ""}${hasOld ? "old" : ""}`);
+  }
+  t.same([...new Set(rounds)].filter(Boolean), ["old", "new"]);
+});

@@ -1,0 +1,40 @@
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import t from "tap";
+import { REPOSITORY } from "../framework/repository.ts";
+
+const script = (name: string) => import(join(REPOSITORY, "scripts/deb", name));
+
+t.test("every link of the packaged manual leads to a packaged file", async (t) => {
+  const files: ReadonlyMap<string, string | Buffer> = (await script("documents.mjs")).packagedDocuments(
+    REPOSITORY,
+  );
+  const targets = [...files]
+    .filter(([name]) => name.endsWith(".md"))
+    .flatMap(([name, text]) =>
+      [...`${text}`.matchAll(/\]\(([\w./-]+)[#)]/g)].map(([, link = ""]) => join(dirname(name), link)),
+    );
+  t.strictSame(
+    targets.filter((target) => !files.has(target)),
+    [],
+  );
+  t.match(files.get("README.md"), "](OPERATIONS.md");
+  t.match(files.get("OPERATIONS.md"), "](SECURITY.md#");
+});
+
+t.test("the build warns of a Node that gets no more fixes", async (t) => {
+  const { endOfLifeWarning } = await script("bundled-node.mjs");
+  t.match(endOfLifeWarning("20.20.2", Date.parse("2026-05-02")), /no security fixes.*--node/);
+  t.equal(endOfLifeWarning("22.1.0", Date.parse("2026-05-02")), undefined);
+  t.match(endOfLifeWarning("22.1.0", Date.parse("2027-05-02")), /no security fixes/);
+});
+
+t.test("a build without the modules asks for them in one line", async (t) => {
+  const clone = mkdtempSync(join(tmpdir(), "kvd-clone-"));
+  t.teardown(() => rmSync(clone, { recursive: true }));
+  cpSync(join(REPOSITORY, "scripts/engine"), join(clone, "scripts/engine"), { recursive: true });
+  const ended = spawnSync(process.execPath, ["scripts/engine/build.mjs"], { cwd: clone, encoding: "utf8" });
+  t.match(ended, { status: 1, stderr: /^[^\n]*run npm ci first\.\n$/ });
+});

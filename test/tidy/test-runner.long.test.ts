@@ -1,0 +1,127 @@
+import { spawn } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import t, { type Test } from "tap";
+import { endOf } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
+
+/** Starts a copy of the runner on test files with these names and bodies. */
+function start(t: Test, files: Readonly<Record<string, string>>, ...words: string[]) {
+  const cwd = mkdtempSync(join(tmpdir(), "kvd-runner-"));
+  t.teardown(() => rmSync(cwd, { recursive: true }));
+  for (const part of ["scripts", "package.json"])
+    cpSync(join(REPOSITORY, part), join(cwd, part), { recursive: true });
+  symlinkSync(join(REPOSITORY, "node_modules"), join(cwd, "node_modules"));
+  for (const folder of ["lab", "e2e"]) mkdirSync(join(cwd, "build/test", folder), { recursive: true });
+  for (const [name, body] of Object.entries(files))
+    writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
+  const child = spawn(process.execPath, ["scripts/test.mjs", ...words], {
+    cwd,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  return { cwd, child, ended: endOf(child) };
+}
+
+t.test("a word narrows what a flag selects", async (t) => {
+  const { stdout } = await start(t, { wanted: "t.pass();", other: "t.fail();" }, "--all", "wanted").ended;
+  t.match(stdout, /^1 passed, 0 failed/m);
+});
+
+t.test("--merge runs every long file that is not named nightly, also a new one", async (t) => {
+  const files = {
+    "e2e/debugger.nightly": "t.fail();",
+    "e2e/new": "t.pass();",
+    "lab/swarm.long": "t.pass();",
+  };
+  t.match((await start(t, files, "--merge").ended).stdout, /^2 passed, 0 failed/m);
+});
+
+t.test("a plain run leaves out the long files, and names its twenty slowest", async (t) => {
+  const quick = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`lab/${index}`, "t.pass();"]));
+  const { stdout } = await start(t, {
+    ...quick,
+    "e2e/a": "t.fail();",
+    "b.long": "t.fail();",
+    "c.nightly": "t.fail();",
+  }).ended;
+  t.match(stdout, /^21 passed, 0 failed/m);
+  t.equal(stdout.match(/^slowest: /gm)?.length, 20);
+});
+
+t.test("an array in a pattern matches only an array of its length", async (t) => {
+  const failing = {
+    empty: "t.match([1], []);",
+    field: "t.match({ lost: [1] }, { lost: [] });",
+    short: "t.match([[1, 2]], [[1]]);",
+    object: "t.match({ lost: 1 }, []);",
+    has: "t.has([1], []);",
+    strict: "t.hasStrict([1, 2], [1]);",
+    throws: "t.throws(() => { throw new AggregateError([1]); }, { errors: [] });",
+    rejects: "await t.rejects(Promise.reject(Object.assign(new Error(), { keys: [1] })), { keys: [] });",
+  };
+  const passes =
+    't.match({ none: [], some: [{ a: 1, b: 2 }, "text"] }, { none: [], some: [{ a: 1 }, /x/] });';
+  const { stdout } = await start(t, { ...failing, passes }).ended;
+  const failed = [...stdout.matchAll(/^failed: (\w+)/gm)].map(([, name]) => name);
+  t.strictSame(failed.sort(), Object.keys(failing).sort());
+});
+
+t.test("a skipped test fails the run only with --no-skips", async (t) => {
+  const files = { skips: 't.pass(); t.test("one", { skip: "no tool" }, async () => {});' };
+  t.match(await start(t, files).ended, { status: 0 });
+  t.match(await start(t, files, "--no-skips").ended, { status: 1, stdout: /^failed: skips/m });
+});
+
+t.test("every way to fail is reported, and so are skipped tests", async (t) => {
+  const later = "await new Promise((resolve) => setTimeout(resolve, 20));";
+  const { status, stdout } = await start(t, {
+    exits: "process.exit(0);",
+    late: `t.test("one", async () => { ${later} }); t.test("two", async (t) => { ${later} t.equal(1, 2); });`,
+    passes: 't.test("one", async (t) => t.pass()); t.test("two", { skip: "no tool" }, async () => {});',
+    teardown: 't.teardown(async () => { throw new Error("in teardown"); }); t.pass();',
+    throws: 'throw new Error("at import");',
+  }).ended;
+  t.equal(status, 1);
+  t.match(stdout, /^5 test files, less than a minute$/m);
+  t.match(stdout, /^1 passed, 4 failed/m);
+  for (const text of ["at import", "should be equal", "skipped: passes.test.js: two # SKIP no tool"])
+    t.match(stdout, text);
+});
+
+t.test(
+  "one Ctrl-C ends an endless test and its daemon",
+  { skip: !existsSync("/proc") && "there is no /proc" },
+  async (t) => {
+    const { cwd, child, ended } = start(t, {
+      endless: `import { spawn } from "node:child_process";
+      import { symlinkSync } from "node:fs";
+      symlinkSync("/proc/" + process.pid, "test");
+      symlinkSync("/proc/" + spawn("sleep", ["1000"], { detached: true, stdio: "ignore" }).pid, "daemon");
+      for (;;);`,
+    });
+    const isAlive = (name: string): boolean => {
+      try {
+        return readFileSync(join(cwd, name, "cmdline")).length > 0;
+      } catch {
+        return false;
+      }
+    };
+    while (!isAlive("daemon")) await sleep(20);
+    child.kill("SIGINT");
+    t.equal((await ended).status, 130);
+    const alive = () => ["test", "daemon"].filter(isAlive);
+    for (let tries = 0; tries < 500 && alive().length > 0; tries++) await sleep(20);
+    t.same(alive(), []);
+  },
+);
