@@ -179,9 +179,12 @@ t.test("a restored node gets the certificate of its node file, from the old auth
 });
 
 t.test("a node without a certificate gets one, and so does a new member", async (t) => {
+  const isAlarmed = async () => (await kvadm("status -o json")).stdout.includes("certificate_unusable");
   rmSync(NODE_PEM);
+  await until("the node raises an alarm", isAlarmed);
   t.match(await kvadm("cert ls"), { status: 0, stdout: /^n1 +- +- +-$/m });
   t.match(await kvadm("cert renew"), { status: 0, stdout: /^n1 +2\d{3}-/m });
+  await until("the alarm ends", async () => !(await isAlarmed()));
   t.equal(statSync(NODE_PEM).mode & 0o777, 0o600);
   const [port] = await freePorts(1);
   t.match(await kvadm(`member add n2 127.0.0.1:${port} --host n2.example -f @/n2.node`), { status: 0 });

@@ -33,6 +33,8 @@ export const ALARM_KINDS = {
   ballot_jump: "warning",
   move_stuck: "warning",
   crl_unusable: "warning",
+  /** A port still serves with the certificate that it has in memory. */
+  certificate_unusable: "warning",
   /** The front cannot start, because its files are those of another release. */
   restart_needed: "warning",
   /** An alarm of another release that is none of the above. */

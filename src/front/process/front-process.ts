@@ -142,7 +142,12 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
       port.renewTls(renewed);
       log("info", `${name}_certificate_renewed`, { cert: paths.cert });
     },
-    onProblem: (reason) => log("error", `${name}_certificate_kept`, { reason }),
+    onProblem: (reason) => {
+      log("error", `${name}_certificate_kept`, { reason });
+      const text = `the files for TLS are unusable, so the next start may fail: ${reason}`;
+      alarms.set(paths.cert, { kind: "certificate_unusable", text });
+    },
+    onUsable: () => alarms.delete(paths.cert),
     onListProblem: (reason) => {
       if (reason === undefined) alarms.delete("tls.crl");
       else

@@ -71,7 +71,9 @@ interface TlsWatcher {
   onPair(pair: TlsPair): void;
   /** Why the new certificate, key or authorities are unusable. */
   onProblem(message: string): void;
-  /** The same for the revocation list. Undefined once it is usable again. */
+  /** They are usable again. */
+  onUsable?(): void;
+  /** Why the revocation list is unusable. Undefined once it is usable again. */
   onListProblem(message: string | undefined): void;
 }
 
@@ -85,7 +87,11 @@ export function watchTls({ crl, ...own }: TlsPaths, timers: Timers, watcher: Tls
     watcher.onPair({ ...pair, ...part });
     pair = { ...pair, ...part };
   };
-  const looks = [follow(filesOf(own), () => renew(renewalIn(own)), watcher.onProblem)];
+  const loadOwn = (): void => {
+    renew(renewalIn(own));
+    watcher.onUsable?.();
+  };
+  const looks = [follow(filesOf(own), loadOwn, watcher.onProblem)];
   if (crl !== undefined) {
     const load = (): void => {
       renew({ revoked: revokedIn(crl) });

@@ -78,7 +78,7 @@ export class NodeCertificates implements CertificateFile {
 
   fits(host: string): boolean | undefined {
     const { own } = this.#current();
-    if (own === undefined) return undefined;
+    if (own === undefined) return tlsOf(this.#config) === undefined ? undefined : false;
     const bare = host.replace(/%.*|\.$/, "");
     if ((isIP(bare) === 0 ? own.checkHost(bare) : own.checkIP(bare)) !== undefined) return true;
     // kvadm always certifies the address. Another tool may certify only the name that clients use.

@@ -8,9 +8,8 @@ export function certificateFindings(answered: readonly Answered[]): readonly Fin
   const certified = answered.filter(({ status }) => figureOf(status.measures, "issuer_checksum"));
   const alike = (one: Answered): number => certified.filter((other) => haveOneAuthority(one, other)).length;
   const [model] = certified.toSorted((one, other) => alike(other) - alike(one));
-  if (model === undefined) return [];
   return answered.flatMap((member) => {
-    const flaw = flawOf(member, model);
+    const flaw = flawOf(member, model ?? member);
     const consequence =
       "clients cannot connect to it over TLS; members, kvcli and the library are not affected";
     return flaw === undefined ? [] : [{ severity: "warning", subject: member.name, consequence, ...flaw }];
@@ -23,7 +22,8 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
     status: { measures },
   } = member;
   const authority = `where DIR has the authority of ${model.name}`;
-  if (figureOf(measures, "issuer_checksum") === 0)
+  const isMissing = figureOf(measures, "issuer_checksum") === 0;
+  if (isMissing && model !== member)
     return {
       evidence: `it has no usable certificate, unlike ${model.name}`,
       remedy: `kvadm cert renew ${name} --ca DIR, ${authority}; or set its tls.cert and tls.key`,
@@ -35,7 +35,9 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
     };
   if (figureOf(measures, "certificate_fits_address") === 0)
     return {
-      evidence: "its certificate is not valid for its address",
+      evidence: isMissing
+        ? "its certificate is damaged, or it may not read that file"
+        : "its certificate is not valid for its address",
       remedy: `kvadm cert renew ${name}; ${OWN_FILES}`,
     };
   return undefined;

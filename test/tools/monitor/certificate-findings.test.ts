@@ -23,3 +23,7 @@ t.test("a cluster without certificates is fine, and so are members that report l
   t.same(found(NONE, NONE, NONE), []);
   t.same(found(GOOD, { issuer_checksum: 7 }, {}), []);
 });
+
+t.test("a damaged certificate is named even if no member has a good one", async (t) => {
+  t.match(found(NONE, { ...NONE, certificate_fits_address: 0 }), [{ subject: "n2", evidence: "is damaged" }]);
+});
