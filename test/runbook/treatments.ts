@@ -209,7 +209,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   // Install from the package.
   "npm ci && npm run package:deb": {
     kind: "seen",
-    by: "test/checks/systemd/run.sh",
+    by: "test/checks/systemd/prepare.sh",
     as: "scripts/deb/make.mjs",
   },
   "npm run package:deb -- --tarball": {
@@ -219,7 +219,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
   "npm run package:deb -- --node system": {
     kind: "seen",
-    by: "test/checks/systemd/run.sh",
+    by: "test/checks/systemd/prepare.sh",
     as: "--node system",
   },
   "apt install ./kvd_*.deb": {
