@@ -7,6 +7,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { type Program, runProgram } from "../../src/cli/shared/program/program.ts";
+import { formatToken, newToken } from "../../src/system/io/principal-token.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { REPOSITORY } from "../framework/repository.ts";
@@ -65,6 +66,8 @@ t.test("cluster new keeps what it has made, and refuses other members", async (t
   }
   for (const other of ["--host kv.example", "--ca @/secrets"])
     t.match(await make(`a=127.0.0.1 b=127.0.0.2 --out @/prod ${other}`), DIFFERS);
+  writeFileSync(at("prod/admin.key"), "");
+  t.match(await make("a=127.0.0.1 b=127.0.0.2 --out @/prod"), DIFFERS);
 });
 
 t.test("member add and init can be repeated at each stage, and never shut the node out", SLOW, async (t) => {
@@ -79,11 +82,17 @@ t.test("member add and init can be repeated at each stage, and never shut the no
   t.match(await kvadm(`member add n2 ${address} --if-missing`), DIFFERS);
 
   renameSync(at("n2.node"), at("lost.node"));
-  t.match([await add(), await init()], [CHANGED, { outcome: "updated" }]);
+  t.match(await add(), CHANGED);
+  startSecond();
+  const promote = () => kvadm("member promote n2 --dry-run");
+  await until("n2 runs with its old key", async () => /present key/.test((await promote()).output));
+  t.match(await add(), { ...SAME, file: at("n2.node"), remedy: /n2\.node to .* restart/ });
+  await stopSecond();
+  t.match(await init(), { outcome: "updated" });
   const keys = textOf("n2/keys");
   startSecond();
-  await until("n2 may vote", async () => (await kvadm("member promote n2 --dry-run")).status === 0);
-  t.match(await init(), SAME);
+  await until("n2 may vote", async () => (await promote()).status === 0);
+  t.match([await add(), await init()], [{ ...SAME, file: null }, SAME]);
   await stopSecond();
 
   rmSync(at("n2.node"));
@@ -120,6 +129,7 @@ t.test("each other verb of a set-up changes something only the first time", SLOW
     "cluster secure --address 127.0.0.9",
   ])
     t.match(await kvadm(`${line} --if-missing`), DIFFERS, line);
+  t.match(await kvadm("cert renew --ca @ --if-missing"), { status: 8 });
   t.match(await kvadm(`${restore} b`), { status: 8 });
   t.match(await kvadm("cluster secure --if-missing"), SAME);
   const { public_key } = await run(KVD, "key new @/own --if-missing");
@@ -138,4 +148,36 @@ t.test("key create finishes an interrupted run, but revives no revoked token", S
   t.match(await create(), DIFFERS);
   renameSync(at("job.key"), at("job.key.new"));
   t.match([await create(), textOf("job.key")], [CHANGED, token], "it ended before its request");
+});
+
+t.test("no verb replaces somebody else's secret", SLOW, async (t) => {
+  for (const name of [
+    "secrets/ca.key",
+    "secrets/admin.key",
+    "secrets/admin.pem",
+    "lost.node",
+    "n2/keys",
+    "own",
+  ]) {
+    const before = textOf(name);
+    for (const verb of ["member add n9 127.0.0.9 --out", "key rotate web --out", "key rotate web --cert"])
+      t.match(await kvadm(`${verb} @/${name}`), DIFFERS, `${verb} ${name}`);
+    t.equal(textOf(name), before);
+  }
+  t.notMatch((await kvadm("member ls")).output, /n9/);
+  writeFileSync(at("empty"), "");
+  t.match(await kvadm("key rotate web --out @/empty --cert @/web.pem"), CHANGED);
+});
+
+t.test("an admin's rotation of its own key can be repeated after each step", SLOW, async (t) => {
+  const rotate = () => kvadm("key rotate admin --out @/next.key --cert @/next.pem");
+  const token = `${formatToken(newToken("admin", 2))}\n`;
+  writeFileSync(at("next.key.new"), token, { mode: 0o600 });
+  t.match([await rotate(), textOf("next.key")], [CHANGED, token], "it ended before its request");
+  for (const name of ["next.key", "next.pem"]) renameSync(at(name), at(`${name}.new`));
+  t.match(await kvadm("key rotate admin --out @/next.key --cert @/absent/next.pem"), { status: 9 });
+  t.match([await rotate(), textOf("next.key")], [CHANGED, token], "it ended after the cluster's answer");
+  t.match(await rotate(), CHANGED, "it had finished");
+  const check = `cert issue admin --out @/next.pem --ca @/secrets --if-missing -E ${endpoint}`;
+  t.match(await run(KVADM, `${check} --key-file @/next.key --timeout 60s`), SAME);
 });

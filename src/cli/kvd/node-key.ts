@@ -1,8 +1,10 @@
 import { writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { toHex } from "../../core/base/bytes.ts";
 import { localError } from "../../core/base/program-error.ts";
 import { newKeyPair } from "../../node/settings/cluster-secrets.ts";
 import { keyOf } from "../../node/settings/node-keys-text.ts";
+import { asOwner } from "../../system/files/owner.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
@@ -24,7 +26,7 @@ export const nodeKeyCommand: Command = {
         ["$0 key new n1.private", "pass the public key to kvadm cluster new n1=HOST=PUBLIC-KEY"],
         ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd/main", "then, on the same machine"],
       ],
-      run: create,
+      run: (run) => asOwner(dirname(run.args.text("file")), () => create(run), "packaged"),
     },
   ],
 };

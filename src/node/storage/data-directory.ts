@@ -131,11 +131,20 @@ function makeDirectory(path: string, disk: Disk): string | undefined {
   const missing: string[] = [];
   try {
     for (let at = path; !disk.exists(at); at = dirname(at)) missing.unshift(at);
-    for (const directory of missing) disk.makeDirectory(directory);
+    for (const directory of missing) makeUnlessMade(directory, disk);
   } catch (error) {
     throw unmakeable(path, error);
   }
   return missing[0];
+}
+
+/** Another `init` may be faster. The lock then decides between the two. */
+function makeUnlessMade(directory: string, disk: Disk): void {
+  try {
+    disk.makeDirectory(directory);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST" || !disk.exists(directory)) throw error;
+  }
 }
 
 function unmakeable(path: string, cause: unknown): DataDirectoryError {

@@ -38,7 +38,9 @@ export function diagnose(members: readonly PolledMember[]): readonly Finding[] {
   const isEnough = hasMajority(members);
   const found = [
     ...serviceFindings(members, isEnough),
-    ...members.filter(({ status }) => status === undefined).map((member) => silent(member, isEnough)),
+    ...members
+      .filter(({ status }) => status === undefined)
+      .map((member) => silent(member, isEnough, answered)),
     ...strangers(answered),
     ...disagreements(answered),
     ...alarmsOf(members).flatMap(alarmFindings),
@@ -90,7 +92,14 @@ function serviceFindings(members: readonly PolledMember[], isEnough: boolean): r
   ];
 }
 
-function silent(member: PolledMember, isEnough: boolean): Finding {
+/** A replaced key looks like a broken path. Only a member that has no vote yet can have missed its new key. */
+function newerFileAdvice(names: readonly string[], answered: readonly Answered[]): string {
+  const name = names.find((one) => !answered.some(({ status }) => status.voters.includes(one)));
+  if (name === undefined || answered.length === 0) return "";
+  return `if kvadm member add has written a newer node file for ${name}, copy that to /etc/kvd/ on its host, and restart kvd there; otherwise `;
+}
+
+function silent(member: PolledMember, isEnough: boolean, answered: readonly Answered[]): Finding {
   const { name, endpoint, cause, reachedBy, copy } = member;
   if (copy !== undefined)
     return {
@@ -117,7 +126,7 @@ function silent(member: PolledMember, isEnough: boolean): Finding {
     consequence: isEnough
       ? "the cluster may become unavailable if another member fails"
       : "the cluster is unavailable until a majority answers",
-    remedy: `on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${endpoint}/udp`,
+    remedy: `${newerFileAdvice([name], answered)}on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${endpoint}/udp`,
   };
 }
 
@@ -282,7 +291,7 @@ function partitions({ name, status }: Answered, answered: readonly Answered[]): 
       subject: name,
       evidence: `no link to ${peer.name}, which answers others`,
       consequence: "a partition between the two: elections may take longer",
-      remedy: `look at the path between the hosts of ${name} and ${peer.name}, in both directions`,
+      remedy: `${newerFileAdvice([name, peer.name], answered)}look at the path between the hosts of ${name} and ${peer.name}, in both directions`,
     }));
 }
 

@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import t from "tap";
 
@@ -22,4 +22,11 @@ t.test("kvd prints JSON for -o json, but not for the clients' KVD_OUTPUT", async
     { key: "name", value: null, origin: "default" },
     { key: "data_dir", value: "node", origin: "--data-dir" },
   ]);
+});
+
+t.test("a failed start has the priority of an error, but only in the journal", async (t) => {
+  const start = '"$0" start --data-dir absent --security plain';
+  const script = `: >log; export JOURNAL_STREAM=$(stat -c %d:%i log); ${start} 2>log; ${start}; cat log`;
+  const { stdout, stderr } = spawnSync("sh", ["-c", script, KVD], { cwd: t.testdir(), encoding: "utf8" });
+  t.match([stdout, stderr], [/^<3>kvd: /m, /^kvd: /m]);
 });

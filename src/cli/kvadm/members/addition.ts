@@ -2,6 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { KvdError } from "../../../core/base/errors.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
@@ -14,7 +15,7 @@ import { replaceFile } from "../../../node/storage/directory/text-files.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { changeMembers, memberOfView } from "../../../tools/members/change.ts";
-import { pollMembers } from "../../../tools/monitor/poll.ts";
+import { linkOf, pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -22,8 +23,9 @@ import { isEncrypted } from "../../shared/session/cluster-access.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
+import { refuseOtherSecret } from "../secrets/replaced-file.ts";
 import { inheritanceOf } from "./inheritance.ts";
-import { resultOf, told } from "./member-result.ts";
+import { type MemberResult, resultOf, told } from "./member-result.ts";
 import { refuseUnreachable } from "./reachability.ts";
 
 type AddStep = Extract<MemberStep, { kind: "add" }>;
@@ -42,6 +44,11 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     refuseOther(existing, step);
     if (existing.role === "voter") return printResult(run, unchanged(before, existing, null));
   }
+  if (path !== "-")
+    refuseOtherSecret(path, `a node file of ${step.name}`, () => {
+      const plan = earlierPlanIn(path);
+      return plan !== undefined && (plan.keys === undefined || plannedMember(plan).name === step.name);
+    });
   // An unusable authority must stop the command before the membership changes.
   const { note, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
@@ -51,10 +58,16 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   });
   const member = memberOfView(view, step.name);
   const isInUse = existing !== undefined && (await hasRun(run, client, member));
-  if (isInUse && ifMissing) return printResult(run, unchanged(view, member, null));
+  const earlier = earlierPlanOf(path, view, member);
+  if (isInUse && ifMissing) {
+    const isOut = fresh !== undefined && (await isShutOut(run, client, member));
+    return printResult(
+      run,
+      isOut ? shutOut(view, member, earlier ? path : null) : unchanged(view, member, null),
+    );
+  }
   if (member.role === "voter") throw inUse(`${step.name} is already a voter`, "votes");
   if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
-  const earlier = earlierPlanOf(path, view, member);
   if (ifMissing && earlier !== undefined && !lacksPartOf(earlier, given))
     return printResult(run, unchanged(view, member, path));
   const pair = earlier?.keys?.pairs[0] ?? fresh;
@@ -67,7 +80,9 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     step: { kind: "update", name: step.name, key: pair.publicKey },
     epoch: view.membership.epoch,
   });
-  print(run, { note: `kvadm: ${step.name} has a new key, so its earlier node file no longer works\n` });
+  print(run, {
+    note: `kvadm: ${step.name} has a new key. A node made from its earlier file gets no vote, and is soon refused: install the new file there too, and restart kvd\n`,
+  });
   await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, note);
 }
 
@@ -99,6 +114,27 @@ async function hasRun(run: Run, client: Client, { name, role, incarnation }: Mem
   return (polled?.status?.applied ?? 0) > 1 || (polled?.copy ?? polled?.reachedBy) !== undefined;
 }
 
+/** Only the leader knows with which key a member has connected, and it tells that when it refuses a vote. */
+async function isShutOut(run: Run, client: Client, { name }: Member): Promise<boolean> {
+  if (!(await pollMembers(client, timeoutOf(run))).some((one) => linkOf(one, name))) return true;
+  return client.operator.changeMembers({ step: { kind: "promote", name }, epoch: 0, dryRun: true }).then(
+    () => false,
+    (error: unknown) => error instanceof KvdError && error.message.includes("its present key"),
+  );
+}
+
+function shutOut(view: MembersView, member: Member, file: string | null): Result {
+  const { kind, json } = unchanged(view, member, file);
+  const remedy =
+    `if it was made from an earlier node file, copy ${file ?? "the newest one"} to /etc/kvd/ on its machine, and restart kvd there ` +
+    `(without the package: stop it, and run kvd init FILE --data-dir DIR --if-missing)${file === null ? "; if that file is lost, remove the member and add it again" : ""}`;
+  return {
+    kind,
+    json: { ...json, remedy },
+    text: `${member.name} is a member already, but is not connected with its present key\n${remedy}\n`,
+  };
+}
+
 function inUse(why: string, code: string): ProgramError {
   const message = `${why}, so its directory cannot be created again; replace it if its disk is lost, or add --if-missing to leave it as it is`;
   return new ProgramError(message, { reason: "unsafe", code });
@@ -122,7 +158,7 @@ function lacksPartOf(plan: NodePlan, given: Pick<NodePlan, "tls" | "inherited">)
   );
 }
 
-function unchanged({ membership }: MembersView, member: Member, file: string | null): Result {
+function unchanged({ membership }: MembersView, member: Member, file: string | null): MemberResult {
   return {
     kind: "member_added",
     json: { ...told(member), epoch: membership.epoch, file, changed: false },

@@ -13,7 +13,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
 import { authorityOf } from "./certificate-options.ts";
 import { earlierCertificate } from "./client-certificate.ts";
-import { replaceTokenFile } from "./token-file.ts";
+import { replaceTokenFile, waitingToken } from "./token-file.ts";
 
 /** A principal as `kvadm key create --if-missing` describes it. */
 export interface WantedKey extends OwnRights {
@@ -67,9 +67,8 @@ async function create(
       `'${taken}' exists, but this cluster has no principal ${id}: remove the file, or name another`,
     );
   const [out] = files;
-  const waiting =
-    out !== undefined && findsEarlierFile(run, `${out}.new`) ? readKeyFile(`${out}.new`) : undefined;
-  const token = waiting?.id === id ? waiting : newToken(id, format);
+  const waiting = out === undefined ? undefined : waitingToken(out, id);
+  const token = waiting ?? newToken(id, format);
   if (out !== undefined && token !== waiting) await replaceTokenFile(out, formatToken(token));
   await register(verifierOf(token));
   return token;

@@ -29,6 +29,8 @@ export async function writeSecretDirectory(
     await syncDirectory(dirname(path));
   } catch (error) {
     await rm(part, { recursive: true, force: true });
+    // Another run may have been faster.
+    await refuseFull(directory);
     throw cannotWrite(directory, error);
   }
 }

@@ -1,7 +1,10 @@
+import { lstatSync, rmSync, statSync } from "node:fs";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
 import { asOwner } from "../../../system/files/owner.ts";
+import { readKeyFileAgain } from "../../../system/io/key-file.ts";
+import type { Token } from "../../../system/io/principal-token.ts";
 
 /** Only its owner may read it. */
 const MODE = 0o600;
@@ -23,8 +26,29 @@ export async function createTokenFile(path: string, token: string): Promise<Toke
 
 /** Writes the token to a temporary file. `keep` then replaces the old file atomically. */
 export async function replaceTokenFile(path: string, token: string): Promise<TokenFile> {
+  await write(`${path}.new`, token);
+  return waitingFile(path);
+}
+
+/** The token that an interrupted run has left for `path`. The cluster may have accepted it, or may still do so. */
+export function waitingToken(path: string, id: string): Token | undefined {
   const fresh = `${path}.new`;
-  await write(fresh, token);
+  const found = lstatSync(fresh, { throwIfNoEntry: false });
+  if (found === undefined) return undefined;
+  if (found.size === 0) return void rmSync(fresh);
+  // In a shared directory, a stranger could otherwise choose the secret.
+  const isTrusted = [process.geteuid?.(), statSync(dirname(path)).uid].includes(found.uid);
+  const token = isTrusted ? readKeyFileAgain(fresh) : undefined;
+  if (token?.id === id) return token;
+  throw localError(
+    "exists",
+    `'${fresh}' is in the way, and is not your private file with a token of ${id}. It may hold a working key, so name another --out`,
+  );
+}
+
+/** The temporary file that is to replace `path`. */
+export function waitingFile(path: string): TokenFile {
+  const fresh = `${path}.new`;
   return {
     path: fresh,
     keep: () => rename(fresh, path).catch((error: unknown) => Promise.reject(cannotWrite(path, error))),

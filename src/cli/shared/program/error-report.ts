@@ -2,6 +2,7 @@ import { diskFaultOf } from "../../../core/base/disk-fault.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
+import { isJournalStream } from "../../../node/daemon/journal.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -45,12 +46,14 @@ export class ConfirmedChangeError extends KvdError {
 /** Reports the error on stderr and returns its exit status. */
 export function reportError(program: CommandTree, error: unknown, { argv, terminal }: Reported): ExitCode {
   const explained = explainError(program, error, argv);
+  // Without a priority, the journal takes a line for information, and `journalctl -p err` hides it.
+  const priority = isJournalStream(terminal.environment["JOURNAL_STREAM"], 2) ? "<3>" : "";
   const isJson = /(?:^|\s)(?:-o|--output)[= ]?jsonl?(?:\s|$)/i.test(argv.join(" "));
   if (isJson || /^\s*jsonl?\s*$/i.test(terminal.environment["KVD_OUTPUT"] ?? "")) {
-    terminal.err(`${JSON.stringify({ error: explained.json })}\n`);
+    terminal.err(`${priority}${JSON.stringify({ error: explained.json })}\n`);
   } else {
     for (const line of printable(explained.message).split("\n"))
-      terminal.err(forErrorScreen(terminal, `${program.name}: ${line}\n`));
+      terminal.err(forErrorScreen(terminal, `${priority}${program.name}: ${line}\n`));
     if (!terminal.isOutputTty && calledBy(program, argv).at(-1)?.command.isSourced) terminal.out("false\n");
   }
   return explained.exitCode;

@@ -23,6 +23,10 @@
   changed_when: false
   check_mode: false
 
+- name: See that the node belongs to this cluster
+  ansible.builtin.include_tasks: member.yaml
+  when: "'data' in kvd_found.stdout_lines"
+
 - when: "'installed' not in kvd_found.stdout_lines"
   block:
     - name: See that the cluster can spare the node for an upgrade
@@ -85,7 +89,9 @@
 - name: Wait for the node
   ansible.builtin.include_tasks: await.yaml
   vars: { kvd_awaited: ["{{ kvd_node.name }}"] }
-  when: kvd_added is changed or kvd_restarted is changed or (kvd_installed is changed and 'data' in kvd_found.stdout_lines)
+  when: >-
+    kvd_added is changed or kvd_restarted is changed
+    or ('data' in kvd_found.stdout_lines and (kvd_installed is changed or kvd_role in ['joining', 'learner']))
 
 - name: Wait for all nodes
   ansible.builtin.include_tasks: await.yaml

@@ -114,19 +114,26 @@ async function renew(run: Run): Promise<Result> {
   const [further, validMs] = [furtherHostsOf(run), validMsOf(run)];
   const authority = await authorityOf(run);
   let changed = false;
+  let isRefused = false;
   const result = await forMembers(run, "certificates_renewed", async (client, { name, address }) => {
     const held = certificatesIn(await client.operator.certificates(address));
     const [old] = held;
     const isForeign = old !== undefined && !authority.trusted.some((one) => isSignedBy(old, one));
-    if (isForeign && !run.args.flag("force"))
+    if (isForeign && !run.args.flag("force")) {
+      isRefused = true;
       return "its certificate is from another authority, and its clients would refuse the new one: name that authority with --ca, or add --force";
+    }
     const hosts = [address.host, ...(further ?? (old === undefined ? [] : hostsOf(old)))];
     if (run.args.flag("if-missing") && old !== undefined && serves(old, authority, hosts)) return held;
     changed = true;
     const text = await authority.forNode(name, hosts.map(certifiedHost), validMs);
     return certificatesIn(await client.operator.installCertificate(address, text));
   });
-  return { ...result, json: { ...result.json, changed } };
+  return {
+    ...result,
+    json: { ...result.json, changed },
+    ...(isRefused && run.args.flag("if-missing") ? { status: EXIT_CODES.unsafe } : {}),
+  };
 }
 
 function serves(certificate: X509Certificate, authority: Authority, hosts: readonly string[]): boolean {

@@ -1,3 +1,4 @@
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "../../../../client/client.ts";
 import { hasCode, KvdError } from "../../../../core/base/errors.ts";
@@ -11,8 +12,15 @@ import { Endpoint } from "../../../../core/transport/endpoint.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { readNodeKeys } from "../../../../node/settings/directory-security.ts";
 import { SECRETS_FILE } from "../../../../node/storage/format/schema.ts";
+import { readKeyFileAgain } from "../../../../system/io/key-file.ts";
 import { openSystem } from "../../../../system/io/open-system.ts";
-import { formatToken, newToken, verifierOf } from "../../../../system/io/principal-token.ts";
+import {
+  formatToken,
+  keysOf,
+  newToken,
+  type Token,
+  verifierOf,
+} from "../../../../system/io/principal-token.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { parseDuration, showDuration } from "../../../../system/text/duration.ts";
 import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
@@ -25,7 +33,14 @@ import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
 import { authorityOf, CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
-import { createTokenFile, replaceTokenFile, type TokenFile } from "../../secrets/token-file.ts";
+import { refuseOtherPrincipal } from "../../secrets/replaced-file.ts";
+import {
+  createTokenFile,
+  replaceTokenFile,
+  type TokenFile,
+  waitingFile,
+  waitingToken,
+} from "../../secrets/token-file.ts";
 import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
@@ -225,18 +240,50 @@ async function rotate(run: Run): Promise<Result> {
   const id = run.args.text("id");
   const text = run.args.optionalText("grace");
   const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
-  const present = (await withAdmin(run, (client) => client.principals())).principals.find(
-    (one) => one.id === id,
-  );
+  const { out, cert } = filesOf(run);
+  refuseOtherPrincipal(id, out, cert);
+  const waiting = out === undefined ? undefined : waitingToken(out, id);
+  const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
   // A rotation keeps the format, because the principal's clients may know no other.
   const format = namedFormat(run) ?? present?.format ?? 2;
   if (present?.passwordTag !== undefined)
     print(run, {
       note: `kvadm: the password of ${id} stays valid; kvadm key update changes or removes it\n`,
     });
-  return issue(run, { id, format, write: replaceTokenFile, verb: "rotated" }, (client, verifier) =>
-    client.rotatePrincipal(id, { verifier, graceMs }),
+  if (waiting !== undefined) {
+    const begun = keysOf(waiting).pair === undefined ? 1 : 2;
+    if (begun !== format)
+      throw usageError(`first finish the rotation in '${out}.new', with --format ${begun}`);
+    print(run, { note: `kvadm: this finishes the interrupted rotation whose token is in ${out}.new\n` });
+  }
+  // Unlike a token, a certificate can be made again.
+  if (cert !== undefined) await rm(`${cert}.new`, { force: true });
+  return issue(
+    run,
+    { id, format, waiting, admitted, write: replaceTokenFile, verb: "rotated" },
+    async (client, verifier) => {
+      // A second request would end the old secret's grace.
+      if (keyTagOf(verifier) !== present?.keyTag) await client.rotatePrincipal(id, { verifier, graceMs });
+    },
   );
+}
+
+/** Finds a principal. If an earlier run has rotated the user's own key, `admitted` has its successor among `files`. */
+async function lookUp(
+  run: Run,
+  id: string,
+  files: readonly string[],
+): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
+  try {
+    const { principals } = await withAdmin(run, (client) => client.principals());
+    return { admitted: run, present: principals.find((one) => one.id === id) };
+  } catch (error) {
+    const isOwn = (path = "") => readKeyFileAgain(path)?.id === id;
+    const [next, ...rest] = files.filter(isOwn);
+    if (!hasCode(error, "forbidden") || next === undefined || !isOwn((await accessOf(run)).keyFile?.[1]))
+      throw error;
+    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, rest);
+  }
 }
 
 /** Runs `use` with the user's key, or with the key of the node in `--data-dir`, which has all rights at that node. */
@@ -326,6 +373,10 @@ async function list(run: Run): Promise<Result> {
 interface Issue {
   readonly id: string;
   readonly format: KeyFormat;
+  /** The token of an interrupted run. Its file stays after a failure, because it may be the only valid one. */
+  readonly waiting?: Token | undefined;
+  /** The command with the key that the cluster accepts. The authority is still found beside the named key. */
+  readonly admitted?: Run;
   readonly write: (path: string, token: string) => Promise<TokenFile>;
   readonly verb: string;
 }
@@ -333,28 +384,29 @@ interface Issue {
 /** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
 async function issue(
   run: Run,
-  { id, format, write, verb }: Issue,
+  { id, format, waiting, admitted = run, write, verb }: Issue,
   tell: (client: Client, verifier: Uint8Array) => Promise<unknown>,
 ): Promise<Result> {
-  const made = newToken(id, format);
+  const made = waiting ?? newToken(id, format);
   const token = formatToken(made);
   const { out, cert } = filesOf(run);
   const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
-  const file = out === undefined ? undefined : await write(out, token);
+  const file = out === undefined ? undefined : waiting ? waitingFile(out) : await write(out, token);
   let certFile: TokenFile | undefined;
   try {
     if (cert && pem) certFile = await write(cert, pem.trimEnd());
-    await withAdmin(run, (client) => tell(client, verifierOf(made)));
+    await withAdmin(admitted, (client) => tell(client, verifierOf(made)));
   } catch (error) {
     if (!(error instanceof KvdError && error.failure.outcome === "unknown")) {
-      await file?.discard();
+      if (waiting === undefined) await file?.discard();
       await certFile?.discard();
       throw error;
     }
     throw doubtful(error, { id, verb, file, certFile });
   }
-  await file?.keep();
+  // The token comes last, because its temporary file tells a repetition that work is left.
   await certFile?.keep();
+  await file?.keep();
   return tokenResult({ id, format, token, out, cert, verb });
 }
 
@@ -371,7 +423,7 @@ function doubtful(error: KvdError, { id, verb, file, certFile }: Doubt): Program
   const advice =
     file === undefined
       ? `see kvadm key ls, and rotate or revoke '${id}'`
-      : `'${file.path}' holds the valid token if it was ${verb}; see kvadm key ls`;
+      : `'${file.path}' holds the valid token if it was ${verb}; ${verb === "rotated" ? "repeat the command to finish" : "see kvadm key ls"}`;
   const kept =
     certFile === undefined
       ? ""

@@ -187,8 +187,15 @@ async function createEncrypted(run: Run): Promise<Result> {
     ...(lost && { founder: adminIn(lost) }),
   };
   const secrets = orUsage(() => newClusterSecrets(members, deps));
-  const earlier = await earlierFounders(run, directory, members);
-  if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  let earlier = await earlierFounders(run, directory, members);
+  try {
+    if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));
+  } catch (error) {
+    // Another run may have been faster.
+    if (error instanceof ProgramError && error.code === "exists")
+      earlier = await earlierFounders(run, directory, members);
+    if (earlier === undefined) throw error;
+  }
   warnOfUnreachable(
     run,
     members.map((member) => ({ name: member.name, address: member })),
@@ -243,6 +250,12 @@ async function earlierFounders(
   const found = run.args.flag("if-missing") ? foundersIn(directory) : undefined;
   if (found === undefined) return undefined;
   refuseOtherFounders(directory, found, members);
+  // A file that is missing may have been taken to a safer place.
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  if (existsSync(keyFile) && parseToken(readSavedText(keyFile).text.trim()) === undefined)
+    throw differs(
+      `'${keyFile}' holds no key: put your copy there, or see 'If the last admin key is lost' in docs/OPERATIONS.md`,
+    );
   const further = furtherHostsOf(run) ?? [];
   if ((found.hosts ?? further).toSorted().join() !== further.toSorted().join())
     throw differs(

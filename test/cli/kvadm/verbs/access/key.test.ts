@@ -66,6 +66,8 @@ t.test("a token is written atomically to a private file", async (t) => {
   t.match(await kvadm("key", "create", "--id", "deploy", "--out", absent), { status: 1 });
   t.throws(() => statSync(absent), "a token that never counts is not left behind");
   writeFileSync(`${file}.new`, "");
+  t.match(await kvadm("key", "rotate", "deploy", "--out", file), { status: 0 }, "a killed run leaves that");
+  writeFileSync(`${file}.new`, "something else");
   t.match(await kvadm("key", "rotate", "deploy", "--out", file), { status: 9 });
 });
 
