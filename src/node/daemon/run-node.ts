@@ -30,6 +30,7 @@ import {
   type UdpNetwork,
 } from "../../system/io/udp-network.ts";
 import { fragmentedPackets, unfragmentedBytes } from "../../system/io/unfragmented-bytes.ts";
+import { isJournalStream } from "../../system/processes/journal.ts";
 import { withoutLocalhost } from "../../system/text/listen-address.ts";
 import type { LocalPrincipal } from "../runtime/access/node-keys.ts";
 import type { Log } from "../runtime/log.ts";
@@ -57,7 +58,6 @@ import { findPageDamage } from "./census-thread.ts";
 import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { FrontSetup } from "./front-messages.ts";
 import { FrontSupervisor } from "./front-supervisor.ts";
-import { isJournalStream } from "./journal.ts";
 import { keyLogger } from "./key-log.ts";
 import { openLog } from "./log-lines.ts";
 import { LogOutput } from "./log-output.ts";

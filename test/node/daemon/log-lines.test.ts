@@ -2,8 +2,8 @@ import { closeSync, fstatSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { isJournalStream } from "../../../src/node/daemon/journal.ts";
 import { type LogOptions, openLog } from "../../../src/node/daemon/log-lines.ts";
+import { isJournalStream } from "../../../src/system/processes/journal.ts";
 
 function written(options: Partial<LogOptions>): readonly string[] {
   const lines: string[] = [];

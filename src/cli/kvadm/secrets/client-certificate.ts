@@ -1,5 +1,4 @@
 import type { X509Certificate } from "node:crypto";
-import { isDeepStrictEqual } from "node:util";
 import { subjectOf } from "../../../core/kv/access/certified.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import type { Authority } from "../../../system/certificates/authority.ts";
@@ -18,8 +17,9 @@ export function earlierCertificate(
   if (!findsEarlierFile(run, path)) return undefined;
   const [found] = certificatesIn(readSavedText(path).text);
   const isValid = found && !isExpired(found) && isSignedBy(found, authority.certificate);
-  if (isValid && isDeepStrictEqual({ ...found.toLegacyObject().subject }, subjectOf(id, keyTag)))
-    return found;
+  const { OU, CN } = subjectOf(id, keyTag);
+  // Node's `toLegacyObject` breaks `node:tls` if that is loaded later.
+  if (isValid && found.subject === `OU=${OU}\nCN=${CN}`) return found;
   throw differs(
     `'${path}' is not a valid certificate of this authority for the key of ${id}: replace it with kvadm cert issue ${id} --out ${path} --force`,
   );

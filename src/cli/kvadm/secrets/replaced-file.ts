@@ -22,7 +22,7 @@ export function refuseOtherPrincipal(id: string, out: string | undefined, cert: 
 
 function isCertificateOf(id: string, text: string): boolean {
   try {
-    return certificatesIn(text)[0]?.toLegacyObject().subject.CN === id;
+    return certificatesIn(text)[0]?.subject.split("\n").includes(`CN=${id}`) === true;
   } catch {
     return false;
   }

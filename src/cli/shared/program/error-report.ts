@@ -2,7 +2,7 @@ import { diskFaultOf } from "../../../core/base/disk-fault.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
-import { isJournalStream } from "../../../node/daemon/journal.ts";
+import { isJournalStream } from "../../../system/processes/journal.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";

@@ -319,7 +319,7 @@ export class PeerDisks {
       case "other-key":
         return refused(
           "unknown_node",
-          `${name} has another key in the membership: restore its key, or register the new one with kvadm member update`,
+          `${name} has another key in the membership: install its newest node file and restart it, or restore its key`,
         );
       case "key-of-another":
         return refused(
