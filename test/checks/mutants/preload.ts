@@ -1,4 +1,4 @@
-// `MUTANT=NAME node --import ./build/test/mutants/preload.js PROGRAM` runs a program with one rule broken.
+// `MUTANT=NAME node --import ./build/test/checks/mutants/preload.js PROGRAM` runs a program with one rule broken.
 import { register } from "node:module";
 
 register("./replaceable-exports.js", import.meta.url);

@@ -16,7 +16,7 @@ interface Recording {
 }
 
 export const RECORDING: Recording = JSON.parse(
-  gunzipSync(readFileSync(join(REPOSITORY, "test/tools/kube/recording.json.gz"))).toString(),
+  gunzipSync(readFileSync(join(REPOSITORY, "test/framework/etcd/recording.json.gz"))).toString(),
 );
 
 /** All values that a key below /registry/ had. */
