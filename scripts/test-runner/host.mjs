@@ -1,7 +1,6 @@
 // The program of a TestProcess: it runs each file that it is sent as one test of tap.
 import { writeSync } from "node:fs";
 import { register } from "node:module";
-import { takeCoverage } from "node:v8";
 import t from "tap";
 import "./exact-arrays.mjs";
 
@@ -14,11 +13,7 @@ setInterval(() => {}, 60_000);
 process.on("disconnect", () => process.exit(1));
 // An error that belongs to no test ends the process. tap then says only "test unfinished", and the runner stops listening.
 process.on("uncaughtExceptionMonitor", (error) => writeSync(1, `# uncaught: ${error}\n`));
-process.on("message", ({ file, url, savesCoverage }) => {
-  if (savesCoverage) {
-    takeCoverage();
-    return void process.send("saved");
-  }
+process.on("message", ({ file, url }) => {
   void t.test(file, async (test) => {
     globalThis.testOfFile = test;
     await import(url);

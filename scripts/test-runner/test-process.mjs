@@ -47,11 +47,11 @@ export class TestProcess {
     return { file, isPassed, seconds, skips, report: lines.join("\n") };
   }
 
-  /** Like `end`. Under c8, the process first saves which lines it has run. */
+  /** Like `end`. Under c8, the process first exits by itself, because only then does Node save which lines it has run. */
   async finish() {
-    if (this.#child !== undefined && process.env.NODE_V8_COVERAGE) {
-      this.#child.send({ savesCoverage: true });
-      await once(this.#child, "message");
+    if (this.#child?.connected && process.env.NODE_V8_COVERAGE) {
+      this.#child.disconnect();
+      await once(this.#child, "exit");
     }
     this.end();
   }
