@@ -90,11 +90,8 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "lease-keep-alive":
     case "lease-revoke":
       return prolongOrEnd(store, operation);
-    case "compact": {
-      const { revision } = store;
-      store.compacted = Math.max(store.compacted, Math.min(operation.revision, revision));
-      return { kind: "compact", revision, compacted: store.compacted };
-    }
+    case "compact":
+      return compact(store, operation);
     case "reset-time":
       store.compacted = store.revision;
       return { kind: operation.kind, revision: store.revision };
@@ -122,6 +119,12 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     default:
       return unreachable(operation);
   }
+}
+
+function compact(store: ReferenceStore, operation: Extract<Operation, { kind: "compact" }>): Result {
+  const { revision } = store;
+  store.compacted = Math.max(store.compacted, Math.min(operation.revision, revision));
+  return { kind: "compact", revision, compacted: store.compacted };
 }
 
 /** How many keys may expire in a slot, besides those that its commands may change. */
