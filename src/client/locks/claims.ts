@@ -15,7 +15,7 @@ export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
   /** Creates the key, or takes over the one that this lease already has. */
   readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
-  /** Like `enqueue`, but creates nothing and returns undefined if somebody else holds the lock or waits for it. */
+  /** Enqueues only if nobody else holds the lock or waits for it. Otherwise it returns undefined. */
   readonly enqueueIfFree: (
     name: Uint8Array,
     entry: NewContender,

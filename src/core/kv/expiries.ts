@@ -115,14 +115,14 @@ export class Expiries {
     return lease !== undefined && timeMs < lease.expiresMs ? lease : undefined;
   }
 
-  setLease(id: number, lease: Lease, grantRevision = this.grantRevision(id)): void {
+  setLease(id: number, lease: Lease, grantRevision?: number): void {
     const held = this.#leases.get(id);
     this.#leases.set(id, {
       lease,
       keys: held?.keys ?? new Set(),
       ending: undefined,
       passed: held?.passed,
-      grantRevision,
+      grantRevision: grantRevision ?? held?.grantRevision ?? 0,
     });
     if (held === undefined) this.#order.add(idText(id));
     const isRenewal = held !== undefined && lease.expiresMs > 0 && lease.owner === held.lease.owner;

@@ -22,7 +22,7 @@ export const BEGUN = 0;
 export const HELLO = Uint8Array.of(0);
 
 const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
-/** Somebody may have lost a right. So the front must fetch the new rights before it passes on any later answer. */
+/** The node sends this when a user may have lost a right. The front then fetches the new rights before it passes on later answers. */
 export const RIGHTS_CHANGED = Uint8Array.of(4);
 
 /** The first keys of an interval. With `counts`, a page that leaves keys out also counts them all. */

@@ -32,7 +32,7 @@ export interface CertificateFile {
   read(): string;
   /** Replaces the key and the certificates on disk, or returns why it will not. */
   install(text: string): string | undefined;
-  /** Whether the certificate is valid for the node's address. Undefined if there is none, or if that cannot be told. */
+  /** Whether the certificate is valid for this host. Undefined if the node has none, or if clients may use another name that is in it. */
   fits(host: string): boolean | undefined;
   /** For status: when they expire. */
   figures(): Figures;

@@ -26,7 +26,10 @@ import { localError } from "../../core/base/program-error.ts";
 /** The owner of this directory is the user of the package's nodes. */
 const PACKAGED_HOME = "/var/lib/kvd";
 
-/** Whose directories count. A file that root saves for itself, such as a snapshot, must not go to just anybody. */
+/**
+ * The users for whom root acts: the owner of any directory, or only the package's user. Snapshots and keys use `packaged`, so
+ * that an ordinary user does not get a secret which root saves in that user's directory.
+ */
 export type Owners = "anybody" | "packaged";
 
 interface Owner {

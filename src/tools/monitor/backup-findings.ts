@@ -5,7 +5,7 @@ import type { Answered, Finding } from "./findings.ts";
 
 /** As in the alerts KvdBackupTooOld and KvdBackupLate. */
 const BACKUP_AGE_MS_MAX = 30 * 60_000;
-/** Whoever runs a backup chooses its name, so the name goes into a command only if a shell takes it as it is. */
+/** A backup's name is untrusted, and admins paste remedies into a shell. So a remedy includes the name only if it needs no quotes. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
 
 export interface BackupAge {

@@ -7,6 +7,7 @@ import { localError, ProgramError, usageError } from "../../../core/base/program
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
+import { isEndingKeyRefusal } from "../../../node/runtime/members/ending-key.ts";
 import { memberNamed } from "../../../node/runtime/members/next-membership.ts";
 import { isSameAddress } from "../../../node/runtime/members/roster.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
@@ -119,7 +120,7 @@ async function isShutOut(run: Run, client: Client, { name }: Member): Promise<bo
   if (!(await pollMembers(client, timeoutOf(run))).some((one) => linkOf(one, name))) return true;
   return client.operator.changeMembers({ step: { kind: "promote", name }, epoch: 0, dryRun: true }).then(
     () => false,
-    (error: unknown) => error instanceof KvdError && error.message.includes("its present key"),
+    (error: unknown) => error instanceof KvdError && isEndingKeyRefusal(error.failure),
   );
 }
 

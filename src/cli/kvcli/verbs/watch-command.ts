@@ -50,7 +50,8 @@ export function runForChange(command: string, change: CommandInput, terminal: Te
     handOver(child.stdout, 1);
     handOver(child.stderr, 2);
   };
-  // kvcli ends at once, and the command finishes alone. But it must not take a part of the value for the whole.
+  // SIGTERM ends kvcli at once, and the command goes on. If kvcli has not yet written the whole value to it, the command
+  // gets the signal too, because it would otherwise read a truncated value.
   const release = onSignals(["SIGTERM"], (signal) => {
     if (child.stdin.writableLength > 0) child.kill(signal);
     handOverOutputs();

@@ -10,6 +10,7 @@ import type { ChangeMembersRequest, MemberStep } from "../../../../core/wire/mem
 import type { ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
+import { endingKeyRefusal } from "../../members/ending-key.ts";
 import { isAsWanted, nextMembership } from "../../members/next-membership.ts";
 import type { Origin } from "../../replies.ts";
 
@@ -143,12 +144,8 @@ export class MemberChanges {
       return asBody(refusalOf(refusal, next, request), false);
     }
     const { kind, name } = request.step;
-    if (kind === "promote" && !peers.hasLastingKey(roster.idNamed(name) ?? NOBODY)) {
-      const message =
-        `${name} is not connected with its present key, so the others would soon refuse it: ` +
-        "restart it with its newest node file; after kvadm member rotate-key, wait half a minute";
-      return asBody(failure("unsafe", "not_applied", message), isBegun);
-    }
+    if (kind === "promote" && !peers.hasLastingKey(roster.idNamed(name) ?? NOBODY))
+      return asBody(endingKeyRefusal(name), isBegun);
     if (request.dryRun) return this.#viewOf(next);
     this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
