@@ -48,4 +48,6 @@ export interface MembersView {
    * that node's file.
    */
   readonly clusterKeys?: readonly Uint8Array[] | undefined;
+  /** Set after `add` in an encrypted cluster, if that member is not connected to the leader with its present key. */
+  readonly shutOut?: boolean | undefined;
 }

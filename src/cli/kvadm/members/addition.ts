@@ -2,12 +2,10 @@ import { writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
-import { KvdError } from "../../../core/base/errors.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
-import { isEndingKeyRefusal } from "../../../node/runtime/members/ending-key.ts";
 import { memberNamed } from "../../../node/runtime/members/next-membership.ts";
 import { isSameAddress } from "../../../node/runtime/members/roster.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
@@ -16,7 +14,7 @@ import { replaceFile } from "../../../node/storage/directory/text-files.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { changeMembers, memberOfView } from "../../../tools/members/change.ts";
-import { linkOf, pollMembers } from "../../../tools/monitor/poll.ts";
+import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -60,13 +58,11 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   const member = memberOfView(view, step.name);
   const isInUse = existing !== undefined && (await hasRun(run, client, member));
   const earlier = earlierPlanOf(path, view, member);
-  if (isInUse && ifMissing) {
-    const isOut = fresh !== undefined && (await isShutOut(run, client, member));
+  if (isInUse && ifMissing)
     return printResult(
       run,
-      isOut ? shutOut(view, member, earlier ? path : null) : unchanged(view, member, null),
+      view.shutOut ? shutOut(view, member, earlier ? path : null) : unchanged(view, member, null),
     );
-  }
   if (member.role === "voter") throw inUse(`${step.name} is already a voter`, "votes");
   if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
   if (ifMissing && earlier !== undefined && !lacksPartOf(earlier, given))
@@ -113,15 +109,6 @@ async function hasRun(run: Run, client: Client, { name, role, incarnation }: Mem
   if (role === "voter" || incarnation.length > 0) return true;
   const polled = (await pollMembers(client, timeoutOf(run))).find((one) => one.name === name);
   return (polled?.status?.applied ?? 0) > 1 || (polled?.copy ?? polled?.reachedBy) !== undefined;
-}
-
-/** Only the leader knows with which key a member has connected, and it tells that when it refuses a vote. */
-async function isShutOut(run: Run, client: Client, { name }: Member): Promise<boolean> {
-  if (!(await pollMembers(client, timeoutOf(run))).some((one) => linkOf(one, name))) return true;
-  return client.operator.changeMembers({ step: { kind: "promote", name }, epoch: 0, dryRun: true }).then(
-    () => false,
-    (error: unknown) => error instanceof KvdError && isEndingKeyRefusal(error.failure),
-  );
 }
 
 function shutOut(view: MembersView, member: Member, file: string | null): Result {

@@ -76,4 +76,5 @@ export const MEMBERS_VIEW = declaredMessage<kvd.MembersReply.$Properties, Member
   membership: MEMBERSHIP,
   settled: unchecked,
   clusterKeys: optional((keys: Uint8Array[]) => keys.map(keyField)),
+  shutOut: optional(unchecked<boolean>),
 });

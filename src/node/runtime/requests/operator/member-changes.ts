@@ -10,7 +10,6 @@ import type { ChangeMembersRequest, MemberStep } from "../../../../core/wire/mem
 import type { ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
-import { endingKeyRefusal } from "../../members/ending-key.ts";
 import { isAsWanted, nextMembership } from "../../members/next-membership.ts";
 import type { Origin } from "../../replies.ts";
 
@@ -135,7 +134,7 @@ export class MemberChanges {
 
   #begin(waiting: WaitingChange, next: Membership, nowMs: number): ReplyBody | undefined {
     const { request, isBegun, obstaclesUntilMs } = waiting;
-    const { consensus, peers, roster } = this.#context;
+    const { consensus } = this.#context;
     const refusal = consensus.changeRefusal(next);
     if (refusal === "removes-leader") return this.#handOver(request, next);
     if (refusal !== undefined) {
@@ -144,8 +143,7 @@ export class MemberChanges {
       return asBody(refusalOf(refusal, next, request), false);
     }
     const { kind, name } = request.step;
-    if (kind === "promote" && !peers.hasLastingKey(roster.idNamed(name) ?? NOBODY))
-      return asBody(endingKeyRefusal(name), isBegun);
+    if (kind === "promote" && this.#isShutOut(name)) return asBody(endingKeyRefusal(name), isBegun);
     if (request.dryRun) return this.#viewOf(next);
     this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
@@ -193,7 +191,21 @@ export class MemberChanges {
       return { ...member, ...(key && { key }), ...(incarnation && { incarnation }) };
     });
     const { clusterKeys } = keys;
-    return { ...view, view: { ...view.view, membership: { ...membership, members }, clusterKeys } };
+    const shutOut = step.kind === "add" && this.#isShutOut(step.name);
+    return {
+      ...view,
+      view: {
+        ...view.view,
+        membership: { ...membership, members },
+        clusterKeys,
+        ...(shutOut && { shutOut }),
+      },
+    };
+  }
+
+  #isShutOut(name: string): boolean {
+    const { peers, roster } = this.#context;
+    return !peers.hasLastingKey(roster.idNamed(name) ?? NOBODY);
   }
 
   #viewOf(membership: Membership): Extract<ReplyBody, { kind: "members" }> {
@@ -226,6 +238,13 @@ function stepText(step: MemberStep): string {
 
 function asBody(reason: Failure, isBegun: boolean): ReplyBody {
   return { kind: "failure", failure: isBegun ? { ...reason, outcome: "unknown" } : reason };
+}
+
+function endingKeyRefusal(name: string): Failure {
+  const message =
+    `${name} is not connected with its present key, so the others would soon refuse it: ` +
+    "restart it with its newest node file; after kvadm member rotate-key, wait half a minute";
+  return failure("unsafe", "not_applied", message);
 }
 
 function changedSince(seen: number, now: number): Failure {
