@@ -71,13 +71,14 @@ export class NodeCertificates implements CertificateFile {
     return undefined;
   }
 
-  /** When the first certificate and authority expire, in ms since 1970, and checksums. */
-  figures(): Figures {
-    return this.#current().figures;
+  figures(host: string | undefined): Figures {
+    const { own, figures } = this.#current();
+    const fits = host === undefined ? undefined : this.#fits(own, host);
+    return fits === undefined ? figures : new Map(figures).set("certificate_fits_address", Number(fits));
   }
 
-  fits(host: string): boolean | undefined {
-    const { own } = this.#current();
+  /** Undefined if the node has no certificate, or if clients may use another name that is in it. */
+  #fits(own: X509Certificate | undefined, host: string): boolean | undefined {
     if (own === undefined) return tlsOf(this.#config) === undefined ? undefined : false;
     const bare = host.replace(/%.*|\.$/, "");
     if ((isIP(bare) === 0 ? own.checkHost(bare) : own.checkIP(bare)) !== undefined) return true;

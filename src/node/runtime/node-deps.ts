@@ -32,10 +32,8 @@ export interface CertificateFile {
   read(): string;
   /** Replaces the key and the certificates on disk, or returns why it will not. */
   install(text: string): string | undefined;
-  /** Whether the certificate is valid for this host. Undefined if the node has none, or if clients may use another name that is in it. */
-  fits(host: string): boolean | undefined;
-  /** For status: when they expire. */
-  figures(): Figures;
+  /** For status: when they expire, their checksums, and whether the certificate is valid for the node's host. */
+  figures(host: string | undefined): Figures;
 }
 
 /** The parts of the machine and the process that a node uses. */

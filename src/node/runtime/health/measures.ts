@@ -13,7 +13,7 @@ const LEADERS_MAX = 64;
 /** The status reports the free disk space as it was at these ages. */
 const SPACE_AGES_MS = { hour: 3_600_000, day: 24 * 3_600_000 } as const;
 
-type Host = Pick<NodeDeps, "clock" | "machine" | "certificates">;
+type Host = Pick<NodeDeps, "clock" | "machine">;
 
 type SpaceFigures = Pick<Space, "seen" | "freeBefore">;
 
@@ -93,7 +93,7 @@ export class Measures {
   }
 
   #figures({ isFounded, isSnapshotPaused }: Phase): Figures {
-    const { clock, machine, certificates } = this.#deps;
+    const { clock, machine } = this.#deps;
     const space = this.#space;
     const nowMs = clock.nowMs();
     const { watermark, bytes } = this.#snapshots.latest ?? { watermark: 0, bytes: 0 };
@@ -113,7 +113,6 @@ export class Measures {
       ...diskFigures(space),
       ...this.#timings.sums,
       ...(machine?.() ?? []),
-      ...(certificates?.figures() ?? []),
     ]);
   }
 }

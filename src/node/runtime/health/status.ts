@@ -131,9 +131,7 @@ export class Status {
     const { audit, sideLog } = home.state.machine;
     const { usage } = space;
     const host = roster.members.find(({ id }) => id === self)?.address.host;
-    const fits = host === undefined ? undefined : certificates?.fits(host);
     const own = knownFigures({
-      certificate_fits_address: fits === undefined ? undefined : Number(fits),
       audit_limit: audit.limit,
       audit_dropped: audit.dropped,
       change_time_ms: Math.max(...all.map(({ state }) => state.machine.wallMs)),
@@ -148,6 +146,7 @@ export class Status {
       disk_usable_bytes: usage?.usableBytes,
     });
     return [
+      ...(certificates?.figures(host) ?? []),
       ...own,
       ...space.backups.figures,
       ...shrinkFigures(shrinker.progress),
