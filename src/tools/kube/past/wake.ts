@@ -52,14 +52,18 @@ export async function* shortagesIn(
   }
 }
 
-/** Whether the API server encrypts Pods. It may then be unable to read a placeholder, so none is written. */
-async function encryptsPods(registry: Registry, namespace: string | undefined): Promise<boolean> {
-  // If encryption was turned on lately, only the Pods that were written since show it. So this looks at two.
-  for (const place of [undefined, namespace])
-    for await (const { record } of objectsOf(registry, { folder: PODS, namespace: place })) {
-      if (objectIn(record) === undefined) return true;
-      break;
-    }
+/** Those namespaces whose Pods the API server does not encrypt. In the others, it may be unable to read a placeholder. */
+async function withPlainPods(registry: Registry, namespaces: readonly string[]): Promise<readonly string[]> {
+  if (namespaces.length === 0 || (await isFirstPodEncrypted(registry, undefined))) return [];
+  // If encryption was turned on lately, only the Pods that were written since show it. So each namespace gets a look too.
+  const plain: string[] = [];
+  for (const one of namespaces) if (!(await isFirstPodEncrypted(registry, one))) plain.push(one);
+  return plain;
+}
+
+async function isFirstPodEncrypted(registry: Registry, namespace: string | undefined): Promise<boolean> {
+  for await (const { record } of objectsOf(registry, { folder: PODS, namespace }))
+    return objectIn(record) === undefined;
   return false;
 }
 
@@ -68,19 +72,19 @@ export async function blindRescuesAmong(
   registry: Registry,
   puts: readonly Candidate[],
 ): Promise<readonly Candidate[]> {
-  const blind: Candidate[] = [];
-  for (const one of puts.filter(({ name }) => name.folder === NAMESPACES)) {
-    const hidesPods = one.fate === "terminating" && (await encryptsPods(registry, one.name.name));
-    const hidesDeletion = one.fate === "changed" && one.current?.encryptionKey !== undefined;
-    if (hidesPods || hidesDeletion) blind.push(one);
-  }
-  return blind;
+  const namespaces = puts.filter(({ name }) => name.folder === NAMESPACES);
+  const terminating = namespaces.filter(({ fate }) => fate === "terminating").map(({ name }) => name.name);
+  const plain = await withPlainPods(registry, terminating);
+  return namespaces.filter(({ fate, name, current }) => {
+    const hidesPods = fate === "terminating" && !plain.includes(name.name);
+    const hidesDeletion = fate === "changed" && current?.encryptionKey !== undefined;
+    return hidesPods || hidesDeletion;
+  });
 }
 
 export async function wakeControllers(cluster: Cluster, namespaces: readonly string[]): Promise<void> {
   const { client, signal } = cluster;
-  const plain: string[] = [];
-  for (const namespace of namespaces) if (!(await encryptsPods(cluster, namespace))) plain.push(namespace);
+  const plain = await withPlainPods(cluster, namespaces);
   for await (const { controller, missing } of shortagesIn(cluster, plain)) {
     const puts = Array.from({ length: missing }, () => placeholderFor(controller)).map((pod) => ({
       put: keyOf(cluster, { folder: PODS, ...pod.metadata }),
