@@ -60,7 +60,7 @@ export async function asOwner<T>(directory: string, work: () => Promise<T>, owne
  * that identity.
  */
 export async function createFile(path: string, mode: number): Promise<FileHandle> {
-  if (process.geteuid?.() !== 0 || ownerOf(resolve(dirname(path)), "packaged") === undefined)
+  if (process.geteuid?.() !== 0 || settleOwner(resolve(dirname(path)), "packaged") === undefined)
     return open(path, "wx", mode);
   const end = actAsOwner(dirname(path), "packaged");
   let made: number;
@@ -86,7 +86,9 @@ export function becomeOwner(directory: string): void {
 /** Begins what `asOwner` does, and returns the function that ends it. Does nothing unless this process is root's. */
 export function actAsOwner(directory: string, owners: Owners = "anybody"): () => void {
   const owner =
-    process.geteuid?.() === 0 && isMainThread && !isActing ? ownerOf(resolve(directory), owners) : undefined;
+    process.geteuid?.() === 0 && isMainThread && !isActing
+      ? settleOwner(resolve(directory), owners)
+      : undefined;
   const resume = owner && takeIdentity(owner);
   if (owner === undefined || resume === undefined) return () => undefined;
   const needed = [owner.top, process.execPath, fileURLToPath(import.meta.url)];
@@ -106,8 +108,11 @@ export function isForeignWhileActing({ uid }: Stats): boolean {
   return isActing && ![0, uid].includes(system.geteuid());
 }
 
-/** Walks by descriptors, so that a name which is swapped meanwhile cannot make the user's directory look like root's. */
-function ownerOf(path: string, owners: Owners): Owner | undefined {
+/**
+ * Finds the user for whom root acts at `path`, and gives that user a new disk which is mounted there. It walks by descriptors,
+ * so that a name which is swapped meanwhile cannot make the user's directory look like root's.
+ */
+function settleOwner(path: string, owners: Owners): Owner | undefined {
   let owner: Owner = { uid: 0, gid: 0, top: "/", place: "/" };
   const counts = (): boolean => owner.uid !== 0 && (owners === "anybody" || isPackaged(owner));
   const meet = ({ uid, gid }: Stats): void => {
@@ -124,14 +129,7 @@ function ownerOf(path: string, owners: Owners): Owner | undefined {
       const next = openSync(entry, constants.O_DIRECTORY | (isRootsLink ? 0 : constants.O_NOFOLLOW));
       closeSync(at);
       at = next;
-      // A disk that was just mounted in the user's directory belongs to root.
-      const isNewDisk =
-        counts() &&
-        owner.place === path &&
-        fstatSync(at).uid === 0 &&
-        namesIn(`/proc/self/fd/${at}`).length === 0;
-      if (isNewDisk && statSync(`/proc/self/fd/${at}/..`).uid === owner.uid)
-        fchownSync(at, owner.uid, owner.gid);
+      if (counts() && owner.place === path && isNewDisk(at, owner)) fchownSync(at, owner.uid, owner.gid);
       meet(fstatSync(at));
     }
   } catch {
@@ -140,6 +138,12 @@ function ownerOf(path: string, owners: Owners): Owner | undefined {
     closeSync(at);
   }
   return counts() ? owner : undefined;
+}
+
+/** A disk that was just mounted in the user's directory is empty, and belongs to root. */
+function isNewDisk(descriptor: number, { uid }: Owner): boolean {
+  const path = `/proc/self/fd/${descriptor}`;
+  return fstatSync(descriptor).uid === 0 && namesIn(path).length === 0 && statSync(`${path}/..`).uid === uid;
 }
 
 /** Returns the way back. Undefined if the system forbids the change, as some containers do. */

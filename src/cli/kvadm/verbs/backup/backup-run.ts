@@ -94,28 +94,12 @@ async function backUp(run: Run): Promise<Result> {
     rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "what was saved before is whole", (job) =>
       withSource(run, (source) =>
-        inDirectory(async () => {
+        inDirectory(() => {
           // A line of progress would stay between the results of a run that follows.
           const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
           const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(path) };
           const room = new DiskRoom(base, { diskId: diskIdOf(path), space: () => diskSpace(path), limit });
-          const context = { ...base, settings, room };
-          const rounds = new Rounds(context);
-          const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
-          try {
-            const round = await (args.flag("follow")
-              ? nextWithRoom(rounds, everyMs, context)
-              : rounds.next());
-            if (round.lacksKeepRule) job.onNote(NO_KEEP_RULE);
-            const first = resultOf(path, round);
-            if (!args.flag("follow")) return first;
-            printResult(run, first);
-            return await follow(run, rounds, everyMs, context).finally(() =>
-              saveLastRound(run, rounds, context),
-            );
-          } finally {
-            renewals.cancel();
-          }
+          return saveRounds(run, everyMs, { ...base, settings, room });
         }),
       ),
     );
@@ -123,6 +107,22 @@ async function backUp(run: Run): Promise<Result> {
     throw explained(error);
   } finally {
     writer.close();
+  }
+}
+
+async function saveRounds(run: Run, everyMs: number, context: BackupContext): Promise<Result> {
+  const follows = run.args.flag("follow");
+  const rounds = new Rounds(context);
+  const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void rounds.renewHolds());
+  try {
+    const round = await (follows ? nextWithRoom(rounds, everyMs, context) : rounds.next());
+    if (round.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
+    const first = resultOf(context.writer.path, round);
+    if (!follows) return first;
+    printResult(run, first);
+    return await follow(run, rounds, everyMs, context).finally(() => saveLastRound(run, rounds, context));
+  } finally {
+    renewals.cancel();
   }
 }
 
