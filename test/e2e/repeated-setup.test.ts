@@ -150,6 +150,16 @@ t.test("key create finishes an interrupted run, but revives no revoked token", S
   t.match([await create(), textOf("job.key")], [CHANGED, token], "it ended before its request");
 });
 
+t.test("key create leaves no waiting certificate of an interrupted run", SLOW, async (t) => {
+  const create = () => kvadm("key create --id app --out @/app.key --cert @/app.pem --if-missing");
+  await create();
+  for (const hasArrived of [true, false]) {
+    for (const name of ["app.key", "app.pem"]) renameSync(at(name), at(`${name}.new`));
+    if (!hasArrived) await kvadm("key revoke app");
+    t.match([await create(), await create(), existsSync(at("app.pem.new"))], [CHANGED, SAME, false]);
+  }
+});
+
 t.test("no verb replaces somebody else's secret", SLOW, async (t) => {
   for (const name of [
     "secrets/ca.key",

@@ -77,6 +77,11 @@ export class Authority {
     ]);
   }
 
+  /** Whether it has signed this certificate, and that has not expired. */
+  vouchesFor(certificate: X509Certificate): boolean {
+    return !isExpired(certificate) && isSignedBy(certificate, this.certificate);
+  }
+
   /** The same authority with a new expiry. It keeps its key, so the certificates that it has issued stay valid. */
   async extended(validMs = AUTHORITY_VALID_MS): Promise<Authority> {
     const old = this.certificate;

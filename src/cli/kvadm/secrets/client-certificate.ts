@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { subjectOf } from "../../../core/kv/access/certified.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import type { Authority } from "../../../system/certificates/authority.ts";
-import { certificatesIn, isExpired, isSignedBy } from "../../../system/io/certificates.ts";
+import { certificatesIn } from "../../../system/io/certificates.ts";
 import { readSavedText } from "../../../system/io/private-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
@@ -16,10 +16,9 @@ export function earlierCertificate(
 ): X509Certificate | undefined {
   if (!findsEarlierFile(run, path)) return undefined;
   const [found] = certificatesIn(readSavedText(path).text);
-  const isValid = found && !isExpired(found) && isSignedBy(found, authority.certificate);
   const { OU, CN } = subjectOf(id, keyTag);
   // Node's `toLegacyObject` breaks `node:tls` if that is loaded later.
-  if (isValid && found.subject === `OU=${OU}\nCN=${CN}`) return found;
+  if (found?.subject === `OU=${OU}\nCN=${CN}` && authority.vouchesFor(found)) return found;
   throw differs(
     `'${path}' is not a valid certificate of this authority for the key of ${id}: replace it with kvadm cert issue ${id} --out ${path} --force`,
   );

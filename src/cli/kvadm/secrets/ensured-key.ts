@@ -1,4 +1,3 @@
-import { rename } from "node:fs/promises";
 import { toHex } from "../../../core/base/bytes.ts";
 import type { KeyFormat } from "../../../core/base/verifier.ts";
 import type { OwnRights } from "../../../core/kv/access/access-change.ts";
@@ -8,37 +7,49 @@ import { accessOfRole, takesPrefix } from "../../../core/kv/access/principal.ts"
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { readKeyFile } from "../../../system/io/key-file.ts";
-import { formatToken, newToken, type Token, verifierOf } from "../../../system/io/principal-token.ts";
+import { verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
+import type { Result } from "../../shared/program/result.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
+import { withAdmin } from "./admin-client.ts";
 import { authorityOf } from "./certificate-options.ts";
 import { earlierCertificate } from "./client-certificate.ts";
-import { replaceTokenFile, waitingToken } from "./token-file.ts";
+import { filesOf, issueKey, type Registration } from "./issued-key.ts";
+import { waitingFile, waitingToken } from "./token-file.ts";
 
 /** A principal as `kvadm key create --if-missing` describes it. */
-export interface WantedKey extends OwnRights {
+interface WantedKey extends OwnRights {
   readonly id: string;
   readonly format: KeyFormat;
   readonly hasPassword: boolean;
-  register(verifier: Uint8Array): Promise<unknown>;
 }
 
 /**
  * Makes those of the principal, its `--out` and its `--cert` that are missing. The token waits in `FILE.new` until the cluster
  * has it. So a repetition finds it there, and never takes a revoked token in `FILE` for an unfinished one.
  */
-export async function ensureKey(
-  run: Run,
-  wanted: WantedKey,
-  found: PrincipalItem | undefined,
-): Promise<{ readonly created: Token | undefined; readonly changed: boolean }> {
-  const { id } = wanted;
-  const [out, cert] = [run.args.optionalPath("out"), run.args.optionalPath("cert")];
+export async function ensureKey(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
+  const { id, format } = wanted;
+  const { out, cert } = filesOf(run);
+  const { principals } = await withAdmin(run, (client) => client.principals());
+  const found = principals.find((one) => one.id === id);
+  if (found !== undefined) {
+    refuseOtherRights(run, wanted, found);
+    return completeFiles(run, found);
+  }
+  const taken = [out, cert].find((path) => path !== undefined && findsEarlierFile(run, path));
+  if (taken !== undefined)
+    throw differs(
+      `'${taken}' exists, but this cluster has no principal ${id}: remove the file, or name another`,
+    );
+  const waiting = out === undefined ? undefined : waitingToken(out, id);
+  return issueKey(run, { id, format, waiting, isRepeatable: true, verb: "created" }, tell);
+}
+
+async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Promise<Result> {
+  const { out, cert } = filesOf(run);
   const authority = cert === undefined ? undefined : await authorityOf(run);
-  if (found !== undefined) refuseOtherRights(run, wanted, found);
-  const created = found === undefined ? await create(run, wanted, [out, cert]) : undefined;
-  const keyTag = created === undefined ? (found?.keyTag ?? "") : keyTagOf(verifierOf(created));
-  let changed = created !== undefined;
+  let changed = false;
   const hasToken = (path: string) =>
     findsEarlierFile(run, path) && keyTagOf(verifierOf(readKeyFile(path))) === keyTag;
   if (out !== undefined && !hasToken(out)) {
@@ -46,32 +57,21 @@ export async function ensureKey(
       throw differs(
         `${id} exists, but '${out}' does not hold its token: kvadm key rotate ${id} --out ${out} makes a new one`,
       );
-    await rename(`${out}.new`, out);
+    await waitingFile(out).keep();
     changed = true;
   }
   if (cert && authority && earlierCertificate(run, cert, authority, { id, keyTag }) === undefined) {
     await WholeFile.save(cert, Buffer.from(await authority.forClient(id, keyTag)), false);
+    await waitingFile(cert).discard();
     changed = true;
   }
-  return { created, changed };
-}
-
-async function create(
-  run: Run,
-  { id, format, register }: WantedKey,
-  files: readonly [out: string | undefined, cert: string | undefined],
-): Promise<Token> {
-  const taken = files.find((path) => path !== undefined && findsEarlierFile(run, path));
-  if (taken !== undefined)
-    throw differs(
-      `'${taken}' exists, but this cluster has no principal ${id}: remove the file, or name another`,
-    );
-  const [out] = files;
-  const waiting = out === undefined ? undefined : waitingToken(out, id);
-  const token = waiting ?? newToken(id, format);
-  if (out !== undefined && token !== waiting) await replaceTokenFile(out, formatToken(token));
-  await register(verifierOf(token));
-  return token;
+  return {
+    kind: "key",
+    json: { id, file: out, cert_file: cert, changed },
+    // Scripts take standard output for the token.
+    text: { note: `kvadm: ${id} exists already${changed ? ", and now has its files" : ""}\n` },
+    value: out === undefined ? "" : `${out}\n`,
+  };
 }
 
 /** The cluster does not reveal a password's hash, so only its presence is compared. */

@@ -17,7 +17,6 @@ import {
   expiryDayOf,
   expiryMsOf,
   hostsOf,
-  isExpired,
   isSignedBy,
 } from "../../../../system/io/certificates.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -138,8 +137,7 @@ async function renew(run: Run): Promise<Result> {
 
 function serves(certificate: X509Certificate, authority: Authority, hosts: readonly string[]): boolean {
   const own = hostsOf(certificate).map(certifiedHost);
-  const isValid = !isExpired(certificate) && isSignedBy(certificate, authority.certificate);
-  return isValid && hosts.every((host) => own.includes(certifiedHost(host)));
+  return authority.vouchesFor(certificate) && hosts.every((host) => own.includes(certifiedHost(host)));
 }
 
 /** Acts on the named members, or on all, and shows what each holds afterwards. One failure does not stop the others. */

@@ -1,46 +1,26 @@
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
-import { Client } from "../../../../client/client.ts";
-import { hasCode, KvdError } from "../../../../core/base/errors.ts";
-import { ROTATION_GRACE_MS_MAX } from "../../../../core/base/limits.ts";
+import type { Client } from "../../../../client/client.ts";
+import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { KeyFormat } from "../../../../core/base/verifier.ts";
 import { furtherAccessText } from "../../../../core/kv/access/access-change.ts";
-import { keyTagOf, passwordTagOf } from "../../../../core/kv/access/certified.ts";
+import { passwordTagOf } from "../../../../core/kv/access/certified.ts";
 import { invalidIdReason, principalNotFound } from "../../../../core/kv/operations/principal.ts";
-import { Endpoint } from "../../../../core/transport/endpoint.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
-import { readNodeKeys } from "../../../../node/settings/directory-security.ts";
-import { SECRETS_FILE } from "../../../../node/storage/format/schema.ts";
-import { readKeyFileAgain } from "../../../../system/io/key-file.ts";
-import { openSystem } from "../../../../system/io/open-system.ts";
-import {
-  formatToken,
-  keysOf,
-  newToken,
-  type Token,
-  verifierOf,
-} from "../../../../system/io/principal-token.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
-import { parseDuration, showDuration } from "../../../../system/text/duration.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
 import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
-import { accessOf, isEncrypted } from "../../../shared/session/cluster-access.ts";
-import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { isEncrypted } from "../../../shared/session/cluster-access.ts";
+import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
-import { authorityOf, CA_OPTION } from "../../secrets/certificate-options.ts";
+import { withAdmin } from "../../secrets/admin-client.ts";
+import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
-import { refuseOtherPrincipal } from "../../secrets/replaced-file.ts";
-import {
-  createTokenFile,
-  replaceTokenFile,
-  type TokenFile,
-  waitingFile,
-  waitingToken,
-} from "../../secrets/token-file.ts";
+import { issueKey, namedFormat } from "../../secrets/issued-key.ts";
+import { rotateKey } from "../../secrets/rotated-key.ts";
 import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
@@ -146,7 +126,7 @@ export const keyCommand: Command = {
           "as root on a node, when the admin's key is lost",
         ],
       ],
-      run: rotate,
+      run: rotateKey,
     },
     {
       usage: "revoke <id>",
@@ -171,27 +151,8 @@ async function create(run: Run): Promise<Result> {
     grants.length === 0 && passwordHash === ""
       ? client.createPrincipal(id, { role, prefix, verifier })
       : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });
-  if (!ifMissing) return issue(run, { id, format, write: createTokenFile, verb: "created" }, tell);
-  const { out, cert } = filesOf(run);
-  const { created, changed } = await withAdmin(run, async (client) => {
-    const found = (await client.principals()).principals.find((one) => one.id === id);
-    const wanted = { id, format, role, prefix, grants, hasPassword: passwordHash !== "" };
-    return ensureKey(run, { ...wanted, register: (verifier) => tell(client, verifier) }, found);
-  });
-  if (created) return tokenResult({ id, format, token: formatToken(created), out, cert, verb: "created" });
-  return {
-    kind: "key",
-    json: { id, file: out, cert_file: cert, changed },
-    // Scripts take standard output for the token.
-    text: { note: `kvadm: ${id} exists already${changed ? ", and now has its files" : ""}\n` },
-    value: out === undefined ? "" : `${out}\n`,
-  };
-}
-
-function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
-  const [out, cert] = [args.optionalPath("out"), args.optionalPath("cert")];
-  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
-  return { out, cert };
+  if (!ifMissing) return issueKey(run, { id, format, isRepeatable: false, verb: "created" }, tell);
+  return ensureKey(run, { id, format, role, prefix, grants, hasPassword: passwordHash !== "" }, tell);
 }
 
 async function update(run: Run): Promise<Result> {
@@ -234,94 +195,6 @@ async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
   const found = (await client.principals()).principals.find((one) => one.id === id);
   if (found === undefined) throw new KvdError(principalNotFound(id));
   return found;
-}
-
-async function rotate(run: Run): Promise<Result> {
-  const id = run.args.text("id");
-  const text = run.args.optionalText("grace");
-  const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
-  const { out, cert } = filesOf(run);
-  refuseOtherPrincipal(id, out, cert);
-  const waiting = out === undefined ? undefined : waitingToken(out, id);
-  const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
-  // A rotation keeps the format, because the principal's clients may know no other.
-  const format = namedFormat(run) ?? present?.format ?? 2;
-  if (present?.passwordTag !== undefined)
-    print(run, {
-      note: `kvadm: the password of ${id} stays valid; kvadm key update changes or removes it\n`,
-    });
-  if (waiting !== undefined) {
-    const begun = keysOf(waiting).pair === undefined ? 1 : 2;
-    if (begun !== format)
-      throw usageError(`first finish the rotation in '${out}.new', with --format ${begun}`);
-    print(run, { note: `kvadm: this finishes the interrupted rotation whose token is in ${out}.new\n` });
-  }
-  // Unlike a token, a certificate can be made again.
-  if (cert !== undefined) await rm(`${cert}.new`, { force: true });
-  return issue(
-    run,
-    { id, format, waiting, admitted, write: replaceTokenFile, verb: "rotated" },
-    async (client, verifier) => {
-      // A second request would end the old secret's grace.
-      if (keyTagOf(verifier) !== present?.keyTag) await client.rotatePrincipal(id, { verifier, graceMs });
-    },
-  );
-}
-
-/** Finds a principal. If an earlier run has rotated the user's own key, `admitted` has its successor among `files`. */
-async function lookUp(
-  run: Run,
-  id: string,
-  files: readonly string[],
-): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
-  try {
-    const { principals } = await withAdmin(run, (client) => client.principals());
-    return { admitted: run, present: principals.find((one) => one.id === id) };
-  } catch (error) {
-    const isOwn = (path = "") => readKeyFileAgain(path)?.id === id;
-    const [next, ...rest] = files.filter(isOwn);
-    if (!hasCode(error, "forbidden") || next === undefined || !isOwn((await accessOf(run)).keyFile?.[1]))
-      throw error;
-    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, rest);
-  }
-}
-
-/** Runs `use` with the user's key, or with the key of the node in `--data-dir`, which has all rights at that node. */
-async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
-  const directory = run.args.optionalPath("data-dir");
-  if (directory === undefined) return withClient(run, use);
-  const { pairs, clusterKeys } = readNodeKeys(join(directory, SECRETS_FILE));
-  const endpoints = (await endpointsOf(run)).slice(0, (await accessOf(run)).local && 1);
-  if (endpoints.length > 1)
-    throw usageError("--data-dir needs -E with one address: that of the directory's node");
-  let refusal: unknown;
-  // The file also has earlier pairs, and only the node knows which one is in force.
-  for (const pair of [...pairs].reverse()) {
-    const keyring = { pairs: [pair], clusterKeys, principalKeys: () => [] };
-    const client = new Client(
-      { endpoints, onlyEndpoints: true, timeoutMs: timeoutOf(run) },
-      {
-        ...(await openSystem()),
-        openTransport: (options, deps) => new Endpoint(options, { ...deps, keyring }),
-        credentials: { kind: "node", key: pair.publicKey },
-      },
-    );
-    try {
-      return await use(client);
-    } catch (error) {
-      if (!hasCode(error, "forbidden")) throw error;
-      refusal = error;
-    } finally {
-      client.close();
-    }
-  }
-  const message = `the node does not accept the keys in ${directory}: -E must name the directory's own node, and it must run 0.3.0 or later`;
-  throw new ProgramError(message, { reason: "refused", code: "forbidden", cause: refusal });
-}
-
-function namedFormat(run: Run): KeyFormat | undefined {
-  const text = run.args.optionalText("format");
-  return text === undefined ? undefined : (Number(text) as KeyFormat);
 }
 
 /** The HTTP port of a member older than 0.3.0 refuses keys of format 2. */
@@ -367,108 +240,6 @@ async function list(run: Run): Promise<Result> {
     json: { count: principals.length, keys: principals.map(jsonPrincipal) },
     text: tableOf(run, principals),
     value: principals.map(({ id }) => `${id}\n`).join(""),
-  };
-}
-
-interface Issue {
-  readonly id: string;
-  readonly format: KeyFormat;
-  /** The token of an interrupted run. Its file stays after a failure, because it may be the only valid one. */
-  readonly waiting?: Token | undefined;
-  /** The command with the key that the cluster accepts. The authority is still found beside the named key. */
-  readonly admitted?: Run;
-  readonly write: (path: string, token: string) => Promise<TokenFile>;
-  readonly verb: string;
-}
-
-/** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
-async function issue(
-  run: Run,
-  { id, format, waiting, admitted = run, write, verb }: Issue,
-  tell: (client: Client, verifier: Uint8Array) => Promise<unknown>,
-): Promise<Result> {
-  const made = waiting ?? newToken(id, format);
-  const token = formatToken(made);
-  const { out, cert } = filesOf(run);
-  const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
-  const file = out === undefined ? undefined : waiting ? waitingFile(out) : await write(out, token);
-  let certFile: TokenFile | undefined;
-  try {
-    if (cert && pem) certFile = await write(cert, pem.trimEnd());
-    await withAdmin(admitted, (client) => tell(client, verifierOf(made)));
-  } catch (error) {
-    if (!(error instanceof KvdError && error.failure.outcome === "unknown")) {
-      if (waiting === undefined) await file?.discard();
-      await certFile?.discard();
-      throw error;
-    }
-    throw doubtful(error, { id, verb, file, certFile });
-  }
-  // The token comes last, because its temporary file tells a repetition that work is left.
-  await certFile?.keep();
-  await file?.keep();
-  return tokenResult({ id, format, token, out, cert, verb });
-}
-
-interface Doubt {
-  readonly id: string;
-  readonly verb: string;
-  readonly file: TokenFile | undefined;
-  readonly certFile: TokenFile | undefined;
-}
-
-/** Explains an unknown outcome. The request cannot be repeated, because its secret is lost unless a file holds it. */
-function doubtful(error: KvdError, { id, verb, file, certFile }: Doubt): ProgramError {
-  const { code, message, outcome } = error.failure;
-  const advice =
-    file === undefined
-      ? `see kvadm key ls, and rotate or revoke '${id}'`
-      : `'${file.path}' holds the valid token if it was ${verb}; ${verb === "rotated" ? "repeat the command to finish" : "see kvadm key ls"}`;
-  const kept =
-    certFile === undefined
-      ? ""
-      : `; '${certFile.path}' holds the valid certificate if it was ${verb}, and otherwise must be removed`;
-  return new ProgramError(`outcome unknown: ${message}; ${advice}${kept}`, {
-    reason: "unknown",
-    code,
-    details: { outcome, id },
-    cause: error,
-  });
-}
-
-interface Handed {
-  readonly id: string;
-  readonly format: KeyFormat;
-  readonly token: string;
-  readonly out: string | undefined;
-  readonly cert: string | undefined;
-  readonly verb: string;
-}
-
-function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
-  return {
-    kind: "key",
-    json: {
-      id,
-      ...(out === undefined ? { token } : { file: out }),
-      ...(cert && { cert_file: cert }),
-      changed: true,
-    },
-    text: [
-      out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
-      out === undefined
-        ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
-        : "",
-      cert === undefined
-        ? ""
-        : { note: `kvadm: its certificate and that certificate's key are in ${cert}\n` },
-      format === 1
-        ? {
-            note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
-          }
-        : "",
-    ],
-    value: out === undefined ? `${token}\n` : `${out}\n`,
   };
 }
 

@@ -1,0 +1,44 @@
+import { join } from "node:path";
+import { Client } from "../../../client/client.ts";
+import { hasCode } from "../../../core/base/errors.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { Endpoint } from "../../../core/transport/endpoint.ts";
+import { readNodeKeys } from "../../../node/settings/directory-security.ts";
+import { SECRETS_FILE } from "../../../node/storage/format/schema.ts";
+import { openSystem } from "../../../system/io/open-system.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+import { endpointsOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+
+/** Runs `use` with the user's key, or with the key of the node in `--data-dir`, which has all rights at that node. */
+export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
+  const directory = run.args.optionalPath("data-dir");
+  if (directory === undefined) return withClient(run, use);
+  const { pairs, clusterKeys } = readNodeKeys(join(directory, SECRETS_FILE));
+  const endpoints = (await endpointsOf(run)).slice(0, (await accessOf(run)).local && 1);
+  if (endpoints.length > 1)
+    throw usageError("--data-dir needs -E with one address: that of the directory's node");
+  let refusal: unknown;
+  // The file also has earlier pairs, and only the node knows which one is in force.
+  for (const pair of [...pairs].reverse()) {
+    const keyring = { pairs: [pair], clusterKeys, principalKeys: () => [] };
+    const client = new Client(
+      { endpoints, onlyEndpoints: true, timeoutMs: timeoutOf(run) },
+      {
+        ...(await openSystem()),
+        openTransport: (options, deps) => new Endpoint(options, { ...deps, keyring }),
+        credentials: { kind: "node", key: pair.publicKey },
+      },
+    );
+    try {
+      return await use(client);
+    } catch (error) {
+      if (!hasCode(error, "forbidden")) throw error;
+      refusal = error;
+    } finally {
+      client.close();
+    }
+  }
+  const message = `the node does not accept the keys in ${directory}: -E must name the directory's own node, and it must run 0.3.0 or later`;
+  throw new ProgramError(message, { reason: "refused", code: "forbidden", cause: refusal });
+}

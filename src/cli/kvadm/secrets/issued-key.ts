@@ -1,0 +1,132 @@
+// The cluster stores only a key's verifier, so a token that kvadm loses is gone. Its files are therefore written before the
+// cluster hears of it, and are removed only after a certain refusal.
+
+import type { Client } from "../../../client/client.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { KeyFormat } from "../../../core/base/verifier.ts";
+import { keyTagOf } from "../../../core/kv/access/certified.ts";
+import { formatToken, newToken, type Token, verifierOf } from "../../../system/io/principal-token.ts";
+import type { Run } from "../../shared/program/command.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withAdmin } from "./admin-client.ts";
+import { authorityOf } from "./certificate-options.ts";
+import { createTokenFile, replaceTokenFile, type TokenFile, waitingFile } from "./token-file.ts";
+
+/** The request that gives the cluster a new key's verifier. */
+export type Registration = (client: Client, verifier: Uint8Array) => Promise<unknown>;
+
+interface Issue {
+  readonly id: string;
+  readonly format: KeyFormat;
+  /** The token of an interrupted run. Its file stays after a failure, because it may be the only valid one. */
+  readonly waiting?: Token | undefined;
+  /** The command with the key that the cluster accepts. The authority is still found beside the named key. */
+  readonly admitted?: Run;
+  /** Whether a repetition finishes an interrupted run. The files then wait as `FILE.new` until the cluster has the key. */
+  readonly isRepeatable: boolean;
+  readonly verb: "created" | "rotated";
+}
+
+/** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
+export async function issueKey(
+  run: Run,
+  { id, format, waiting, admitted = run, isRepeatable, verb }: Issue,
+  tell: Registration,
+): Promise<Result> {
+  const made = waiting ?? newToken(id, format);
+  const token = formatToken(made);
+  const { out, cert } = filesOf(run);
+  const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
+  const write = isRepeatable ? replaceTokenFile : createTokenFile;
+  // Unlike a token, a certificate can be made again.
+  if (isRepeatable && cert !== undefined) await waitingFile(cert).discard();
+  const file = out === undefined ? undefined : waiting ? waitingFile(out) : await write(out, token);
+  let certFile: TokenFile | undefined;
+  try {
+    if (cert && pem) certFile = await write(cert, pem.trimEnd());
+    await withAdmin(admitted, (client) => tell(client, verifierOf(made)));
+  } catch (error) {
+    if (!(error instanceof KvdError && error.failure.outcome === "unknown")) {
+      if (waiting === undefined) await file?.discard();
+      await certFile?.discard();
+      throw error;
+    }
+    throw doubtful(error, { id, verb, isRepeatable, file, certFile });
+  }
+  // The token comes last, because its temporary file tells a repetition that work is left.
+  await certFile?.keep();
+  await file?.keep();
+  return tokenResult({ id, format, token, out, cert, verb });
+}
+
+interface Doubt extends Pick<Issue, "id" | "verb" | "isRepeatable"> {
+  readonly file: TokenFile | undefined;
+  readonly certFile: TokenFile | undefined;
+}
+
+/** Explains an unknown outcome. The request cannot be repeated, because its secret is lost unless a file holds it. */
+function doubtful(error: KvdError, { id, verb, isRepeatable, file, certFile }: Doubt): ProgramError {
+  const { code, message, outcome } = error.failure;
+  const advice =
+    file === undefined
+      ? `see kvadm key ls, and rotate or revoke '${id}'`
+      : `'${file.path}' holds the valid token if it was ${verb}; ${isRepeatable ? "repeat the command to finish" : "see kvadm key ls"}`;
+  const kept =
+    certFile === undefined
+      ? ""
+      : `; '${certFile.path}' holds the valid certificate if it was ${verb}, and otherwise must be removed`;
+  return new ProgramError(`outcome unknown: ${message}; ${advice}${kept}`, {
+    reason: "unknown",
+    code,
+    details: { outcome, id },
+    cause: error,
+  });
+}
+
+interface Handed {
+  readonly id: string;
+  readonly format: KeyFormat;
+  readonly token: string;
+  readonly out: string | undefined;
+  readonly cert: string | undefined;
+  readonly verb: string;
+}
+
+function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
+  return {
+    kind: "key",
+    json: {
+      id,
+      ...(out === undefined ? { token } : { file: out }),
+      ...(cert && { cert_file: cert }),
+      changed: true,
+    },
+    text: [
+      out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
+      out === undefined
+        ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
+        : "",
+      cert === undefined
+        ? ""
+        : { note: `kvadm: its certificate and that certificate's key are in ${cert}\n` },
+      format === 1
+        ? {
+            note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
+          }
+        : "",
+    ],
+    value: out === undefined ? `${token}\n` : `${out}\n`,
+  };
+}
+
+export function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
+  const [out, cert] = [args.optionalPath("out"), args.optionalPath("cert")];
+  if (cert !== undefined && cert === out) throw usageError("--out and --cert need a file each");
+  return { out, cert };
+}
+
+export function namedFormat(run: Run): KeyFormat | undefined {
+  const text = run.args.optionalText("format");
+  return text === undefined ? undefined : (Number(text) as KeyFormat);
+}

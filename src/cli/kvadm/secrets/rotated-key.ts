@@ -1,0 +1,65 @@
+import { hasCode } from "../../../core/base/errors.ts";
+import { ROTATION_GRACE_MS_MAX } from "../../../core/base/limits.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { keyTagOf } from "../../../core/kv/access/certified.ts";
+import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
+import { readKeyFileAgain } from "../../../system/io/key-file.ts";
+import { keysOf } from "../../../system/io/principal-token.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { print } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+import { withAdmin } from "./admin-client.ts";
+import { filesOf, issueKey, namedFormat } from "./issued-key.ts";
+import { refuseOtherPrincipal } from "./replaced-file.ts";
+import { waitingToken } from "./token-file.ts";
+
+/** Replaces a principal's secret, or finishes a rotation that was interrupted. */
+export async function rotateKey(run: Run): Promise<Result> {
+  const id = run.args.text("id");
+  const text = run.args.optionalText("grace");
+  const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
+  const { out, cert } = filesOf(run);
+  refuseOtherPrincipal(id, out, cert);
+  const waiting = out === undefined ? undefined : waitingToken(out, id);
+  const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
+  // A rotation keeps the format, because the principal's clients may know no other.
+  const format = namedFormat(run) ?? present?.format ?? 2;
+  if (present?.passwordTag !== undefined)
+    print(run, {
+      note: `kvadm: the password of ${id} stays valid; kvadm key update changes or removes it\n`,
+    });
+  if (waiting !== undefined) {
+    const begun = keysOf(waiting).pair === undefined ? 1 : 2;
+    if (begun !== format)
+      throw usageError(`first finish the rotation in '${out}.new', with --format ${begun}`);
+    print(run, { note: `kvadm: this finishes the interrupted rotation whose token is in ${out}.new\n` });
+  }
+  return issueKey(
+    run,
+    { id, format, waiting, admitted, isRepeatable: true, verb: "rotated" },
+    async (client, verifier) => {
+      // A second request would end the old secret's grace.
+      if (keyTagOf(verifier) !== present?.keyTag) await client.rotatePrincipal(id, { verifier, graceMs });
+    },
+  );
+}
+
+/** Finds a principal. If an earlier run has rotated the user's own key, `admitted` has its successor among `files`. */
+async function lookUp(
+  run: Run,
+  id: string,
+  files: readonly string[],
+): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
+  try {
+    const { principals } = await withAdmin(run, (client) => client.principals());
+    return { admitted: run, present: principals.find((one) => one.id === id) };
+  } catch (error) {
+    const isOwn = (path = "") => readKeyFileAgain(path)?.id === id;
+    const [next, ...rest] = files.filter(isOwn);
+    if (!hasCode(error, "forbidden") || next === undefined || !isOwn((await accessOf(run)).keyFile?.[1]))
+      throw error;
+    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, rest);
+  }
+}
