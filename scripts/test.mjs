@@ -45,7 +45,7 @@ async function lane() {
       console.log(`${isPassed ? "ok" : "NOT OK"} ${results.length}/${files.length} ${file} ${seconds} s`);
       if (isPassed) continue;
       console.log(result.report);
-      tests.end();
+      await tests.finish();
     }
     // This also ends the clusters that the files of the job shared.
     if (job.some(sharesClusters)) await tests.finish();

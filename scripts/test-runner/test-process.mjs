@@ -6,6 +6,7 @@ import { makeScratch, removeScratch } from "./scratch.mjs";
 
 /** A file that reports nothing for this long counts as hanging. The limit is generous, for busy machines. */
 const SILENT_SECONDS_MAX = 360;
+const EXIT_MS_MAX = 30_000;
 const REPORT_LINES_MAX = 400;
 /** Lines of TAP that do not help to understand a failure. */
 const NOISE = /^\s*(?:ok \d|1\.\.\d|$)/;
@@ -51,7 +52,8 @@ export class TestProcess {
   async finish() {
     if (this.#child?.connected && process.env.NODE_V8_COVERAGE) {
       this.#child.disconnect();
-      await once(this.#child, "exit");
+      // A process that hangs in a loop never exits.
+      await once(this.#child, "exit", { signal: AbortSignal.timeout(EXIT_MS_MAX) }).catch(() => undefined);
     }
     this.end();
   }
