@@ -13,22 +13,22 @@ export class DirectorySize {
   readonly #walk: () => Promise<number>;
   readonly #system: { readonly clock: Pick<Clock, "nowMs">; readonly timers: Pick<Timers, "after"> };
   #bytes: number | undefined;
-  #latest: { readonly phase: string; readonly ready: Promise<void>; expiresMs: number } | undefined;
+  #latest: { readonly stage: string; readonly ready: Promise<void>; expiresMs: number } | undefined;
 
   constructor(walk: () => Promise<number>, clock: Pick<Clock, "nowMs">, timers: Pick<Timers, "after">) {
     this.#walk = walk;
     this.#system = { clock, timers };
   }
 
-  /** A measurement from another `phase` is not reused: whoever sees that a shrink has ended expects the new size. */
-  async bytes(phase: string): Promise<number | undefined> {
-    if (this.#latest?.phase !== phase || this.#system.clock.nowMs() >= this.#latest.expiresMs)
-      this.#measure(phase);
+  /** A measurement from another `stage` is not reused: whoever sees that a shrink has ended expects the new size. */
+  async bytes(stage: string): Promise<number | undefined> {
+    if (this.#latest?.stage !== stage || this.#system.clock.nowMs() >= this.#latest.expiresMs)
+      this.#measure(stage);
     await this.#latest?.ready;
     return this.#bytes;
   }
 
-  #measure(phase: string): void {
+  #measure(stage: string): void {
     const { clock, timers } = this.#system;
     const startMs = clock.nowMs();
     const ready = new Promise<void>((resolve) => {
@@ -42,7 +42,7 @@ export class DirectorySize {
           clock.nowMs() + Math.min(REUSE_MS_MAX, REUSE_FACTOR * (clock.nowMs() - startMs));
       });
     });
-    this.#latest = { phase, ready, expiresMs: Number.POSITIVE_INFINITY };
+    this.#latest = { stage, ready, expiresMs: Number.POSITIVE_INFINITY };
   }
 }
 

@@ -66,7 +66,7 @@ export interface NodeDeps {
   /** Figures of the machine and the process, for status: name and value. */
   readonly machine?: (() => Figures) | undefined;
   /** For the status. It answers soon also if the disk stalls. Absent where the storage has no directory. */
-  readonly directorySize?: { bytes(shrinkPhase: string): Promise<number | undefined> };
+  readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
   /** Absent, the node's links are plain. */
   readonly keys?: NodeKeys | undefined;
   /** Puts changed keys in the place of those on disk; they are there when it returns. */

@@ -2,7 +2,7 @@ import t from "tap";
 import { DirectorySize } from "../../../src/node/daemon/directory-size.ts";
 
 t.test(
-  "requests share a walk, a new phase begins another, and a stalled one holds up no answer",
+  "requests share a walk, a new stage begins another, and a stalled one holds up no answer",
   async (t) => {
     const walks: ((bytes: number) => void)[] = [];
     const timeouts: (() => void)[] = [];

@@ -83,7 +83,7 @@ export class Status {
     const status = this.measured(group);
     const { directorySize } = this.#context;
     if (directorySize === undefined) return answer(status);
-    void directorySize.bytes(this.#groups.shrinker.progress.phase).then((bytes) => {
+    void directorySize.bytes(this.#groups.shrinker.stage).then((bytes) => {
       const figures = new Map([...status.measures.figures, ...knownFigures({ disk_files_bytes: bytes })]);
       answer({ ...status, measures: { ...status.measures, figures } });
       this.#scheduleIteration();

@@ -59,6 +59,7 @@ export class Shrinker {
   readonly #waste: WasteBounds;
   #steps: Steps | undefined;
   #isRequested = false;
+  #rounds = 0;
   readonly #onIdle: (() => void)[] = [];
   #phase: ShrinkPhase = "idle";
   #copy = { copiedBytes: 0, totalBytes: 0 };
@@ -87,6 +88,11 @@ export class Shrinker {
   get progress(): ShrinkProgress {
     const phase = this.#phase === "idle" && this.#isRequested ? "preparing" : this.#phase;
     return { phase, ...this.#copy, ...this.#trouble };
+  }
+
+  /** Changes with the phase, and is never the same after a round as before it. */
+  get stage(): string {
+    return `${this.#rounds} ${this.progress.phase}`;
   }
 
   /** What a round would return. */
@@ -167,6 +173,7 @@ export class Shrinker {
     if (!round.isRequested) this.#pausedUntilMs = clock.nowMs() + PAUSE_FACTOR * tookMs + this.#waste.afterMs;
     this.#wastefulSinceMs = undefined;
     this.#phase = "idle";
+    this.#rounds++;
     if (!this.#isRequested) for (const onIdle of this.#onIdle.splice(0)) onIdle();
   }
 
