@@ -19,10 +19,6 @@ export class Inbox {
     this.#onRefused = onRefused;
   }
 
-  get heldBytes(): number {
-    return this.#reassembler.heldBytes;
-  }
-
   /** Whether to deliver a whole message: true once per id. */
   isNewWhole(id: number): boolean {
     if (this.#whole.isSeen(id)) return false;

@@ -78,10 +78,6 @@ export class CipherProtection implements Protection {
     return this.#newestOpened;
   }
 
-  get newestSealed(): number {
-    return this.#newestSealed;
-  }
-
   get keysAgeMs(): number {
     return Math.max(1, this.#nowMs - this.#changedMs);
   }

@@ -18,8 +18,7 @@ export interface Protection {
   onAcknowledged(number: number): void;
   /** Updates and discards keys when they are due. */
   tick(nowMs: number): void;
-  /** The highest numbers of packets that were sealed, and that opened; -1 before the first, or when it is not known. */
-  readonly newestSealed: number;
+  /** The highest number of a packet that opened; -1 before the first, or when it is not known. */
   readonly newestOpened: number;
   /** How long the present keys have been in use, at least 1 ms; undefined without keys. */
   readonly keysAgeMs: number | undefined;
@@ -39,7 +38,6 @@ export function hasChecksumTag(bytes: Uint8Array, end: number): boolean {
  */
 export class ChecksumProtection implements Protection {
   /** One checksum guards all plain links. */
-  readonly newestSealed = -1;
   readonly newestOpened = -1;
   readonly keysAgeMs = undefined;
   readonly #crypto: Pick<Crypto, "crc32">;
