@@ -1,8 +1,12 @@
 import fc from "fast-check";
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
+import { KEY_BYTES_MAX, MEMBERS_MAX } from "../../../src/core/base/limits.ts";
+import { prefixGrant } from "../../../src/core/kv/access/grants.ts";
 import type { Change } from "../../../src/core/kv/arguments/operation-parts.ts";
 import { changedKeysMax, invalidReason, needsSpace, type Operation } from "../../../src/core/kv/command.ts";
 import { txnBytes } from "../../../src/core/kv/operations/txn/invalid-txn-reason.ts";
+import { BACKUP_NAME_CHARACTERS_MAX } from "../../../src/core/kv/watched-backups.ts";
 import { encodeOperation } from "../../../src/core/wire/commands/operation-codec.ts";
 import { del, delRange, modify, put, putAll, text, txn } from "../../framework/fixtures/test-state.ts";
 import { operation } from "../wire/operation-arbitraries.ts";
@@ -155,4 +159,35 @@ t.test("the argument of a change must fit it", async (t) => {
   }
   t.match(invalidReason(modify("a", { kind: "append", argument: LONG })), { code: "too_large" });
   t.match(invalidReason(modify("a", { kind: "cas", expected: LONG, argument: KEY })), { code: "too_large" });
+});
+
+t.test("an operator's argument is valid up to its limit, and refused beyond it", async (t) => {
+  const cases: readonly [RegExp, number, (size: number) => Operation][] = [
+    [
+      /backup's name must/,
+      BACKUP_NAME_CHARACTERS_MAX,
+      (size) => ({ kind: "retire-backup", name: "b".repeat(size) }),
+    ],
+    [/cannot finish an upgrade/, CLUSTER_LATEST, (version) => ({ kind: "finish-upgrade", version })],
+    [
+      /preferred leaders must/,
+      MEMBERS_MAX,
+      (length) => ({
+        kind: "set-leader-policy",
+        change: { movesForSpeed: true, preferred: Array.from({ length }, (_, at) => `n${at}`) },
+      }),
+    ],
+    [
+      /keys of a grant/,
+      KEY_BYTES_MAX,
+      (size) => ({
+        kind: "change-access",
+        change: { kind: "add-grant", name: "app", grant: prefixGrant("read", new Uint8Array(size)) },
+      }),
+    ],
+  ];
+  for (const [message, limit, operationOf] of cases) {
+    t.equal(invalidReason(operationOf(limit)), undefined);
+    t.match(invalidReason(operationOf(limit + 1)), { code: "bad_request", message });
+  }
 });

@@ -1,5 +1,6 @@
 import t from "tap";
 import { standInName, type WatchedBackup, withReport } from "../../../src/core/kv/watched-backups.ts";
+import { Asker } from "../../framework/fixtures/test-bench.ts";
 
 const namesAfter = (...names: string[]) =>
   names
@@ -33,4 +34,12 @@ t.test("two principals with one name are two backups, unless the first is gone",
     withReport([first], second, () => false),
     [second],
   );
+});
+
+t.test("only the named backup is retired, and an unknown name is refused", async (t) => {
+  const asker = new Asker();
+  for (const name of ["a", "b"]) asker.askUpgraded({ kind: "note-backup", name, untilMs: 1 });
+  const retire = () => asker.askUpgraded({ kind: "retire-backup", name: "a" });
+  t.match([retire(), retire()], [{ kind: "result" }, { failure: { message: /no backup is called 'a'/ } }]);
+  t.match(asker.bench.machine.sideLog.watched, [{ name: "b" }]);
 });

@@ -155,3 +155,13 @@ t.test("a round that jumps too far is refused, and an alarm raised once", async 
   t.equal(bench.receive(2, jump).notices.length, 0);
   t.equal(bench.replica.view(bench.nowMs).promised, BALLOT_ZERO);
 });
+
+t.test("a rejection cannot make the rounds jump either", async (t) => {
+  const bench = new Bench();
+  const promised = b(ROUND_JUMP_MAX + 5, 2);
+  const [reject] = messagesOf(new Bench().receive(2, prepare(promised)), "reject");
+  t.match(bench.receive(2, { ...reject!, promised }).notices, [
+    { text: /n2 has promised a round that jumps too far/ },
+  ]);
+  t.equal(messagesOf(bench.receive(2, prepare(promised)), "reject").length, 1);
+});

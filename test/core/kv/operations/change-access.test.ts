@@ -1,4 +1,5 @@
 import t from "tap";
+import { PRINCIPALS_MAX } from "../../../../src/core/base/limits.ts";
 import { KEYLESS_VERIFIER } from "../../../../src/core/base/verifier.ts";
 import type { AccessChange } from "../../../../src/core/kv/access/access-change.ts";
 import { prefixGrant } from "../../../../src/core/kv/access/grants.ts";
@@ -112,4 +113,13 @@ t.test("grants are limited, and can be removed at the limit", async (t) => {
   const outcomes = Array.from({ length: 300 }, (_, index) => grant(`${index}`.padStart(1000)));
   t.same([outcomes[250], outcomes[299]], ["result", "bad_request not_applied"]);
   t.equal(change({ kind: "delete-role", name: "app" }), "result");
+});
+
+t.test("principals and roles share one limit, and a removal makes room", async (t) => {
+  const { change } = setUp();
+  const add = (at: number) => change({ kind: "add-role", name: `r${at}` });
+  t.same(new Set(Array.from({ length: PRINCIPALS_MAX - 2 }, (_, at) => add(at))), new Set(["result"]));
+  t.equal(add(PRINCIPALS_MAX), "bad_request not_applied");
+  change({ kind: "delete-role", name: "r0" });
+  t.equal(add(PRINCIPALS_MAX), "result");
 });

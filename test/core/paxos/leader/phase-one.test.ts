@@ -126,3 +126,12 @@ t.test("a ballot is lost when a blocking set has refused it", async (t) => {
   t.equal(phase.onReject(n(2)), false);
   t.equal(phase.onReject(n(3)), true);
 });
+
+t.test("no later report replaces a chosen value, and a second chosen value stops the node", async (t) => {
+  const phase = phaseOne(5);
+  const chosen = (text: string) => page(2, [{ kind: "chosen", slot: s(1), value: batch(text) }]);
+  phase.onPromise(n(2), chosen("fact"));
+  phase.onPromise(n(3), page(2, [accepted(1, 8, "late")]));
+  t.throws(() => phase.onPromise(n(4), chosen("other")), /I1: two values/);
+  t.same(selection(phase, logOf()), ["1 fact"]);
+});

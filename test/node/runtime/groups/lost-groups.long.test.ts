@@ -171,3 +171,16 @@ t.test("a group that is only cut off has stopped serving before another one star
   }
   t.same([...new Set(rounds)].filter(Boolean), ["old", "new"]);
 });
+
+t.test("a move that waits for a lost majority raises an alarm, until it goes on", async (t) => {
+  const { cluster, client, ended, node, failAt, entries } = await fiveNodes();
+  const alarms = async () => (await ended(client.status(node(1).address))).alarms.join();
+  await failAt(ONE, HOME_GROUP, "offered");
+  t.notMatch(await alarms(), /a move of shards waits/);
+  await cluster.runFor(45_000);
+  t.match(await alarms(), /a move of shards waits for group 1/);
+  for (const id of [4, 5]) node(id).start();
+  await awaitMoves(cluster);
+  t.notMatch(await alarms(), /a move of shards waits/);
+  t.same(await entries(), ALL);
+});

@@ -11,12 +11,16 @@ const hashAt = (at: number): number => at * 31;
 const point = (at: number, hash = hashAt(at)): StatePoint => ({ at: slot(at), hash });
 
 /** One of `voters` voters that has applied up to `watermark`, and knows the hashes from `from` on. */
-function member(voters: number, watermark: number, from = 1) {
+function member(voters: number, watermark: number, from = 1, disk: { mark?: string } = {}) {
   const alarms = new Map<string, string>();
   const quarantined: string[] = [];
   const agreement = new Agreement(
     fakeContext({
       self: SELF,
+      marks: {
+        disagreementOf: () => disk.mark,
+        markDisagreement: (_group, mark) => void Object.assign(disk, { mark }),
+      },
       alarms: {
         raise: (kind, text, subject = kind) => void alarms.set(subject, text),
         clear: (kind, subject = kind) => void alarms.delete(subject),
@@ -96,4 +100,26 @@ t.test("followers send their hash, leaders the agreed one, and neither sends an 
   t.equal(agreement.toTell("accepted"), undefined);
   t.equal(member(3, 1).agreement.toTell("heartbeat-ack"), undefined, "without a state");
   t.equal(member(1, 1).agreement.toTell("heartbeat"), undefined);
+});
+
+const OTHER_LOG = { kind: "disagreement", member: nodeId(2), below: slot(40) } as const;
+
+t.test("a member whose log differs from its leader's stays set aside after a restart", async (t) => {
+  const disk = {};
+  const before = member(3, 100, 1, disk);
+  before.agreement.onDisagreement({ ...OTHER_LOG, isLeader: true });
+  for (const { agreement, alarms } of [before, member(3, 100, 1, disk)]) {
+    t.ok(agreement.isSetAside);
+    t.match([...alarms.values()], [/n1 and n2 hold different values.* neither votes nor learns/]);
+  }
+});
+
+t.test("a leader does not count a member with another log, and warns until it is removed", async (t) => {
+  const { agreement, alarms } = member(3, 100);
+  agreement.onDisagreement({ ...OTHER_LOG, isLeader: false });
+  agreement.onTold(nodeId(2), point(90), 0);
+  agreement.onMembership(membershipOf(2).members);
+  t.strictSame([agreement.isSetAside, agreement.agreed, alarms.size], [false, undefined, 1]);
+  agreement.onMembership(membershipOf(1).members);
+  t.equal(alarms.size, 0);
 });

@@ -54,3 +54,14 @@ t.test("the alarm about a member ends with its removal", async (t) => {
   handshakes.followRoster();
   t.same(alarms.texts, []);
 });
+
+t.test("a malformed hello is counted, and gets no answer", async (t) => {
+  const counted: string[] = [];
+  const context = fakeContext({ counters: { add: (name) => void counted.push(name) } });
+  const verdict = new Handshakes(context, {} as PeerLinks, context).judge(Uint8Array.of(255), {
+    kind: "node",
+    key: new Uint8Array(32),
+    clusterKey: new Uint8Array(32),
+  });
+  t.same([verdict, counted], [{ kind: "ignore" }, ["hello_malformed"]]);
+});

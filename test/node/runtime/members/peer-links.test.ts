@@ -14,6 +14,7 @@ import { HostNames } from "../../../../src/core/transport/host-names.ts";
 import type { LinkId, TransportService } from "../../../../src/core/transport/service.ts";
 import type { PeerHello } from "../../../../src/core/wire/members/hello-messages.ts";
 import { received } from "../../../../src/core/wire/members/received.ts";
+import { PinnedKeys } from "../../../../src/node/runtime/access/pinned-keys.ts";
 import { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
@@ -48,7 +49,7 @@ function hello(fields: Partial<PeerHello> = {}): PeerHello {
 }
 
 /** Node 2 of three, with what it remembers of the others. */
-function harness(records: readonly PeerRecord[] = []) {
+function harness(records: readonly PeerRecord[] = [], pins?: PinnedKeys) {
   const remembered: PeerRecord[] = [];
   const dialed: number[] = [];
   const closed: LinkId[] = [];
@@ -97,7 +98,7 @@ function harness(records: readonly PeerRecord[] = []) {
       storage: { peers: records },
     }),
     () => home.clusterVersion,
-    undefined,
+    pins,
   );
   disks.onOpened(HOME_GROUP, {
     promised: ballot(5, nodeId(1)),
@@ -105,8 +106,8 @@ function harness(records: readonly PeerRecord[] = []) {
     end: slot(9),
   });
   const witness = (message: Message): void => disks.witness(nodeId(1), received(HOME_GROUP, message));
-  const links = new PeerLinks({ identity, roster, transport }, disks, new HostNames(), undefined);
-  return { home, links, disks, witness, roster, remembered, dialed, closed };
+  const links = new PeerLinks({ identity, roster, transport }, disks, new HostNames(), pins);
+  return { transport, home, links, disks, witness, roster, remembered, dialed, closed };
 }
 
 const KNOWN: PeerRecord = { node: nodeId(1), incarnation: DISK, startCount: 1 };
@@ -387,4 +388,46 @@ t.test("the higher id gives up its own link when both have dialed", async (t) =>
   t.equal(dialed.length, 2, "not at once");
   links.tick(300);
   t.equal(dialed.length, 3);
+});
+
+t.test("a member that answers at the address of another is refused", async (t) => {
+  const { links } = harness([KNOWN]);
+  links.tick(0);
+  t.match(links.onUp(101 as LinkId, hello(), true), {
+    message: "n1 answered, but another node was expected",
+  });
+  t.equal(links.linkTo(nodeId(1)), undefined);
+});
+
+const withKey = (byte: number) =>
+  ({ kind: "node", key: new Uint8Array(32).fill(byte), clusterKey: CLUSTER }) as const;
+const firstWithKey = (byte: number) => [{ ...GENESIS.members[0]!, key: withKey(byte).key }];
+
+t.test("only a member's own key proves who it is", async (t) => {
+  const pins = new PinnedKeys({ nowMs: () => 0, wallMs: () => 0 });
+  pins.follow(firstWithKey(1));
+  const { links, remembered } = harness([KNOWN], pins);
+  t.match(links.judge(hello(), { kind: "principal", id: "admin", secret: withKey(1).key }), {
+    message: /not authenticated with a member's key/,
+  });
+  t.match(links.judge(hello(), withKey(2)), { message: /n1 has another key in the membership/ });
+  t.match(links.judge(hello({ node: nodeId(3) }), withKey(1)), { message: /the key of another member/ });
+  t.same(remembered, []);
+  t.equal(links.judge(hello(), withKey(1)).kind, "welcome");
+});
+
+t.test("a link with a former key is closed when that key's time is over", async (t) => {
+  let nowMs = 0;
+  const pins = new PinnedKeys({ nowMs: () => nowMs, wallMs: () => 0 });
+  pins.follow(firstWithKey(1));
+  const { links, transport, closed } = harness([KNOWN], pins);
+  transport.remoteOf = () => withKey(1);
+  links.tick(nowMs);
+  links.onUp(100 as LinkId, hello(), true);
+  pins.follow(firstWithKey(2));
+  links.tick(nowMs);
+  t.same([closed, links.hasLastingKey(nodeId(1))], [[], false]);
+  nowMs = 3_600_000;
+  links.tick(nowMs);
+  t.same(closed, [100]);
 });

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
+import type { MovedMember } from "../../../../src/node/runtime/members/roster.ts";
 import { MembershipUpkeep } from "../../../../src/node/runtime/members/upkeep.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
@@ -8,8 +9,8 @@ import { FakeLeader } from "../requests/fake-leader.ts";
 
 const JOINING = withLearner(membershipOf(3), joining(4), "joining");
 
-function harness(membership: Membership = JOINING, hasLastingKey = true) {
-  const leader = new FakeLeader(membership);
+function harness(membership: Membership = JOINING, hasLastingKey = true, moved: readonly MovedMember[] = []) {
+  const leader = new FakeLeader(membership, moved);
   const upkeep = new MembershipUpkeep(
     fakeContext({
       clock: { nowMs: () => leader.nowMs },
@@ -78,4 +79,14 @@ t.test("two joining nodes get their votes one at a time", async (t) => {
   t.equal(leader.begun, undefined, "the other waits its own while");
   run(200);
   t.match(leader.begun?.members.at(-1), { name: "n5", role: "voter" });
+});
+
+t.test("the leader writes the address of a moved member into the membership, once", async (t) => {
+  const [three, to] = [membershipOf(3), { host: "10.9.9.9", port: 7400 }];
+  const { leader, run } = harness(three, true, [{ name: "n2", from: three.members[1]!.address, to }]);
+  run(1_000);
+  t.same(leader.begun?.members[1]?.address, to);
+  leader.choose(true);
+  run(1_000);
+  t.equal(leader.begun, undefined);
 });

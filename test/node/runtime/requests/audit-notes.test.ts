@@ -1,6 +1,9 @@
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
+import { AuditNotes } from "../../../../src/node/runtime/requests/audit-notes.ts";
 import { newToken } from "../../../../src/system/io/principal-token.ts";
+import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
@@ -95,4 +98,18 @@ t.test("the load counts a forwarded request once, and names the members that are
     host.start(() => undefined);
     return cluster.seams(host);
   }
+});
+
+t.test("a note that home does not take for ten minutes is counted as lost, once", async (t) => {
+  const [time, events] = [{ timeMs: 0 }, [] as string[]];
+  const context = fakeContext({
+    clock: { nowMs: () => time.timeMs },
+    random: { bytes: (length) => new Uint8Array(length) },
+    counters: { add: (name) => void events.push(name) },
+    state: { machine: { clusterVersion: CLUSTER_LATEST, audit: { doubts: [] } } },
+  });
+  const notes = new AuditNotes(context, { state: context.state, time });
+  notes.add({ who: "admin", source: "", what: "key", detail: "" });
+  for (time.timeMs of [0, 599_000, 600_000, 700_000]) notes.send({ ask: () => events.push("sent") });
+  t.same(events, ["sent", "sent", "audit_note_lost"]);
 });

@@ -3,7 +3,7 @@ import type { Input, ReplicaView } from "../../../../src/core/paxos/effects.ts";
 import type { ChangeRefusal } from "../../../../src/core/paxos/membership/change-refusal.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import type { Steering } from "../../../../src/node/runtime/leading/steering.ts";
-import { Roster } from "../../../../src/node/runtime/members/roster.ts";
+import { type MovedMember, Roster } from "../../../../src/node/runtime/members/roster.ts";
 
 /** A group whose membership changes when the test says so. */
 export class FakeLeader {
@@ -17,8 +17,8 @@ export class FakeLeader {
   handedOver = 0;
   begun: Membership | undefined;
 
-  constructor(membership: Membership) {
-    this.roster = new Roster({}, membership);
+  constructor(membership: Membership, moved: readonly MovedMember[] = []) {
+    this.roster = new Roster({}, membership, moved);
     this.roster.update(membership, true);
   }
 

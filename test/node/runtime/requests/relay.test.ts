@@ -116,3 +116,37 @@ t.test("a request for another group outlasts a change of home's leader, but not 
   bench.relay.tick(1000);
   t.same(bench.told, ["9 timeout unknown"]);
 });
+
+t.test("a cancelled watch is cancelled at the leader too, and its answer is dropped", async (t) => {
+  const bench = new Bench();
+  const range = { start: new Uint8Array(1), end: undefined, from: 1, skip: 0, previous: false };
+  const bounds = { timeoutMs: 10, limit: 1, bytesMax: 1, waitMs: 5 };
+  bench.relay.send(
+    ORIGIN,
+    { kind: "watch", id: 9, ...range, ...bounds, consistency: { level: "stale" } },
+    bench.leader,
+  );
+  bench.relay.cancel(ORIGIN);
+  bench.relay.cancel(ORIGIN);
+  t.match(bench.sent, [{ kind: "watch" }, { kind: "cancel", id: bench.sent[0]?.id }]);
+  bench.answer(LEADER);
+  t.same(bench.told, []);
+});
+
+t.test("for the front, a silent member of another group is probed, and then given up", async (t) => {
+  const bench = new Bench();
+  const answers: Reply[] = [];
+  const origin = { ...ORIGIN, call: { answer: (reply: Reply) => answers.push(reply) } as never };
+  const write = {
+    kind: "mutate",
+    id: 9,
+    timeoutMs: 60_000,
+    command: new Uint8Array(1),
+    forwarded: true,
+  } as const;
+  bench.relay.send(origin, { ...write, group: 1 as GroupId }, bench.leader);
+  bench.relay.tick(400);
+  t.match([bench.sent, answers], [[{ kind: "mutate" }, { kind: "ping" }], []]);
+  bench.relay.tick(5_000);
+  t.match(answers, [{ body: { failure: { code: "timeout", outcome: "unknown" } } }]);
+});

@@ -355,3 +355,10 @@ t.test("a request for a dropped group is answered with moved, although home stam
   );
   t.match(answers, [{ failure: { code: "moved" } }]);
 });
+
+t.test("a malformed command is refused before anything is done", async (t) => {
+  const bench = new Bench();
+  bench.ask({ kind: "mutate", id: 1, timeoutMs: 1, command: Uint8Array.of(255), forwarded: false });
+  t.match(bench.answers, [{ failure: { outcome: "not_applied", message: /the command is malformed/ } }]);
+  t.same([bench.done, bench.forwarded], [[], []]);
+});

@@ -7,6 +7,7 @@ import type { Freshness } from "../../../../../src/core/wire/reply-messages.ts";
 import type { Consistency } from "../../../../../src/core/wire/request-messages.ts";
 import type { Consensus } from "../../../../../src/node/runtime/consensus.ts";
 import { Reads } from "../../../../../src/node/runtime/requests/reads/reads.ts";
+import { WAITING_READS_MAX } from "../../../../../src/node/runtime/requests/reads/waiting-reads.ts";
 import type { State } from "../../../../../src/node/runtime/state/state.ts";
 import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 
@@ -266,4 +267,11 @@ t.test("a member that is far behind refuses a linearizable read at once", async 
   t.same([outcomeAt(1_010), outcomeAt(1_011)], [undefined, "behind"]);
   bench.view.needed = slot(11);
   t.same([outcomeAt(10), outcomeAt(11)], [{ level: "linearizable" }, "behind"]);
+});
+
+t.test("a read is refused at once while too many wait", async (t) => {
+  const bench = new Bench();
+  for (let count = 0; count < WAITING_READS_MAX; count++) bench.ask({ level: "linearizable" });
+  t.equal(bench.told.size, 0);
+  t.equal(bench.ask({ level: "linearizable" }), "overloaded");
 });

@@ -5,6 +5,7 @@ import { HOME_GROUP, slot } from "../../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../../src/core/kv/command.ts";
 import { Machine } from "../../../../../src/core/kv/machine.ts";
 import type { GroupContext } from "../../../../../src/node/runtime/group-context.ts";
+import { PeerDisks } from "../../../../../src/node/runtime/members/peer-disks.ts";
 import { LeaseEnds } from "../../../../../src/node/runtime/requests/writes/lease-ends.ts";
 import { type Admitted, Proposals } from "../../../../../src/node/runtime/requests/writes/proposals.ts";
 import { Bench } from "../../../../framework/fixtures/test-bench.ts";
@@ -89,34 +90,40 @@ t.test("the leases of a state from etcd are not due before its first batch", asy
   t.equal(ends.before(1e12), undefined);
 });
 
-t.test("with a door, each lease that expires has a revision of its own", async (t) => {
-  const { cluster, client, ended, leader } = virtualCluster(3);
-  // The model of this cluster knows no leases.
-  cluster.ledger.onChosen = () => undefined;
-  await ended(client.put("first", ""));
-  const { context, state } = present(leader().groups[0], "the leader runs");
-  context.disks.doorUrlOf = () => "http://127.0.0.1:2379";
-  const leases = await ended(
-    Promise.all(Array.from({ length: 21 }, () => client.grantLease({ ttlMs: 3000 }))),
+for (const version of [CLUSTER_0_8 - 1, CLUSTER_0_8])
+  t.test(
+    `with a door, each lease that expires has a revision of its own, in version ${version}`,
+    async (t) => {
+      const { cluster, client, ended, leader } = virtualCluster(3);
+      t.intercept(PeerDisks.prototype, "commonVersion", { value: version });
+      // The model of this cluster knows no leases.
+      cluster.ledger.onChosen = () => undefined;
+      await ended(client.put("first", ""));
+      const { context, state } = present(leader().groups[0], "the leader runs");
+      t.equal(state.machine.clusterVersion, version);
+      context.disks.doorUrlOf = () => "http://127.0.0.1:2379";
+      const leases = await ended(
+        Promise.all(Array.from({ length: 21 }, () => client.grantLease({ ttlMs: 3000 }))),
+      );
+      const ids = leases.map(({ leaseId }) => leaseId);
+      await ended(
+        Promise.all(
+          ids.flatMap((leaseId) => ["a", "b"].map((key) => client.put(`${leaseId}/${key}`, "", { leaseId }))),
+        ),
+      );
+      const { revision } = state.machine;
+      const renewed = present(ids[0], "there are leases");
+      const endMs = present(state.machine.expiries.lease(renewed), "it lives").expiresMs;
+      await cluster.runFor(endMs - context.time.timeMs - 200);
+      t.equal(state.machine.revision, revision, "none ends early");
+      await ended(client.keepLeaseAlive(renewed));
+      await cluster.runFor(1500);
+      const deletes = [...state.events.events(revision + 1)];
+      t.same(
+        deletes.map((change) => change.revision - revision),
+        Array.from({ length: 40 }, (_, at) => 1 + (at >> 1)),
+      );
+      t.same(new Set(deletes.map((change) => state.events.authorOf(change)?.kind)), new Set(["lease"]));
+      t.equal(state.machine.expiries.keysHeld(renewed), 2);
+    },
   );
-  const ids = leases.map(({ leaseId }) => leaseId);
-  await ended(
-    Promise.all(
-      ids.flatMap((leaseId) => ["a", "b"].map((key) => client.put(`${leaseId}/${key}`, "", { leaseId }))),
-    ),
-  );
-  const { revision } = state.machine;
-  const renewed = present(ids[0], "there are leases");
-  const endMs = present(state.machine.expiries.lease(renewed), "it lives").expiresMs;
-  await cluster.runFor(endMs - context.time.timeMs - 200);
-  t.equal(state.machine.revision, revision, "none ends early");
-  await ended(client.keepLeaseAlive(renewed));
-  await cluster.runFor(1500);
-  const deletes = [...state.events.events(revision + 1)];
-  t.same(
-    deletes.map((change) => change.revision - revision),
-    Array.from({ length: 40 }, (_, at) => 1 + (at >> 1)),
-  );
-  t.same(new Set(deletes.map((change) => state.events.authorOf(change)?.kind)), new Set(["lease"]));
-  t.equal(state.machine.expiries.keysHeld(renewed), 2);
-});

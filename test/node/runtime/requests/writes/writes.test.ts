@@ -70,6 +70,15 @@ t.test("a valid command is admitted, and a refused one is not applied", async (t
   t.match(refused(command(GRANT), { expiries: EXPIRIES_MAX }), { code: "overloaded" });
   t.equal(refused(command(DELETE), { expiries: EXPIRIES_MAX }), undefined, "it adds none");
   t.equal(refused(command(PUT), { principals: PRINCIPALS_MAX }), undefined);
+  const create = command({
+    kind: "principal-create",
+    id: "web",
+    role: "admin",
+    prefix: new Uint8Array(0),
+    verifier: new Uint8Array(32),
+  });
+  t.equal(refused(create, { principals: PRINCIPALS_MAX - 1 }), undefined);
+  t.match(refused(create, { principals: PRINCIPALS_MAX }), { message: /revoke unused ones/ });
   const noSpace = failure("no_space", "not_applied", "the disk is full");
   t.equal(refused(command(PUT), { noSpace }), noSpace);
   t.equal(refused(command(DELETE), { noSpace }), undefined, "it frees space");
