@@ -90,8 +90,9 @@ function explain(
     return { ...here, reason: "this is a merge conflict marker: choose one side" };
   switch (code) {
     case "BLOCK_AS_IMPLICIT_KEY": {
-      const [, next = ""] = text.slice(pos[0]).split("\n");
-      if (/^\s+[\w.-]+:/.test(next)) return { line: here.line + 1, reason: OUT_OF_LINE };
+      // The parser has taken the value for a name, which ends at the next colon.
+      const line = lineOf(pos[0] + text.slice(pos[0]).search(/:(?!\S)/));
+      if (line > here.line) return { line, reason: OUT_OF_LINE };
       return { ...here, reason: "the value contains a colon and a space: put it in quotes" };
     }
     case "MULTILINE_IMPLICIT_KEY":
