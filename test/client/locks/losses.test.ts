@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import type { Leadership } from "../../../src/client/locks/leadership.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 function oneNode() {
@@ -74,4 +75,27 @@ t.test("of many tries one wins, and the others never stand in the queue", async 
   t.equal(await ended(client.claimLock("job", leaseId)), undefined);
   t.equal(tries.filter(Boolean).length, 1);
   t.equal((await ended(client.get("job"))).revision, token + 1);
+});
+
+t.test("a holder that may not watch its key loses the lock, and lets its lease expire", async (t) => {
+  const { client, ended } = oneNode();
+  const refusal = new KvdError(failure("forbidden", "not_applied", "the rights have changed"));
+  const refusing = t.capture(client, "watch", () => {
+    throw refusal;
+  });
+  const held = await ended(client.lock("job", { ttlMs: 5000 }));
+  t.equal(held.lost.reason, refusal);
+  t.notOk(held.isHeld);
+  refusing.restore();
+  t.ok((await ended(client.lock("job", { timeoutMs: 20_000 }))).isHeld);
+});
+
+t.test("of many tries one wins also where a range cannot be compared", async (t) => {
+  const { client, ended } = oneNode();
+  t.capture(client, "txn", () =>
+    Promise.reject(new KvdError(failure("too_large", "not_applied", "too many keys"))),
+  );
+  const tries = await ended(Promise.all([1, 2, 3].map(() => client.tryLock("job"))));
+  t.equal(tries.filter(Boolean).length, 1);
+  t.equal((await ended(client.range())).items.length, 1, "the others have left the queue");
 });

@@ -5,7 +5,7 @@ import { escaped, excerpt, unescaped, valueBytes, valueText } from "../../../src
 import { difference } from "../../../src/front/console/difference.ts";
 import { exactMoment, findingsText } from "../../../src/front/console/figures.ts";
 import { indentedJson } from "../../../src/front/console/indented-json.ts";
-import { pastPoint } from "../../../src/front/console/past-point.ts";
+import { pastMoment, pastPoint } from "../../../src/front/console/past-point.ts";
 import { axisEnd, shapesOf } from "../../../src/front/console/plot-shapes.ts";
 import { problemOf } from "../../../src/front/console/problem.ts";
 import { parseKey } from "../../../src/system/text/key-text.ts";
@@ -73,4 +73,12 @@ t.test("an exact moment is local, and a local time that occurs twice is explaine
   process.env["TZ"] = "America/St_Johns";
   t.equal(exactMoment(Date.parse("2026-01-01T01:00:00.123Z")), "2025-12-31T21:30:00.123-03:30");
   t.match(problemOf(t.throws(() => pastPoint("2026-11-01 01:30", new Date()))).detail, "occurs twice");
+});
+
+t.test("a point in the past that cannot be read is refused with the forms that can", async (t) => {
+  t.match(
+    problemOf(t.throws(() => pastPoint("1=", new Date()))).detail,
+    "neither a time nor a revision; write",
+  );
+  t.match(problemOf(t.throws(() => pastMoment("soon", new Date()))).detail, "'soon' is not a time; write");
 });

@@ -26,6 +26,7 @@ import {
 import { makeRecord, openRecord, RECORD_TYPE } from "../../../src/node/storage/format/record.ts";
 import {
   FORMAT_KEY,
+  FORMAT_VERSION,
   FORMAT_VERSION_WRITTEN_MIN,
   LOG_TABLES,
 } from "../../../src/node/storage/format/schema.ts";
@@ -326,10 +327,12 @@ t.test("lmdb's own lock file may be missing or garbage", async (t) => {
 
 t.test("a newer format and other storage options are refused", async (t) => {
   const formats = [
-    new FieldWriter().u32(2).text("unheard of").finish(),
-    new FieldWriter().u32(1).text(`${STORAGE_OPTIONS};`).finish(),
-  ];
-  for (const body of formats) {
+    [2, "unheard of", /has data format 2,/],
+    [FORMAT_VERSION + 1, STORAGE_OPTIONS, /has data format/],
+    [FORMAT_VERSION, `${STORAGE_OPTIONS};`, /other storage options/],
+  ] as const;
+  for (const [version, options, message] of formats) {
+    const body = new FieldWriter().u32(version).text(options).finish();
     const path = await filled(t);
     const log = new LmdbEnvironment({ path: join(path, "log"), tables: LOG_TABLES, mode: "write" });
     await log.commit([
@@ -337,6 +340,7 @@ t.test("a newer format and other storage options are refused", async (t) => {
     ]);
     await log.close();
     t.equal(await codeOf(t, open(path)), "newer_format");
+    await t.rejects(open(path), { message });
   }
 });
 
@@ -415,3 +419,19 @@ t.test(
     });
   },
 );
+
+t.test("a state that has applied other slots than the log holds is rebuilt", async (t) => {
+  const path = await filled(t);
+  const storage = await open(path);
+  await flush(storage.state(HOME_GROUP), { ...flushOf(21, 31, [], 20), digest: 5 });
+  await storage.close();
+  const told: string[][] = [];
+  const again = await openDataDirectory(path, {
+    ...deps,
+    onStateLost: (...words: string[]) => void told.push(words),
+  });
+  t.match(told, [["its digest 5 at 31 is not the log's 961", "rebuilt"]]);
+  t.equal(again.state(HOME_GROUP).recovered.watermark, 1);
+  t.match(again.recoverLog(HOME_GROUP), { learned: 31, digest: 961 }, "the log is untouched");
+  await again.close();
+});

@@ -1,21 +1,27 @@
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { equalBytes } from "../../../src/core/base/bytes.ts";
+import { BALLOT_ZERO, HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
-import type { RowOperation } from "../../../src/node/storage/format/record.ts";
+import { makeRecord, RECORD_TYPE, type RowOperation } from "../../../src/node/storage/format/record.ts";
 import {
   entryKey,
   eventKey,
+  groupKey,
   LOG_TABLES,
   membershipKey,
   STATE_TABLES,
   userKey,
 } from "../../../src/node/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
+import { recoverGroup } from "../../../src/node/storage/log/log-recovery.ts";
+import { encodeSummary } from "../../../src/node/storage/log/summary-record.ts";
 import { codeOf, initialised } from "../../framework/storage/scratch.ts";
 import {
+  crypto,
   deps,
   entryWrite,
   flush,
@@ -199,4 +205,67 @@ t.test("changes that come out of order are never left out silently", async (t) =
     t.throws(() => storage.state(HOME_GROUP).flush(flushBatch, () => t.fail("done")), /I18/);
     await storage.close();
   }
+});
+
+t.test("a summary that passes its checksum but contradicts the log is amnesia", async (t) => {
+  for (const [wrong, message] of [
+    [{ promised: BALLOT_ZERO }, /promise of group 0 is older than its entry 4/],
+    [{ firstKept: 5 }, /marks of the summary are not in order/],
+    [{ learned: 11 }, /marks of the summary are not in order/],
+  ] as const) {
+    const path = await written(t);
+    await tamper(path, (log) => {
+      const [key, found] = [groupKey(HOME_GROUP), recoverGroup(log, crypto, HOME_GROUP)];
+      Object.assign(found.summary, wrong);
+      return [
+        {
+          table: "groups",
+          key,
+          value: makeRecord(crypto, RECORD_TYPE.logSummary, key, encodeSummary(found)),
+        },
+      ];
+    });
+    const before = readFileSync(join(path, "log/data.mdb"));
+    await t.rejects(openDataDirectory(path, deps), { code: "amnesia", message });
+    t.ok(readFileSync(join(path, "log/data.mdb")).equals(before), "the log is left as it was");
+  }
+});
+
+t.test("a log is not replaced by a copy that has missed a row", async (t) => {
+  const path = await written(t);
+  const storage = await openDataDirectory(path, deps);
+  const { range } = LmdbEnvironment.prototype;
+  const hiding = t.capture(
+    LmdbEnvironment.prototype,
+    "range",
+    function (this: LmdbEnvironment, ...asked: Parameters<typeof range>) {
+      return [...range.apply(this, asked)].filter(({ key }) => !equalBytes(key, removal(8).key));
+    },
+  );
+  t.equal(
+    await new Promise((done) => storage.shrinkLog({ fits: () => true, onCopied() {}, done })),
+    "damaged",
+  );
+  hiding.restore();
+  await storage.close();
+  t.notOk(existsSync(join(path, "log/next")));
+  t.same(await damagedOf(path), []);
+});
+
+t.test("a read that fails ends the process, and is never taken for a missing row", async (t) => {
+  const path = await written(t);
+  const storage = await openDataDirectory(path, deps);
+  const [state, key] = [storage.state(HOME_GROUP), pattern(1)];
+  const failing = (["range", "peek"] as const).map((read) =>
+    t.capture(LmdbEnvironment.prototype, read, () => {
+      throw new Error("MDB_CORRUPTED");
+    }),
+  );
+  t.throws(() => storage.logReader(HOME_GROUP).read(slot(2)), /log: slot 2 cannot be read/);
+  t.throws(() => state.get(key), /state.*it cannot be read/);
+  t.throws(() => [...state.range(key, undefined)], /state.*it cannot be read/);
+  for (const read of failing) read.restore();
+  await storage.close();
+  t.equal(readFileSync(join(path, "state-1/condemned"), "utf8"), "it cannot be read\n");
+  t.same(await damagedOf(path), []);
 });

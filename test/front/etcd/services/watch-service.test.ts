@@ -1,8 +1,10 @@
 import { randomBytes } from "node:crypto";
+import { EventEmitter, once } from "node:events";
 import { readFileSync } from "node:fs";
 import { PassThrough } from "node:stream";
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
+import { failure } from "../../../../src/core/base/errors.ts";
 import type { WatchLimits } from "../../../../src/front/etcd/services/watch/stream.ts";
 import { watchService } from "../../../../src/front/etcd/services/watch-service.ts";
 import { NodePort } from "../../../../src/front/port/node-port.ts";
@@ -384,3 +386,36 @@ localTest("a watch keeps no view of its request's bytes", async (t, door) => {
   await client.put("a/1", "x");
   t.same(eventTexts(await stream.next()), ["PUT a/1=x"]);
 });
+
+localTest(
+  "a compaction that overtakes the shared poll cancels only the watches that it has passed",
+  async (t, door) => {
+    const { client } = door;
+    const { follow } = NodePort.prototype;
+    const history = new EventEmitter();
+    const compaction = once(history, "compacted");
+    t.capture(
+      NodePort.prototype,
+      "follow",
+      async function (this: NodePort, ...asked: Parameters<typeof follow>) {
+        await compaction;
+        return follow.apply(this, asked);
+      },
+    );
+    const refusals = [failure("no_leader", "not_applied", "nobody leads")];
+    door.intercept = ({ kind }) => (kind === "map" ? refusals.pop() : undefined);
+    const { open } = localService(t, door);
+    const [passed, ahead] = [open(), open()];
+    await passed.create(under("a"));
+    const { revision } = await client.put("a/1", "lost");
+    await ahead.create(under("a"));
+    await client.put("a/2", "kept");
+    await client.compact(revision);
+    history.emit("compacted");
+    t.match(await passed.next(), { canceled: true, compactRevision: revision + 1, events: [] });
+    t.same(eventTexts(await ahead.next()), ["PUT a/2=kept"]);
+    await client.put("a/3", "new");
+    t.same(eventTexts(await ahead.next()), ["PUT a/3=new"]);
+    t.same(refusals, [], "the repair has outlasted a failed read of the map");
+  },
+);

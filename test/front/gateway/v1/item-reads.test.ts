@@ -83,3 +83,16 @@ t.test("a path names every key, byte for byte", async (t) => {
     json: { limit: 1920, actual: 1921 },
   });
 });
+
+t.test("a least revision that is no whole number is refused, not ignored", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/a", { body: "1" });
+  const get = (revision: string) => ask("GET /v1/kv/a", { headers: { "kvd-min-revision": revision } });
+  t.match(await get("1"), { status: 200 });
+  for (const bad of ["-1", "1.5", '"1"', `${2 ** 53}`])
+    t.match(
+      await get(bad),
+      { status: 400, json: { detail: /Kvd-Min-Revision: .* a revision is needed/ } },
+      bad,
+    );
+});

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
+import { SYSTEM_DISK } from "../../../../src/node/storage/lmdb/system-disk.ts";
 import { readIdentity, readLogOffline } from "../../../../src/node/storage/offline/offline-log.ts";
 import { codeOf, initialised, scratch } from "../../../framework/storage/scratch.ts";
 import {
@@ -122,4 +123,17 @@ t.test("the file keeps a commit that passes its end", async (t) => {
   t.match(log.recovered, { end: last + 1, damaged: { length: 0 } });
   await log.close();
   await storage.close();
+});
+
+t.test("a journal that cannot be read is not taken for a lost one", async (t) => {
+  const path = copyOf(t, crashed);
+  const read = (file: string) => {
+    if (file.endsWith("journal")) throw Object.assign(new Error("busy"), { code: "EBUSY", syscall: "read" });
+    return SYSTEM_DISK.read(file);
+  };
+  await t.rejects(openDataDirectory(path, { ...deps, disk: { ...SYSTEM_DISK, read } }), {
+    code: "unreadable",
+    message: /journal cannot be read \(EBUSY\)/,
+  });
+  t.match(await started(path), WHOLE);
 });

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import t from "tap";
 import { CLUSTER_LATEST, CLUSTER_VERSIONS } from "../../../../src/core/base/cluster-version.ts";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
@@ -10,7 +11,7 @@ import {
   SnapshotFileReader,
   SnapshotFileWriter,
 } from "../../../../src/node/storage/snapshots/snapshot-file.ts";
-import { openSnapshotSource } from "../../../../src/node/storage/snapshots/snapshot-source.ts";
+import { openSnapshotSource, rowsIn } from "../../../../src/node/storage/snapshots/snapshot-source.ts";
 import { IN_MEMORY, initialisedInMemory } from "../../../framework/storage/memory-disk.ts";
 import {
   bytesOf,
@@ -146,4 +147,28 @@ t.test("a file is not finished of chunks that are not the manifest's", async (t)
   const writer = new SnapshotFileWriter(crypto, other, SAVED_MS);
   for (const chunk of chunks) writer.chunk(chunk);
   t.throws(() => writer.trailer(), { code: "damaged" });
+});
+
+t.test("extra bytes are found in a piece of their own", async (t) => {
+  t.throws(() => read(Buffer.concat([file, file]), file.length), /extra bytes at its end/);
+});
+
+t.test("a malformed manifest is refused although its checksum is right", async (t) => {
+  for (const wrong of [{ clusterId: pattern(31) }, { chain: pattern(33) }, { chunks: 2 ** 32 }]) {
+    const malformed = makeManifest(crypto, { ...manifest, ...wrong });
+    t.throws(() => read(new SnapshotFileWriter(crypto, malformed, SAVED_MS).header()), {
+      code: "damaged",
+      message: /manifest cannot be read: this is not a snapshot manifest/,
+    });
+  }
+});
+
+t.test("sound chunks that end within a row are refused", async (t) => {
+  async function* contents() {
+    for (const item of read(file).slice(0, -1)) if (item.kind === "chunk") yield item.content;
+  }
+  await t.rejects(Readable.from(rowsIn(crypto, contents())).toArray(), {
+    code: "damaged",
+    message: /last row .* is cut off/,
+  });
 });

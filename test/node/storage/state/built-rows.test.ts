@@ -175,3 +175,21 @@ t.test("a step that was cut short is written again, also in other portions", asy
   });
   t.same(found, [...last].map(([key, value]) => [key, comparable(value)]).sort());
 });
+
+t.test("a damaged row in a sound chunk ends the build before any row of its step is written", async (t) => {
+  const { environment, write } = await newState();
+  const [sound, other] = [heldPut("a", 5).whole, heldPut("b", 6).whole];
+  await t.rejects(write([sound, { ...other, value: sound.value }]), /the chunks are sound/);
+  t.equal(environment.rows("keys"), 0);
+});
+
+t.test("a change is not removed while the row of its key is damaged", async (t) => {
+  const { environment, write } = await newState();
+  const { change, whole } = heldPut("key", 5);
+  for (const rows of [[change], []]) await write(rows);
+  const value = Uint8Array.from(environment.get("keys", whole.key) ?? []);
+  value[value.length - 1] = (value.at(-1) ?? 0) ^ 1;
+  environment.commitNow([{ ...whole, value }]);
+  await t.rejects(write([{ table: "events", key: change.key, value: undefined }]), /the chunks are sound/);
+  t.equal(environment.rows("events"), 1);
+});

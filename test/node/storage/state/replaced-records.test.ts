@@ -1,11 +1,14 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { openStateThread } from "../../../../src/node/daemon/state-thread.ts";
-import { del } from "../../../framework/fixtures/test-state.ts";
+import { ReplacedDrop } from "../../../../src/node/storage/state/replaced-drop.ts";
+import { del, text } from "../../../framework/fixtures/test-state.ts";
 import { afterEachPiece, newStorage, put } from "../../../framework/storage/disk-machine.ts";
 import { PastStore } from "../../../framework/storage/past-contract.ts";
 import { learn } from "../../../framework/storage/snapshot-contract.ts";
+import { comparable, record } from "../../../framework/storage/storage-fixture.ts";
 
 const KEYS = Array.from({ length: 80 }, (_, key) => key);
 
@@ -47,4 +50,49 @@ t.test("a disk without space for the copies takes the deletes, and reads of them
   t.same(store.rangeAt(store.compacted), { kind: "forgotten", since: store.compacted + 1 });
   t.equal(store.countAt(store.compacted + KEYS.length), 60);
   await opened.storage.close();
+});
+
+t.test(
+  "a drop takes only what the oldest revision has replaced, and a read of that is refused",
+  async (t) => {
+    const opened = await newStorage(t);
+    const store = await withOldKeysReplaced(opened);
+    const oldest = store.compacted + 1;
+    const before = comparable(store.rangeAt(oldest));
+    const goneAfterDrop = async (revision: number): Promise<number[]> => {
+      store.disk.dropReplaced?.(revision);
+      store.apply();
+      await store.flush();
+      return KEYS.filter((key) => [...store.disk.replaced(text(`k${key}`))].length === 0);
+    };
+    t.same(await goneAfterDrop(oldest + 1), []);
+    t.same(await goneAfterDrop(oldest), [0]);
+    t.same(store.rangeAt(store.compacted), { kind: "forgotten", since: oldest });
+    t.same(comparable(store.rangeAt(oldest)), before);
+    await opened.storage.close();
+  },
+);
+
+t.test("a drop of many or of large records goes in steps, and misses none", async (t) => {
+  for (const [perRow, valueBytes, expected] of [
+    [1000, 1, [2000, 1000]],
+    [25, 2 ** 20, [32, 32, 11]],
+  ] as const) {
+    const rows = [0, 1, 2].map((part) => {
+      const keys = Array.from({ length: perRow }, (_, at) => text(`${part}/${at}`));
+      const events = keys.map((key) => ({ key, revision: 5, previousRevision: 2, record: undefined }));
+      return { table: "events", revision: 5, part, events } as const;
+    });
+    const [old, gone] = [record(new Uint8Array(valueBytes)), new Set<string>()];
+    const steps: number[] = [];
+    for (const drop = new ReplacedDrop(5); !drop.isDone && steps.length < 10; ) {
+      const removals = drop.step({
+        eventRows: (_revision, part) => rows.slice(part),
+        replaced: (key) => (gone.has(keyText(key)) ? [] : [old]),
+      });
+      for (const { key } of removals) gone.add(keyText(key));
+      steps.push(removals.length);
+    }
+    t.same(steps, expected);
+  }
 });

@@ -1,0 +1,45 @@
+import t from "tap";
+import { Caller } from "../../src/client/calls/caller.ts";
+import { failure, KvdError } from "../../src/core/base/errors.ts";
+import { keyText } from "../../src/core/kv/key-text.ts";
+import { KeyedCluster } from "../framework/simulation/keyed-cluster.ts";
+
+const cluster = new KeyedCluster({}, { isPlain: true });
+const client = cluster.admin;
+t.teardown(() => client.close());
+const KEYS = ["a", "t", ..."123456".split("").map((tag) => `u/${tag}`), "v", "z"];
+await cluster.ended(client.putAll(KEYS.map((key) => [key, ""])));
+await cluster.ended(client.shards.spread("u/", 2));
+await cluster.ended(client.shards.settled());
+
+async function keysLeft(): Promise<string[]> {
+  return (await cluster.ended(client.range())).items.map(({ key }) => keyText(key));
+}
+
+t.test("what needs one order of changes, or lacks the revision of a group, is refused", async (t) => {
+  await t.rejects(cluster.ended(client.changes({ prefix: "u/" })), {
+    name: "KvdError",
+    failure: { code: "cross_shard", message: /no single order/ },
+  });
+  await t.rejects(
+    cluster.ended(client.restore({ prefix: "u/", from: { 0: 1 } })),
+    /no revision is named for group \d/,
+  );
+  t.same(await keysLeft(), KEYS);
+});
+
+t.test("groups that refuse to clear a range get steps, which delete only that range", async (t) => {
+  const { change } = Caller.prototype;
+  t.capture(Caller.prototype, "change", async function (this: Caller, ...asked: Parameters<typeof change>) {
+    if (asked[0]().kind === "clear-range")
+      throw new KvdError(failure("bad_request", "not_applied", "finish the upgrade"));
+    return change.apply(this, asked);
+  });
+  t.match(await cluster.ended(client.deleteRange({ start: "t", end: "w", limit: 4 })), {
+    count: 4,
+    more: true,
+  });
+  t.same(await keysLeft(), ["a", "u/4", "u/5", "u/6", "v", "z"]);
+  t.match(await cluster.ended(client.deleteRange({ start: "t", end: "w" })), { count: 4, more: false });
+  t.same(await keysLeft(), ["a", "z"]);
+});

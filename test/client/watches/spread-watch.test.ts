@@ -1,0 +1,67 @@
+import t from "tap";
+import { SpreadWatch } from "../../../src/client/watches/spread-watch.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
+import { type GroupId, HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { PAST_MOVES_MAX } from "../../../src/core/base/limits.ts";
+import { EMPTY_MAP, type ShardMap } from "../../../src/core/kv/shards/map.ts";
+import { ALL_SHARDS } from "../../../src/core/kv/shards/shard.ts";
+import { LINEARIZABLE } from "../../../src/core/wire/request-messages.ts";
+import { text } from "../../framework/fixtures/test-state.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
+
+const prefix = text("u/");
+const MOVE = {
+  prefix,
+  shards: ALL_SHARDS,
+  epoch: 2,
+  from: 1 as GroupId,
+  to: HOME_GROUP,
+  releasedAt: 50,
+  adoptedAt: 51,
+};
+
+/** Resumes a watch at revision 20. Every node answers that the keys have moved. */
+function resume(past: ShardMap["past"]): Promise<unknown> {
+  const { cluster, ended } = virtualCluster(1);
+  const host = cluster.newHost("watcher");
+  host.start(() => undefined);
+  const mark = { start: prefix, end: text("u0"), from: 20 };
+  const watch = new SpreadWatch(
+    {
+      ...mark,
+      position: [mark],
+      previous: false,
+      progress: false,
+      consistency: LINEARIZABLE,
+      timeoutMs: 3000,
+    },
+    {
+      map: { ...EMPTY_MAP, past },
+      timers: cluster.seams(host).timers,
+      ask: () => Promise.reject(new KvdError(failure("moved", "not_applied", "the keys have moved"))),
+    },
+    { from: 0, signal: new AbortController().signal },
+  );
+  return ended(watch.first());
+}
+
+const OTHER_MOVES = Array.from({ length: PAST_MOVES_MAX }, () => ({
+  ...MOVE,
+  prefix: text("v/"),
+  adoptedAt: 90,
+}));
+
+t.test("a watch whose next changes went with their group says where the history begins", async (t) => {
+  await t.rejects(resume([MOVE, ...OTHER_MOVES.slice(1)]), {
+    name: "KvdError",
+    failure: { code: "compacted", oldest: 52 },
+  });
+});
+
+t.test("a watch that finds no owner has lost changes only if the map may have dropped a move", async (t) => {
+  await t.rejects(resume(OTHER_MOVES), { name: "KvdError", failure: { code: "compacted", oldest: 21 } });
+  await t.rejects(resume(OTHER_MOVES.slice(1)), {
+    name: "KvdError",
+    failure: { code: "timeout", message: /have not all answered/ },
+  });
+});
