@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { usageError } from "../../core/base/program-error.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
-import { isSameAddress, type MovedMember } from "../../node/runtime/members/roster.ts";
+import { isSameAddress, type MovedMember, placeOf } from "../../node/runtime/members/roster.ts";
 import { formatMoved, parseMoved } from "../../node/settings/moved-text.ts";
 import { readMovedMembers, writeMovedMembers } from "../../node/storage/directory/text-files.ts";
 import { readIdentity } from "../../node/storage/offline/offline-log.ts";
@@ -34,8 +34,8 @@ async function move({ args, terminal }: Run): Promise<Result> {
   return inNodeDirectory(path, async () => {
     const { membership } = await readIdentity(path, new SystemCrypto());
     const moved = args.texts("members").map((text) => parseMove(text, membership));
-    refuseTaken(moved, membership);
     const earlier = parseMoved(readMovedMembers(path));
+    refuseTaken(moved, membership, earlier);
     const changed = moved.some(
       ({ name, from, to }) => !isSameAddress(earlier.find((one) => one.name === name)?.to ?? from, to),
     );
@@ -61,11 +61,15 @@ function parseMove(text: string, membership: Membership): MovedMember {
   return { name, from: memberNamed(membership, name).address, to };
 }
 
-function refuseTaken(moved: readonly MovedMember[], { members }: Membership): void {
+function refuseTaken(
+  moved: readonly MovedMember[],
+  { members }: Membership,
+  earlier: readonly MovedMember[],
+): void {
   const staying = members.filter(({ name }) => moved.every((one) => one.name !== name));
   for (const { name, to } of moved) {
     const neighbour = [
-      ...staying.map((one) => ({ name: one.name, to: one.address })),
+      ...staying.map((one) => ({ name: one.name, to: placeOf(one, earlier) })),
       ...moved.filter((one) => one.name !== name),
     ].find((one) => isSameAddress(one.to, to));
     if (neighbour === undefined) continue;
