@@ -4,6 +4,7 @@ import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import type { Program } from "../../src/cli/shared/program/program.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
+import { TXN_BYTES_MAX } from "../../src/core/base/limits.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 
 /** An endpoint without a node. */
@@ -25,6 +26,7 @@ const OF_KVCLI: readonly Row[] = [
   [["get", "a", "-E", "127.0.0.1:99999"], 2, /is not HOST:PORT/],
   [["get", "a", ...NOBODY], 3, /no answer within 200 ms.* 127\.0\.0\.1:9\b.*: is kvd running there\?/],
   [["put", "a", "1", ...NOBODY], 3, /no answer within 200 ms/],
+  [["put", "a", "1", "-o", "json", "-o", "table", ...NOBODY], 2, /--output is given more than once/],
   [["put", "a"], 2, /argument is missing/],
   [["put", "", "1", ...NOBODY], 2, /the key is empty; keys have at least 1 byte/],
   [["get", "", ...NOBODY], 2, /the key is empty; keys have at least 1 byte/],
@@ -80,6 +82,15 @@ const OF_KVCLI: readonly Row[] = [
   [["lease", "grant"], 2, /argument is missing/],
   [["lease", "revoke", "0"], 2, /'0' is not a lease id: ids are positive integers/],
   [["watch"], 2, /name a key, or --prefix P/],
+  [["watch", "a", "--debounce", "1s", ...NOBODY], 2, /--debounce requires --exec/],
+  [
+    ["watch", "a", "--debounce", "1s", "--exec", "true", "--progress", ...NOBODY],
+    2,
+    /--debounce and --progress exclude/,
+  ],
+  [["restore", "a", "--rev", "5m", ...NOBODY], 2, /'5m' is not a revision; name a time with --at/],
+  [["diff", "--from", "soon", ...NOBODY], 2, /'soon' is neither a revision nor a time/],
+  [["kube", "restore", "ns/a", "--undo", "1", ...NOBODY], 2, /--undo takes back a whole restore/],
   [["import", "-f", "/no/such"], 9, /ENOENT/],
 ];
 
@@ -100,6 +111,15 @@ const OF_KVADM: readonly Row[] = [
   [["key", "promote"], 2, /unknown command 'promote'; the choices are create, /],
   [["promote"], 2, /did you mean kvadm member promote/],
   [["backup", "restore", "b", "--rev", "3"], 2, /unknown option --rev; see kvadm backup/],
+  [["key", "update", "web", ...NOBODY], 2, /say what to change: --role/],
+  [
+    ["cert", "issue", "web", "--out", "/no/such/web.pem", ...NOBODY],
+    2,
+    /name the authority's directory with --ca/,
+  ],
+  [["group", "add", "n1,n2,n3", "--size", "3", ...NOBODY], 2, /either the nodes or --size/],
+  [["group", "add", "--if-missing", ...NOBODY], 2, /--if-missing requires the nodes/],
+  [["group", "abandon", "1", "home", "--yes", ...NOBODY], 2, /home consists of all members/],
   [["staus"], 2, /did you mean status\?/],
 ];
 
@@ -113,6 +133,10 @@ const OF_KVD: readonly Row[] = [
   [["init"], 2, /./],
   [["init", "--single"], 2, /--data-dir is missing/],
   [["init", "--cluster", "/no/such", "--node", "n1", "--data-dir", "/no/such/d"], 9, /kvadm cluster new/],
+  [["init", "--single", "--node", "n2", "--data-dir", "/no/such/d"], 2, /--single cannot be used with/],
+  [["init", "--node", "n2", "--data-dir", "/no/such/d"], 2, /or --cluster FILE and --node NAME/],
+  [["init", "--add-keys", "--data-dir", "/no/such/d"], 2, /name the file that kvadm cluster secure wrote/],
+  [["move", "n1=127.0.0.1:7400"], 2, /--data-dir is missing/],
   [["--check-config", "--config", "/tmp"], 2, /\/tmp/],
   [["strat"], 2, /did you mean start\?/],
 ];
@@ -133,3 +157,23 @@ for (const [program, rows] of [
     }
   });
 }
+
+t.test("a variable with a wrong value is refused before any request", async (t) => {
+  for (const name of ["KVD_OUTPUT", "KVD_CONSISTENCY"]) {
+    const terminal = new FakeTerminal({ [name]: "best" });
+    t.equal(await runProgram(KVCLI, ["get", "a", ...NOBODY], terminal), 2);
+    t.match(terminal.stderr, `${name}: 'best' is not one of`);
+  }
+});
+
+t.test("mput refuses a file that does not fit into one request", async (t) => {
+  const terminal = new FakeTerminal();
+  const value = "v".repeat(TXN_BYTES_MAX / 8);
+  terminal.stdin = [..."abcdefgh"].map((key) => `${JSON.stringify({ key, value })}\n`).join("");
+  t.equal(await runProgram(KVCLI, ["mput", "-f", "-", ...NOBODY], terminal), 5);
+  t.match(terminal.stderr, /line 8: the file is too large for one request.*kvcli import/);
+});
+
+t.test("an empty KVD_OUTPUT stops no command", async (t) => {
+  t.equal(await runProgram(KVCLI, ["completion", "bash"], new FakeTerminal({ KVD_OUTPUT: "" })), 0);
+});

@@ -65,8 +65,6 @@ async function blameSeed(run: Run): Promise<Result> {
     withinMs: run.args.integer("within", 0, WITHIN_MS_MAX) ?? WITHIN_MS,
     threads: jobsOf(run),
   };
-  // Refuse a bad KVD_OUTPUT before the work begins.
-  namedFormat(run);
   const page = await PageFile.wanted(run);
   const report = await investigate(run, await runSeed(task), limits);
   if (report.outcome.failure === undefined) page?.say("no page was written, because the seed passes");

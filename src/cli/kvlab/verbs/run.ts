@@ -3,7 +3,7 @@ import { untilInterrupted } from "../../../system/processes/signals.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { namedFormat, printForPeople, printResult } from "../../shared/program/output.ts";
+import { printForPeople, printResult } from "../../shared/program/output.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
 import { LESSON_OPTION, lessonOf } from "../lesson.ts";
@@ -46,8 +46,6 @@ export const labRunCommand: Command = {
 
 async function run(run: Run): Promise<ExitCode> {
   const plan = planOf(run);
-  // Refuse a bad KVD_OUTPUT before the work begins.
-  namedFormat(run);
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const labRun = new LabRun(plan, {
     worker: SEED_WORKER,

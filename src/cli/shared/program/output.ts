@@ -18,7 +18,7 @@ export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
 /** The format that was asked for, if one was. */
 export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefined {
   const text = run.args.optionalText("output") ?? run.terminal.environment["KVD_OUTPUT"];
-  if (text === undefined) return undefined;
+  if (text === undefined || text === "") return undefined;
   const format = choiceOf(text, OUTPUT_FORMATS);
   if (format !== undefined) return format;
   throw usageError(`KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}`);

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -90,4 +90,40 @@ t.test("invalid arguments give a usage error, or name their rule", async (t) => 
 
 t.test("a prefix that looks like a list gets a warning", async (t) => {
   t.match(await kvadm("key", "create", "--prefix", "/a/,/b/"), { status: 0, stderr: /is one prefix/ });
+});
+
+t.test("a password that is unusable, or that others can read, makes no key", async (t) => {
+  const file = join(dir, "password");
+  for (const [password, mode, stderr] of [
+    ["", 0o600, /the password in one line/],
+    ["first-secret\nsecond-secret\n", 0o600, /the password in one line/],
+    ["open-secret\n", 0o644, /chmod o=/],
+  ] as const) {
+    writeFileSync(file, password);
+    chmodSync(file, mode);
+    const refused = await kvadm("key", "create", "--id", "ada", "--password-file", file);
+    t.match(refused, { status: 2, stderr });
+    t.notMatch(refused.stderr, "-secret");
+  }
+  t.notMatch((await kvadm("key", "ls")).stdout, /^ada /m);
+});
+
+t.test("--if-missing does not take a key of another format for the wanted one", async (t) => {
+  await kvadm("key", "create", "--id", "old", "--format", "1");
+  t.match(await kvadm("key", "create", "--id", "old", "--format", "2", "--if-missing"), {
+    status: 8,
+    stderr: /has format 1: kvadm key rotate old --format 2/,
+  });
+  t.match((await kvadm("key", "ls")).stdout, /^old .* 1$/m);
+});
+
+t.test("a cluster gets no admin whose key has nowhere to go", async (t) => {
+  t.match(await kvadm("cluster", "secure"), { status: 2, stderr: /--out is missing/ });
+  t.notMatch((await kvadm("key", "ls")).stdout, "admin");
+});
+
+t.test("no key is made whose token could not be printed", async (t) => {
+  const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_OUTPUT: "yaml" });
+  t.equal(await runProgram(KVADM, ["key", "create", "--id", "unseen"], terminal), 2);
+  t.notMatch((await kvadm("key", "ls")).stdout, "unseen");
 });
