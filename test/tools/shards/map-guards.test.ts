@@ -1,6 +1,10 @@
 import t from "tap";
 import { ALL_HOME, EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
-import { refuseOlderNodes, refuseUnreachable } from "../../../src/tools/shards/map-guards.ts";
+import {
+  refuseNodesWithoutRepairs,
+  refuseOlderNodes,
+  refuseUnreachable,
+} from "../../../src/tools/shards/map-guards.ts";
 import { polled } from "../../framework/fixtures/polled.ts";
 import { reporting, VIEW } from "../monitor/polled-groups.ts";
 
@@ -26,4 +30,13 @@ t.test("a new move needs a majority of its groups", async (t) => {
   t.doesNotThrow(() => refuseUnreachable(VIEW, map, reporting({ n3: "silent" })));
   t.throws(() => refuseUnreachable(VIEW, map, down), /group 1 has no majority.*start n2, n3/);
   t.doesNotThrow(() => refuseUnreachable({ ...VIEW, map }, map, down));
+});
+
+t.test("a node that would exit at a repair prevents it", async (t) => {
+  const members = polled(["0.2.1", "0.3.0", "0.10.0"].map((version) => ({ status: { version } })));
+  t.throws(() => refuseNodesWithoutRepairs(members), {
+    reason: "unsafe",
+    message: /on n1 is older than 0.3.0/,
+  });
+  t.doesNotThrow(() => refuseNodesWithoutRepairs(members.slice(1)));
 });

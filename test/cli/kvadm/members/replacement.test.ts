@@ -5,7 +5,7 @@ import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { MembersView } from "../../../../src/core/wire/member-messages.ts";
-import { halfDone } from "../../../../src/tools/members/replacement.ts";
+import { halfDone, lastStepOf } from "../../../../src/tools/members/replacement.ts";
 import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
@@ -70,4 +70,22 @@ t.test("a doubtful replacement needs confirmation", async (t) => {
   await t.resolves(confirm(FIVE, "n5", { yes: true }));
   await t.resolves(confirm(FIVE, "n5", { "dry-run": true }));
   await t.resolves(confirm(FOUR, "n4"), "a clear case needs no confirmation");
+});
+
+t.test("the old node is removed only from a membership in which the new one votes", async (t) => {
+  const asked: unknown[] = [];
+  const stepIn = (membership: Membership) => {
+    const members = async () => viewOf(membership);
+    const changeMembers = (change: unknown) => {
+      asked.push(change);
+      return members();
+    };
+    return lastStepOf({ members, changeMembers }, { old: "n1", fresh: "n4" });
+  };
+  t.equal(await stepIn(withLearner(FOUNDERS, joining(4), "joining")), undefined);
+  await t.rejects(stepIn(FOUNDERS), { code: "no_member", message: /n4 is no longer a member/ });
+  t.ok(await (await stepIn(without(FOUR, nodeId(1))))?.(false), "the old node is gone already");
+  t.strictSame(asked, []);
+  await (await stepIn(FOUR))?.(false);
+  t.strictSame(asked, [{ epoch: FOUR.epoch, step: { kind: "remove", name: "n1" }, dryRun: false }]);
 });

@@ -298,3 +298,51 @@ test("an encrypted object that may be a dependant is named", async (t, client, k
     stdout: /leave secret\/tls.*by its name.*restored: 1 put/s,
   });
 });
+
+test("an encrypted volume stays out, because its files might be erased", async (t, client, kvcli) => {
+  for (const name of ["kept", "lost"]) await client.put(`${root}persistentvolumes/${name}`, sealed("k"));
+  await client.delete(`${root}persistentvolumes/lost`);
+  t.match(await kvcli("kube restore pv/lost -y"), {
+    status: 1,
+    stdout: /cannot tell whether Kubernetes would erase/,
+  });
+  t.notOk(await recordOf(client, "persistentvolumes/lost"));
+});
+
+test("a beta version comes back only if another object has it", async (t, client, kvcli) => {
+  const put = (name: string, apiVersion: string) =>
+    client.put(`${root}cronjobs/default/${name}`, JSON.stringify({ apiVersion, metadata: { uid: name } }));
+  await put("lost", "batch/v1beta1");
+  await client.delete(`${root}cronjobs/default/lost`);
+  await put("kept", "batch/v1");
+  t.match(await kvcli("kube restore cj/lost -y"), { status: 1, stdout: /may no longer read/ });
+  t.notOk(await recordOf(client, "cronjobs/default/lost"));
+  await put("kept", "batch/v1beta1");
+  t.match(await kvcli("kube restore cj/lost -y"), { status: 0 });
+});
+
+test("a definition comes back only after the webhook that converts its versions", async (t, client, kvcli) => {
+  const webhook = { clientConfig: { service: { namespace: "default", name: "hook" } } };
+  await define(client, ["v1", "v2"], ["v2"], { conversion: { strategy: "Webhook", webhook } });
+  await client.delete(DEFINITION);
+  const line = "kube restore crd/pools.example.com -y";
+  t.match(await kvcli(line), { status: 1, stdout: /is gone; restore service\/hook -n default/ });
+  t.notOk((await client.get(DEFINITION)).record);
+  await client.put(`${root}services/specs/default/hook`, object("hook"));
+  t.match(await kvcli(line), { status: 0 });
+});
+
+test("an object stays out if its encrypted definition has changed", async (t, client, kvcli) => {
+  await client.putAll([
+    [DEFINITION, sealed("k", "1")],
+    [root + POOL, pool("v1")],
+  ]);
+  const at = await moment();
+  await client.delete(root + POOL);
+  await client.put(DEFINITION, sealed("k", "2"));
+  t.match(await kvcli(`kube restore ns/default -y --at ${at}`), {
+    status: 1,
+    stdout: /its definition is encrypted, and has changed/,
+  });
+  t.notOk(await recordOf(client, POOL));
+});

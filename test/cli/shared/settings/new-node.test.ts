@@ -83,3 +83,22 @@ t.test("the file of a node says all of it: no other option that names a node goe
     t.match(refused, { status: 2, stderr: /cannot be used with/ }, option);
   }
 });
+
+t.test("a name that the cluster's file lacks makes no node, and neither does a damaged file", async (t) => {
+  await run(KVADM, "cluster", "new", "n1=127.0.0.1", "-f", at("plain.yaml"));
+  const init = (name: string) =>
+    run(KVD, "init", "--cluster", at("plain.yaml"), "--node", name, "--data-dir", at("x"));
+  t.match(await init("n2"), { status: 2, stderr: /no member 'n2'; the members are n1/ });
+  writeFileSync(at("plain.yaml"), "members: 5\n");
+  t.match(await init("n1"), { status: 2, stderr: /plain\.yaml: / });
+  t.notOk(existsSync(at("x")));
+});
+
+t.test("a cluster does not replace one whose admin key is lost", async (t) => {
+  rmSync(at("own", "admin.key"));
+  t.match(await run(KVADM, "cluster", "new", "n1=127.0.0.1", "--replaces", at("own"), "--out", at("heir")), {
+    status: 2,
+    stderr: /no access key in .*use --ca instead/,
+  });
+  t.notOk(existsSync(at("heir")));
+});

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import t from "tap";
@@ -11,6 +12,7 @@ import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { openSnapshotSource } from "../../../../src/node/storage/snapshots/snapshot-source.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { saveWhole } from "../../../../src/tools/backup/snapshot/whole-snapshot.ts";
+import { saveForEtcd } from "../../../../src/tools/migration/snapshot/etcd-save.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { memorySink, QUIET_JOB } from "../../../framework/storage/trial-disk.ts";
 
@@ -160,4 +162,21 @@ t.test("every key is saved and counted once while its shard moves", async (t) =>
     await ended(moved);
     await ended(client.shards.settled());
   }
+});
+
+t.test("nothing is written if the file would lack the keys of the groups", async (t) => {
+  const { cluster, client, save, finished } = await sharded();
+  const sink = memorySink();
+  const fetching = { client, job: QUIET_JOB, timeoutMs: 2000, maxAgeMs: 0 };
+  await t.rejects(finished(saveForEtcd(sink, tmpdir(), fetching)), {
+    reason: "refused",
+    message: /one series of revisions/,
+  });
+  t.strictSame(sink.pieces, []);
+  for (const member of cluster.members.slice(1)) member.cutPower();
+  await cluster.runFor(10_000);
+  await t.rejects(finished(save({ onWrite: () => t.fail("a part was written") })), {
+    reason: "notApplied",
+    message: /nothing was saved.*while home has no leader/,
+  });
 });

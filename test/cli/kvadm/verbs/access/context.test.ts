@@ -44,6 +44,10 @@ t.test("contexts are remembered for this user only, and one of them is in use", 
   });
   t.match(await context("add", "lab", "-E", "127.0.0.1:7400"), { status: 0, stdout: /context use lab/ });
   t.match(await context("add", "lab", "-E", "127.0.0.1:7401"), { stdout: /in place of .*:7400/ });
+  t.match(await context("add", "lab", "-E", "127.0.0.1:7402", "--if-missing"), {
+    status: 8,
+    stderr: /lab has other endpoints/,
+  });
   t.match(await context("use", "prodd"), { status: 2, stderr: /the contexts are prod, lab/ });
   t.match(await context("use", "prod"), { status: 0 });
   t.match(await context("ls"), { stdout: /prod +\* +10\.0\.0\.1,10\.0\.0\.2 +\S+admin\.key\nlab +- / });

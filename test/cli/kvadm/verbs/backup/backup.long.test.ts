@@ -20,7 +20,11 @@ import { newToken, verifierOf } from "../../../../../src/system/io/principal-tok
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SYSTEM_BACKUP_DISK } from "../../../../../src/tools/backup/disk.ts";
 import { BackupDirectory, recordName } from "../../../../../src/tools/backup/format/backup-directory.ts";
-import { type BackupRecord, encodeRecord } from "../../../../../src/tools/backup/format/backup-record.ts";
+import {
+  BACKUP_FORMAT,
+  type BackupRecord,
+  encodeRecord,
+} from "../../../../../src/tools/backup/format/backup-record.ts";
 import { blocksIn, encodeBlock } from "../../../../../src/tools/backup/format/change-file.ts";
 import { copyChanges } from "../../../../../src/tools/backup/run/change-feed.ts";
 import { RoundTimes } from "../../../../../src/tools/backup/run/clocks.ts";
@@ -323,6 +327,70 @@ t.test("verify notices changes that are wrong although their hashes are right", 
     stdout: /snap' differs from what the files of 000001-\w+ lead to/,
   });
   t.match(await forged("other"), { status: 7, stdout: /leads to 3 keys, but the cluster had 2/ });
+});
+
+t.test("sound files that do not continue each other are not restored", async (t) => {
+  copy("main", "forged");
+  forge("forged", 2, (record) => ({ ...record, from: record.to }));
+  const flaw = /2\.changes' does not continue the file before it/;
+  for (const line of ["ls @/forged", "verify @/forged --hashes-only"])
+    t.match(await backup(line), { status: 7, stdout: flaw }, line);
+  const [folder] = fs.readdirSync(join(root, "forged"));
+  t.match(await backup(`restore @/forged --folder ${folder} --out @/none.snap`), { status: 7, stderr: flaw });
+  t.notOk(fs.existsSync(join(root, "none.snap")));
+});
+
+t.test("an earlier full copy does not replace a lost one across a gap", async (t) => {
+  copy("main", "forged");
+  forge("forged", 3, (record) => ({ ...record, to: 1 }));
+  fs.rmSync(join(root, "forged", filesIn("forged").findLast((file) => file.endsWith(".snap")) ?? ""));
+  t.match(await backup("restore @/forged --out @/none.snap"), { status: 7, stderr: /snap' is missing/ });
+  t.notOk(fs.existsSync(join(root, "none.snap")));
+});
+
+t.test("a malformed file is damage, although its hash is right", async (t) => {
+  for (const index of [0, 2]) {
+    copy("main", "forged");
+    forge("forged", index, (record, file) => {
+      const cut = fs.readFileSync(file).subarray(0, -1);
+      fs.writeFileSync(file, cut);
+      return { ...record, bytes: cut.length, sha256: createHash("sha256").update(cut).digest("hex") };
+    });
+    const [folder] = fs.readdirSync(join(root, "forged"));
+    t.match(await backup(`restore @/forged --folder ${folder} --out @/none.snap`), {
+      status: 7,
+      stderr: new RegExp(`${index}\\.\\w+' is malformed`),
+    });
+    t.notOk(fs.existsSync(join(root, "none.snap")));
+  }
+});
+
+t.test("the backup of a later version is neither read nor continued", async (t) => {
+  await backup("run --to @/later");
+  forge("later", 1, (record) => ({ ...record, format: BACKUP_FORMAT + 1 }));
+  const files = filesIn("later");
+  for (const line of [
+    "run --to @/later",
+    "verify @/later --hashes-only",
+    "restore @/later --out @/none.snap",
+  ])
+    t.match(await backup(line), { status: 8, stderr: /has format .* use the version that wrote it/ }, line);
+  t.strictSame(filesIn("later"), files);
+});
+
+t.test("the wrong half of a key pair is refused, and a private key is not printed", async (t) => {
+  const identity = await generateX25519Identity();
+  const refused = await backup(`run --to @/unmade --encrypt-to ${identity}`);
+  t.match(refused, { status: 2, stderr: /takes public keys of age/ });
+  t.notMatch(refused.stderr, identity);
+  t.notOk(fs.existsSync(join(root, "unmade")));
+  for (const key of [await identityToRecipient(identity), identity.slice(0, -1)]) {
+    fs.writeFileSync(join(root, "no-key"), key, { mode: 0o600 });
+    t.match(await backup("verify @/main --identity @/no-key"), {
+      status: 2,
+      stderr: /has no valid private key/,
+    });
+  }
 });
 
 /** Runs `act`, and calls `before` ahead of each of its calls that changes a file. */

@@ -6,7 +6,9 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { KEY_BYTES_MAX } from "../../../../../src/core/base/limits.ts";
+import { leaseIdsOf } from "../../../../../src/core/kv/lease-id.ts";
 import { encode } from "../../../../../src/system/etcd-protocol/codec.ts";
+import { META, metaChecksum } from "../../../../../src/tools/migration/bolt/bolt-layout.ts";
 import { newRow } from "../../../../../src/tools/migration/bolt/bolt-writer.ts";
 import { authBuckets } from "../../../../../src/tools/migration/snapshot/auth-buckets.ts";
 import { revisionKey } from "../../../../../src/tools/migration/snapshot/buckets.ts";
@@ -150,11 +152,13 @@ t.test("gzip and zip are read, and other packings are named", async (t) => {
   const [gzip, zip] = [gzipSync(whole), zipOf(Buffer.from("settings"), whole)];
   for (const content of [gzip, zip, gzipSync(zip)])
     t.match(await run("restore", content), { status: 0, stdout: /1 keys/, stderr: /^$/, made: "node" });
+  const flagsAt = zip.length - 22 - 47 + 8;
   const checksumAt = zip.length - 22 - 47 + 16;
   for (const [content, stderr] of [
     [gzip.subarray(0, -5), /damaged: it cannot be unpacked as gzip/],
     [zip.subarray(0, -5), /damaged: it cannot be unpacked as zip/],
     [Buffer.from(zip).fill(0, checksumAt, checksumAt + 4), /checksum in its zip archive/],
+    [Buffer.from(zip).fill(1, flagsAt, flagsAt + 1), /zip archive is encrypted/],
     [Buffer.from("\xfd7zXZ\0".padEnd(64), "latin1"), /xz -dc/],
     [gzipSync(Buffer.from("ustar".padStart(262).padEnd(1024))), /archive of tar/],
   ] as const)
@@ -166,5 +170,28 @@ t.test("a restore says that it had no hash to check", async (t) => {
   t.match(await run("restore", whole.subarray(0, -32)), {
     status: 0,
     stderr: /warning: the file has no hash/,
+  });
+});
+
+t.test("a later format of bbolt is refused with another way to move", async (t) => {
+  const file = await snapshotOf({ meta: [], key: [put(2, "a")] });
+  file.writeUInt32LE(3, META.version);
+  file.writeBigUInt64LE(metaChecksum(file), META.checksum);
+  t.match(await run("restore", file), {
+    status: 8,
+    stderr: /bbolt's format 3.*import-etcd/,
+    made: "nothing",
+  });
+});
+
+t.test("two leases do not become one", async (t) => {
+  const wide = 2n ** 60n;
+  const lease = [BigInt(leaseIdsOf(wide).leaseId), wide].map((ID) =>
+    newRow(Buffer.from(ID.toString(16).padStart(16, "0"), "hex"), encode("StoredLease", { ID, TTL: 60 })),
+  );
+  t.match(await run("restore", await snapshotOf({ meta: [], key: [], lease })), {
+    status: 5,
+    stderr: /1000000000000000.*would both be kvd's lease/,
+    made: "nothing",
   });
 });

@@ -1,7 +1,9 @@
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
@@ -131,6 +133,22 @@ t.test("the named node sends the snapshot, and stdout gets only its bytes", asyn
   const copy = join(dir, "copy.snap");
   writeFileSync(copy, Buffer.from(stdout, "latin1"));
   t.match(await kvadm("snapshot", "verify", copy), { status: 0 });
+});
+
+t.test("a snapshot is not written to a terminal", async (t) => {
+  const terminal = new FakeTerminal(environment, { isLive: true });
+  t.equal(await runProgram(KVADM, ["snapshot", "save", "-"], terminal), 2);
+  t.match(terminal, { stdout: /^$/, stderr: /cannot write a snapshot to a terminal/ });
+});
+
+t.test("a save fails if its reader leaves before the end", async (t) => {
+  const child = spawn(process.execPath, [join(REPOSITORY, "bin", "kvadm"), "snapshot", "save", "-"], {
+    env: { ...process.env, ...environment },
+  });
+  child.stdout.once("data", () => child.stdout.destroy());
+  const [stderr, [status]] = await Promise.all([text(child.stderr), once(child, "close")]);
+  t.equal(status, 9);
+  t.match(stderr, /closed before the snapshot was complete/);
 });
 
 t.test("an interrupted save leaves nothing, and a killed one does not block the next", async (t) => {
