@@ -121,18 +121,23 @@ t.test("a start finds a flipped bit in a key that stays in order, and rebuilds t
   await again.close();
 });
 
-t.test("a start finds a table whose keys LMDB would compare backwards", async (t) => {
-  const { path, storage, file } = await filled(t);
-  await storage.close();
-  for (const place of placesOf(file, "keys\0")) flip(file, place + 5 + 4, 1);
-  const reasons: string[] = [];
-  const again = await openDataDirectory(path, {
-    ...deps,
-    onStateLost: (reason) => void reasons.push(reason),
+for (const [what, offset, bit, reason] of [
+  ["whose keys LMDB would compare backwards", 5 + 4, 1, /has a table of an unknown type/],
+  ["that lacks one of its rows", 5 + 32, 0, /is not complete/],
+  ["that is marked as another kind of value", -4, 2, /has a value of an unknown type/],
+] as const)
+  t.test(`a start finds a table ${what}`, async (t) => {
+    const { path, storage, file } = await filled(t);
+    await storage.close();
+    for (const place of placesOf(file, "keys\0")) flip(file, place + offset, bit);
+    const reasons: string[] = [];
+    const again = await openDataDirectory(path, {
+      ...deps,
+      onStateLost: (reason) => void reasons.push(reason),
+    });
+    t.match(reasons, [reason]);
+    await again.close();
   });
-  t.match(reasons, [/has a table of an unknown type/]);
-  await again.close();
-});
 
 t.test("a log does not forget a member whose record has a damaged key", async (t) => {
   const { path, storage } = await filled(t);
