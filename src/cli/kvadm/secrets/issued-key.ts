@@ -65,7 +65,7 @@ interface Doubt extends Pick<Issue, "id" | "verb" | "isRepeatable"> {
   readonly certFile: TokenFile | undefined;
 }
 
-/** Explains an unknown outcome. The request cannot be repeated, because its secret is lost unless a file holds it. */
+/** Explains an unknown outcome. The cluster may have the key, whose secret is lost unless a file holds it. */
 function doubtful(error: KvdError, { id, verb, isRepeatable, file, certFile }: Doubt): ProgramError {
   const { code, message, outcome } = error.failure;
   const advice =
@@ -126,7 +126,7 @@ export function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
   return { out, cert };
 }
 
-export function namedFormat(run: Run): KeyFormat | undefined {
+export function namedKeyFormat(run: Run): KeyFormat | undefined {
   const text = run.args.optionalText("format");
   return text === undefined ? undefined : (Number(text) as KeyFormat);
 }

@@ -11,7 +11,7 @@ import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { withAdmin } from "./admin-client.ts";
-import { filesOf, issueKey, namedFormat } from "./issued-key.ts";
+import { filesOf, issueKey, namedKeyFormat } from "./issued-key.ts";
 import { refuseOtherPrincipal } from "./replaced-file.ts";
 import { waitingToken } from "./token-file.ts";
 
@@ -25,7 +25,7 @@ export async function rotateKey(run: Run): Promise<Result> {
   const waiting = out === undefined ? undefined : waitingToken(out, id);
   const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
   // A rotation keeps the format, because the principal's clients may know no other.
-  const format = namedFormat(run) ?? present?.format ?? 2;
+  const format = namedKeyFormat(run) ?? present?.format ?? 2;
   if (present?.passwordTag !== undefined)
     print(run, {
       note: `kvadm: the password of ${id} stays valid; kvadm key update changes or removes it\n`,

@@ -19,7 +19,7 @@ import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
 import { withAdmin } from "../../secrets/admin-client.ts";
 import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
-import { issueKey, namedFormat } from "../../secrets/issued-key.ts";
+import { issueKey, namedKeyFormat } from "../../secrets/issued-key.ts";
 import { rotateKey } from "../../secrets/rotated-key.ts";
 import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
@@ -145,7 +145,7 @@ async function create(run: Run): Promise<Result> {
   if (invalid !== undefined) throw new KvdError(invalid);
   const { role, prefix, grants } = wantedRights(run);
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
-  const format = namedFormat(run) ?? (await withAdmin(run, newestFormat));
+  const format = namedKeyFormat(run) ?? (await withAdmin(run, newestFormat));
   const tell = (client: Client, verifier: Uint8Array) =>
     // Members before 0.4.0 know only the first operation.
     grants.length === 0 && passwordHash === ""
