@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import type { Client } from "../../../src/client/client.ts";
 import { encode } from "../../../src/system/etcd-protocol/codec.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
@@ -12,13 +11,14 @@ import { boltSnapshot, type NewRow, newRow } from "../../../src/tools/migration/
 import { revisionKey } from "../../../src/tools/migration/snapshot/buckets.ts";
 import { withCluster, withDirectory } from "../../framework/clusters/with-cluster.ts";
 import { replay, valuesOf } from "../../framework/etcd/recorded-kubernetes.ts";
+import { FLAG, runCheck, whole } from "../../framework/long-check.ts";
 import { memoryOf } from "../../framework/processes/process-usage.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
 
-/** Times `kvcli du`, `kvcli diff` and `kvcli restore` on one node with many keys, and fails unless all keys come back. */
+const USAGE = `npm run check -- undo [--keys 1000000] [--kube]
 
-const USAGE =
-  "npm run check -- undo [--keys 1000000] [--kube]   (--kube: kvcli kube, with a tenth as many objects, and a file of 2 KiB for each key)";
+Times kvcli du, diff and restore on one node with many keys, and fails unless all keys come back.
+With --kube it times kvcli kube, with a tenth as many objects, and with a file that has 2 KiB for each key.`;
 const BATCH_KEYS = 1_000;
 const WRITERS = 100;
 /** A prime. */
@@ -26,24 +26,11 @@ const STRIDE = 618_041;
 const FILE_MIB_MAX = 500;
 const PATIENT = { timeoutMs: 600_000 };
 
-const { values } = parseArgs({
-  options: {
-    keys: { type: "string", default: "1000000" },
-    kube: { type: "boolean" },
-    help: { type: "boolean" },
-  },
-});
-const keys = Number(values.keys);
-if (values.help || !Number.isSafeInteger(keys) || keys < 1) {
-  console.log(USAGE);
-  process.exit(values.help ? 0 : 2);
-}
-
 function keyOf(number: number): string {
   return `app/${`${number}`.padStart(12, "0")}`;
 }
 
-async function fill(client: Client): Promise<number> {
+async function fill(client: Client, keys: number): Promise<number> {
   let revision = 0;
   for (let first = 0; first < keys; first += BATCH_KEYS) {
     const numbers = Array.from({ length: Math.min(BATCH_KEYS, keys - first) }, (_, index) => first + index);
@@ -55,7 +42,7 @@ async function fill(client: Client): Promise<number> {
 }
 
 /** Changes one key in a hundred, in an order that is far from that of the keys. */
-async function scatter(client: Client): Promise<void> {
+async function scatter(client: Client, keys: number): Promise<void> {
   for (let first = 0; first < keys / 100; first += WRITERS) {
     const numbers = Array.from({ length: WRITERS }, (_, index) => ((first + index) * STRIDE) % keys);
     await Promise.all(numbers.map((number) => client.put(keyOf(number), "changed", PATIENT)));
@@ -100,7 +87,7 @@ async function measure(cluster: DevCluster, title: string, line: string): Promis
 }
 
 /** A small namespace is deleted, and then a large one of recorded ConfigMaps, Secrets and Deployments. */
-async function checkObjects(cluster: DevCluster, client: Client): Promise<void> {
+async function checkObjects(cluster: DevCluster, client: Client, keys: number): Promise<void> {
   const paths = ["configmaps/shop/settings", "secrets/shop/database", "deployments/shop/web"];
   const kinds = paths.map(
     (path) => [`/registry/${path.replace("shop", "mall")}`, valuesOf(path)[0]!] as const,
@@ -139,7 +126,7 @@ async function checkObjects(cluster: DevCluster, client: Client): Promise<void> 
 }
 
 /** A snapshot of etcd with many small objects, which is the most work for its index. */
-async function checkFile(cluster: DevCluster, directory: string): Promise<void> {
+async function checkFile(cluster: DevCluster, directory: string, keys: number): Promise<void> {
   const file = join(directory, "etcd.db");
   const small = Buffer.from(
     JSON.stringify({ apiVersion: "v1", metadata: { uid: "1" }, data: "x".repeat(1_800) }),
@@ -168,19 +155,24 @@ async function checkFile(cluster: DevCluster, directory: string): Promise<void> 
   if (mib > FILE_MIB_MAX) throw new Error(`kvcli took more than ${FILE_MIB_MAX} MiB`);
 }
 
-await withCluster(async (cluster, client) => {
-  if (values.kube) {
-    await withDirectory((directory) => checkFile(cluster, directory));
-    return checkObjects(cluster, client);
-  }
-  const revision = await fill(client);
+async function checkKeys(cluster: DevCluster, client: Client, keys: number): Promise<void> {
+  const revision = await fill(client, keys);
   const digest = await digestOf(client);
   await measure(cluster, "du", "du");
-  await scatter(client);
+  await scatter(client, keys);
   await measure(cluster, "a diff after 1 % of the keys have changed", `diff app/ --from ${revision}`);
   await client.deleteRange({ prefix: "app/", ...PATIENT });
   await measure(cluster, "a diff after a delete of all", `diff app/ --from ${revision} --summary`);
   await measure(cluster, "their restore", `restore --prefix app/ --rev ${revision} --yes`);
   if ((await digestOf(client)) !== digest) throw new Error("the restored keys differ");
   console.log(`all ${keys} keys are back`);
-}, 1);
+}
+
+await runCheck({ usage: USAGE, options: { keys: whole(1_000_000), kube: FLAG } }, async ({ keys, kube }) => {
+  await withCluster(async (cluster, client) => {
+    if (!kube) return checkKeys(cluster, client, keys);
+    await withDirectory((directory) => checkFile(cluster, directory, keys));
+    await checkObjects(cluster, client, keys);
+  }, 1);
+  return [];
+});
