@@ -1,5 +1,4 @@
 import { equalBytes, prefixEnd } from "../core/base/bytes.ts";
-import { hasCode, KvdError } from "../core/base/errors.ts";
 import { AUDIT_PAGE_MAX, LOAD_ROWS_MAX } from "../core/base/limits.ts";
 import {
   addTraffic,
@@ -195,11 +194,7 @@ async function report<Content extends object>(
   asked: Promise<ReplyTo<"load">>,
   shape: Shape<Content>,
 ): Promise<Content> {
-  const reply = await asked.catch((error: unknown) => {
-    if (!(error instanceof KvdError && hasCode(error, "timeout"))) throw error;
-    const message = `${error.failure.message}; nodes before kvd 0.3.0 ignore this request`;
-    throw new KvdError({ ...error.failure, message });
-  });
+  const reply = await asked;
   const content = decodeShape(shape, reply.body.content);
   if (typeof content !== "string") return content;
   throw misuse(`${reply.servedBy} sent a malformed report: ${content}`);

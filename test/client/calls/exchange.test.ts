@@ -204,3 +204,31 @@ t.test("a restore keeps the prefix that it was given", async (t) => {
   prefix.fill("b");
   t.equal((await world.resolve(restore.plan().next())).done, true, "nothing differs");
 });
+
+t.test("a reply of the wrong kind is an error, and the write is not sent again", async (t) => {
+  const { nodes, client, failed, everywhere } = scene();
+  everywhere(() => ({ kind: "pong" }));
+  const failure = {
+    code: "bad_request",
+    outcome: "unknown",
+    message: /n\d sent an unexpected reply of kind pong/,
+  };
+  t.match(await failed(client.put("k", "v")), { failure });
+  t.match(await failed(client.get("k")), { failure });
+  t.match(await failed(client.principals()), { failure });
+  t.equal(nodes.flatMap(({ received }) => received).filter(({ kind }) => kind === "mutate").length, 1);
+});
+
+t.test("a malformed report names its node, and an aborted one blames no old version", async (t) => {
+  const { client, failed, everywhere } = scene();
+  everywhere(() => ({ kind: "report", content: Uint8Array.of(255) }));
+  t.match((await failed(client.operator.audit())).failure, {
+    code: "bad_request",
+    message: /n\d sent a malformed report/,
+  });
+  const signal = AbortSignal.abort();
+  t.strictSame(
+    (await failed(client.operator.audit({ signal }))).failure,
+    (await failed(client.principals({ signal }))).failure,
+  );
+});
