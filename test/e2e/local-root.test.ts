@@ -43,6 +43,9 @@ t.test(
         copyKeys("n3");
         t.match(await on("copy", "kvcli", "get a"), { status: 0 });
         t.match(await on("n3", "kvadm", "member remove n3"), { status: 2, stderr: /on another member/ });
+        const replaced = await on("n3", "kvadm", "member replace n3 n4 127.0.0.1:1 --out -");
+        t.match(replaced, { status: 2, stderr: /rights on this machine end when n3 is removed/ });
+        t.strictSame((await on("n3", "kvadm", "member ls")).stdout.match(/^n\d/gm), ["n1", "n2", "n3"]);
         const doctor = await on("n1", "kvadm", `doctor --key-file ${join(directory, "secrets/admin.key")}`);
         t.match(doctor.stdout, /n1.*secrets, the directory of the admin's key and the authority/);
         await cluster.kill("n3");

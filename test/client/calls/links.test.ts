@@ -1,7 +1,9 @@
 import t from "tap";
 import { Links } from "../../../src/client/calls/links.ts";
 import { isLoopback } from "../../../src/core/base/text/endpoint-text.ts";
+import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/core/transport/packets/packet.ts";
+import type { LinkId } from "../../../src/core/transport/service.ts";
 import { FakeNode, threeNodes, World } from "../../framework/simulation/fake-nodes.ts";
 
 t.test("loopback is 127.0.0.0/8 and ::1, nothing else", async (t) => {
@@ -296,5 +298,38 @@ t.test("a long wait before a gateway's client is reported to its node, once in a
     (request) => (request.kind === "ping" && request.overloadedBy) || [],
   );
   t.same(blamed, ["hog", "hog"]);
+  client.close();
+});
+
+t.test("writes wait while their link is full, and are then sent once", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  const sends = t.capture(Endpoint.prototype, "sendMessage", () => false);
+  const writes = Promise.all(["b", "c", "d"].map((key) => client.put(key, "1")));
+  await world.run(1);
+  t.equal(sends.calls.length, 1, "one refusal holds back the others");
+  t.match(await world.resolve(client.put("e", "1", { timeoutMs: 100 })).catch((error: unknown) => error), {
+    failure: { outcome: "not_applied" },
+  });
+  sends.restore();
+  await world.resolve(writes);
+  t.strictSame([world.revision, nodes[0].commands.length], [4, 4]);
+  client.close();
+});
+
+t.test("a reply that cannot be decoded leaves the outcome unknown, and the error says why", async (t) => {
+  const { world } = threeNodes();
+  const client = world.client({ timeoutMs: 300 });
+  await world.resolve(client.put("a", "1"));
+  const { onPayload } = Links.prototype;
+  const garbled = t.capture(Links.prototype, "onPayload", function (this: Links, link: LinkId) {
+    onPayload.call(this, link, Uint8Array.of(255));
+  });
+  t.match(await world.resolve(client.put("a", "2")).catch((error: unknown) => error), {
+    failure: { outcome: "unknown", message: /7401 answers in a form that this version does not know/ },
+  });
+  garbled.restore();
+  t.match(await world.resolve(client.get("a")), { record: { version: 2 } });
   client.close();
 });

@@ -123,3 +123,12 @@ t.test("a census that cannot be taken counts as failed, until a later one passes
   }
   await storage.close();
 });
+
+t.test("a census takes a cut file for damage, but not a file that it cannot open", async (t) => {
+  const directory = t.testdir();
+  const warnings = t.capture(process, "emitWarning");
+  await t.rejects(findPageDamage(directory), { code: "ENOENT" });
+  writeFileSync(join(directory, "data.mdb"), "cut");
+  t.match(await findPageDamage(directory), /data\.mdb has 3 bytes/);
+  t.match(warnings(), [{ args: [/the pages of .* were not verified: .*ENOENT/] }]);
+});

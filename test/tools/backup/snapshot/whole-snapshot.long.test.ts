@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
-import t from "tap";
+import t, { type Test } from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import type { Job } from "../../../../src/core/base/job.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
@@ -178,5 +178,62 @@ t.test("nothing is written if the file would lack the keys of the groups", async
   await t.rejects(finished(save({ onWrite: () => t.fail("a part was written") })), {
     reason: "notApplied",
     message: /nothing was saved.*while home has no leader/,
+  });
+});
+
+/** The error of a save that must write nothing. */
+async function refusalIn(
+  t: Test,
+  { cluster, client, ended }: ReturnType<typeof virtualCluster>,
+): Promise<unknown> {
+  const [host, sink] = [cluster.newHost("c2"), memorySink()];
+  host.start(() => undefined);
+  const fetching = {
+    client,
+    timers: cluster.seams(host).timers,
+    job: QUIET_JOB,
+    timeoutMs: 2000,
+    maxAgeMs: 0,
+  };
+  const error = await ended(saveWhole(sink, undefined, fetching)).catch((error: unknown) => error);
+  t.strictSame(sink.pieces, []);
+  return error;
+}
+
+t.test("nothing is written if a whole group is silent, although home has a leader", async (t) => {
+  const world = virtualCluster(7, 1, CALM, PLAN);
+  const { cluster, client, ended, node } = world;
+  await ended(client.shards.spread("s/", 1));
+  const { groups } = await ended(client.shards.settled());
+  for (const id of groups.flatMap(({ members }) => members)) node(id).cutPower();
+  await cluster.runFor(10_000);
+  t.match(await refusalIn(t, world), {
+    reason: "notApplied",
+    message: /no member of group 1 answers, and a snapshot needs its keys/,
+  });
+});
+
+t.test("a save gives up if the shards have always left the group that it asks", async (t) => {
+  const world = virtualCluster(3, 1, CALM, PLAN);
+  const { shards } = world.client;
+  const outdated = await world.ended(shards.view());
+  await world.ended(shards.spread("s/", 1));
+  await world.ended(shards.settled());
+  shards.view = async () => outdated;
+  t.match(await refusalIn(t, world), {
+    reason: "notApplied",
+    message: /no snapshot had .*s\/.*: try again when kvadm shard ls shows no move/,
+  });
+});
+
+t.test("nothing is written if the node's manifest cannot be read", async (t) => {
+  const world = virtualCluster(1, 1, CALM, PLAN);
+  await world.ended(world.client.put("k", "v"));
+  const { operator } = world.client;
+  const snapshot = operator.snapshot.bind(operator);
+  operator.snapshot = async (...asked) => ({ ...(await snapshot(...asked)), manifest: Uint8Array.of(1, 2) });
+  t.match(await refusalIn(t, world), {
+    reason: "unsafe",
+    message: /cannot read the node's snapshot .*: use the node's version/,
   });
 });

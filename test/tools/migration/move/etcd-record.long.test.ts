@@ -1,8 +1,9 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../../src/tools/dev/ports.ts";
+import { namesIn } from "../../../../src/tools/migration/move/machine.ts";
 import { directoryServices } from "../../../../src/tools/migration/move/services.ts";
 import {
   type CommandLine,
@@ -110,4 +111,32 @@ t.test("of two etcds with the same ids, only the chosen one moves", options, asy
   t.match(recorded(), `"pid":${later.pid},`);
   await later.stop();
   t.match(await run(), { status: 0, stderr: /never rehearsed.*\nkvd takes the data in '.*m2'/ });
+});
+
+t.test("a move with a damaged or missing file is refused, and makes no node", options, async (t) => {
+  const { at, start, plan, run } = await siteOf(t);
+  const { pid, stop } = await start("m");
+  t.match(await plan(pid), { status: 0 });
+  await stop();
+  const log = "m/member/wal/0000000000000000-0000000000000000.wal";
+  const otherIds = readFileSync(at("plan/plan.yaml"), "utf8").replace(/(etcd_member_ids:\s+- )\S+/, "$1abc");
+  const cases = [
+    ["plan/plan.yaml", "format: 1", 2, /plan\.yaml: .*copy the plan's directory again/s],
+    ["plan/plan.yaml", otherIds, 8, /has other members than the plan/],
+    ["plan/default.etcd.json", "{", 9, /json' is damaged: remove it, and rehearse/],
+    ["m/member/snap/db", undefined, 9, /cannot read etcd's file .*ENOENT; name this machine's/],
+    [log, undefined, 8, /has no log of etcd/],
+    [log, "", 7, /its log does not begin with the member's id/],
+  ] as const;
+  const etcdFiles = () => readdirSync(at("m"), { recursive: true }).sort();
+  const before = etcdFiles();
+  for (const [file, content, status, stderr] of cases) {
+    renameSync(at(file), at("sound"));
+    if (content !== undefined) writeFileSync(at(file), content, { mode: 0o600 });
+    t.match(await run(), { status, stderr }, stderr.source);
+    renameSync(at("sound"), at(file));
+  }
+  t.match(await run("--node=n9"), { status: 2, stderr: /no member is called 'n9': name one of default/ });
+  t.strictSame(etcdFiles(), before, "etcd has no fence");
+  t.strictSame(namesIn(at("kvd")), []);
 });

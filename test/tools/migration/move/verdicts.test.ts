@@ -151,3 +151,15 @@ t.test("another member is assumed to have the same flags, with its own name and 
     "never at the first one's address",
   );
 });
+
+t.test("TLS that relies on files that no flag names blocks", async (t) => {
+  const { "trusted-ca-file": _authority, ...pair } = TLS;
+  const verdictOn = (name: string, flags: object) =>
+    judged({ ...flags, [name]: "true" }).find(({ flag }) => flag === name);
+  t.match(verdictOn("client-cert-auth", pair), { verdict: "blocking", note: /add --trusted-ca-file/ });
+  t.match(verdictOn("auto-tls", { "listen-client-urls": TLS["listen-client-urls"] }), {
+    verdict: "blocking",
+    note: /with --cert-file and --key-file/,
+  });
+  t.strictSame(blockingOf({ ...pair, "auto-tls": "true" }), []);
+});

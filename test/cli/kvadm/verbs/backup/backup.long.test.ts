@@ -14,6 +14,7 @@ import { openClient } from "../../../../../src/client/open.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
 import { toHex } from "../../../../../src/core/base/bytes.ts";
 import { inLineage } from "../../../../../src/core/base/lineage.ts";
+import { FORMAT_VERSION } from "../../../../../src/node/storage/format/schema.ts";
 import { decodeStoredRow } from "../../../../../src/node/storage/format/stored-row.ts";
 import { openSnapshotSource } from "../../../../../src/node/storage/snapshots/snapshot-source.ts";
 import { newToken, verifierOf } from "../../../../../src/system/io/principal-token.ts";
@@ -376,6 +377,21 @@ t.test("the backup of a later version is neither read nor continued", async (t) 
   ])
     t.match(await backup(line), { status: 8, stderr: /has format .* use the version that wrote it/ }, line);
   t.strictSame(filesIn("later"), files);
+});
+
+t.test("a full copy of a later format is refused, and is not called damaged", async (t) => {
+  const formatOffset = 12;
+  await backup("run --to @/later-copy");
+  forge("later-copy", 0, (record, file) => {
+    const bytes = fs.readFileSync(file);
+    bytes.writeUInt32BE(FORMAT_VERSION + 1, formatOffset);
+    fs.writeFileSync(file, bytes);
+    return { ...record, sha256: createHash("sha256").update(bytes).digest("hex") };
+  });
+  const stderr = /\.snap': the snapshot has format .* the version that wrote it/;
+  for (const line of ["verify @/later-copy", "restore @/later-copy --out @/none.snap"])
+    t.match(await backup(line), { status: 8, stderr }, line);
+  t.notOk(fs.existsSync(join(root, "none.snap")));
 });
 
 t.test("the wrong half of a key pair is refused, and a private key is not printed", async (t) => {

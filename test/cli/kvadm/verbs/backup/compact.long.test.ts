@@ -106,8 +106,12 @@ t.test(
     await restart();
     t.match((await kvadmAt(alone, "doctor")).stdout, /the time of changes is 277h\d+m ahead.*--reset-time/s);
     t.match(await reset("--history", "1"), { status: 2 });
-    t.match(await reset("--dry-run"), { status: 0, stdout: /would be set back by 277h/ });
-    t.match(await reset(), { status: 0, stdout: /is set back by 277h/ });
+    t.match(await reset("--dry-run"), { status: 0, stdout: /would be set back by 277h/, stderr: /^$/ });
+    await own.operator.markSideLog();
+    await own.put("key", "unsaved");
+    const stderr = /^warning: .* a backup has not saved yet, and leaves a gap/;
+    t.match(await reset("--dry-run"), { status: 0, stderr });
+    t.match(await reset(), { status: 0, stdout: /is set back by 277h/, stderr });
     t.match(await reset(), { status: 1 }, "a second reset discards nothing");
     const { revision } = await own.put("key", "right");
     t.match(await own.revisionAt(new Date()), { revision });

@@ -21,6 +21,7 @@ import {
 import { LmdbEnvironment } from "../../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { FIRST_POSITION } from "../../../../../src/node/storage/log/journal-layout.ts";
 import { journalOperation } from "../../../../../src/node/storage/log/journal-recovery.ts";
+import { SnapshotDirectory } from "../../../../../src/node/storage/snapshots/snapshot-directory.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 import { bytesOf, crypto, deps } from "../../../../framework/storage/storage-fixture.ts";
 import {
@@ -363,4 +364,12 @@ t.test("a state that does not lead to a log's digest is not taken", async (t) =>
     base: "the log of n1 alone",
     directories: [{ faults: ["state-1 is unusable: it does not belong to the log"] }],
   });
+});
+
+t.test("damage in the scratch directory is blamed on this disk, and leaves no file", async (t) => {
+  const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
+  const before = [contentsOf(path), readdirSync(dir)];
+  t.capture(SnapshotDirectory.prototype, "chunk", () => undefined);
+  t.match(await recovered(path), { status: 9, stderr: /scratch directory was damaged .*: check this disk/ });
+  t.strictSame([contentsOf(path), readdirSync(dir)], before);
 });

@@ -5,6 +5,8 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVD } from "../../../../../src/cli/kvd.ts";
 import type { Program } from "../../../../../src/cli/shared/program/program.ts";
+import { Client } from "../../../../../src/client/client.ts";
+import { failure, KvdError } from "../../../../../src/core/base/errors.ts";
 import { parseNodeFile } from "../../../../../src/node/settings/node-file.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
@@ -128,4 +130,31 @@ t.test("a learner that never came is let go, and its id with it", async (t) => {
 t.test("a hand-over by the only member fails at once", async (t) => {
   t.match(await member("remove", "n2"), { status: 0 });
   t.match(await run(KVADM, "failover"), { status: 1, stderr: /n1 is the only member/ });
+});
+
+const secure = (address: string) =>
+  run(KVADM, "cluster", "secure", "--address", address, "--out", join(dir, "keys"));
+
+t.test("a cluster of several members gets no new address with its keys", async (t) => {
+  await member("add", "n2", THERE, "-f", FILE);
+  t.match(await secure(THERE), { status: 2, stderr: /is for a single node, and this cluster has 2 members/ });
+  t.notOk(existsSync(join(dir, "keys")));
+});
+
+t.test("a removal stands if the backup's key cannot be revoked, and says how to do that", async (t) => {
+  t.capture(Client.prototype, "principals", () =>
+    Promise.reject(new KvdError(failure("timeout", "not_applied", "no answer"))),
+  );
+  t.match(await member("remove", "n2"), {
+    status: 0,
+    stdout: /^n2 is no longer a member/,
+    stderr: /the key of its backup may be left: kvadm key revoke kvd-backup-\w+\n/,
+  });
+  t.match(JSON.parse((await member("ls", "-o", "json")).stdout), { members: [{ node: "n1" }] });
+});
+
+t.test("a single node gets no address that other machines cannot reach", async (t) => {
+  for (const address of [THERE, "localhost:1", "[::1]:1", "0.0.0.0:1"])
+    t.match(await secure(address), { status: 2, stderr: /other machines cannot reach/ }, address);
+  t.notOk(existsSync(join(dir, "keys")));
 });
