@@ -16,6 +16,11 @@ complain() {
   exit 2
 }
 
+case ${1:-inside} in
+  inside) ;;
+  --help) exec sed -n '2,/^set /s/^# \?//p' "$0" ;;
+  *) complain "unexpected argument $1: see --help" ;;
+esac
 [ "$(id -u)" = 0 ] || complain "root is needed for networks of its own"
 for program in podman podman-compose runc curl; do
   command -v "$program" > /dev/null ||
