@@ -3,6 +3,7 @@ import { Client } from "../../../client/client.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { Endpoint } from "../../../core/transport/endpoint.ts";
+import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { readNodeKeys } from "../../../node/settings/directory-security.ts";
 import { SECRETS_FILE } from "../../../node/storage/format/schema.ts";
 import { openSystem } from "../../../system/io/open-system.ts";
@@ -41,4 +42,8 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
   }
   const message = `the node does not accept the keys in ${directory}: -E must name the directory's own node, and it must run 0.3.0 or later`;
   throw new ProgramError(message, { reason: "refused", code: "forbidden", cause: refusal });
+}
+
+export async function findPrincipal(client: Client, id: string): Promise<PrincipalItem | undefined> {
+  return (await client.principals()).principals.find((one) => one.id === id);
 }

@@ -11,7 +11,7 @@ import { verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
-import { withAdmin } from "./admin-client.ts";
+import { findPrincipal, withAdmin } from "./admin-client.ts";
 import { authorityOf } from "./certificate-options.ts";
 import { earlierCertificate } from "./client-certificate.ts";
 import { filesOf, issueKey, type Registration } from "./issued-key.ts";
@@ -31,8 +31,7 @@ interface WantedKey extends OwnRights {
 export async function ensureKey(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
   const { id, format } = wanted;
   const { out, cert } = filesOf(run);
-  const { principals } = await withAdmin(run, (client) => client.principals());
-  const found = principals.find((one) => one.id === id);
+  const found = await withAdmin(run, (client) => findPrincipal(client, id));
   if (found !== undefined) {
     refuseOtherRights(run, wanted, found);
     return completeFiles(run, found);

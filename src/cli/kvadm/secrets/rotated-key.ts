@@ -10,7 +10,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { withAdmin } from "./admin-client.ts";
+import { findPrincipal, withAdmin } from "./admin-client.ts";
 import { filesOf, issueKey, namedKeyFormat } from "./issued-key.ts";
 import { refuseOtherPrincipal } from "./replaced-file.ts";
 import { waitingToken } from "./token-file.ts";
@@ -53,8 +53,7 @@ async function lookUp(
   files: readonly string[],
 ): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
   try {
-    const { principals } = await withAdmin(run, (client) => client.principals());
-    return { admitted: run, present: principals.find((one) => one.id === id) };
+    return { admitted: run, present: await withAdmin(run, (client) => findPrincipal(client, id)) };
   } catch (error) {
     const isOwn = (path = "") => readKeyFileAgain(path)?.id === id;
     const [next, ...rest] = files.filter(isOwn);

@@ -26,6 +26,7 @@ import type { Json, Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
+import { findPrincipal } from "../../secrets/admin-client.ts";
 import {
   authorityDirectoryOf,
   authorityOf,
@@ -201,8 +202,7 @@ function expiryOf(certificate: X509Certificate | undefined): string | null {
 async function issue(run: Run): Promise<Result> {
   const [id, validMs] = [run.args.text("id"), validMsOf(run)];
   const authority = await authorityOf(run);
-  const { principals } = await withClient(run, (client) => client.principals());
-  const principal = principals.find((one) => one.id === id);
+  const principal = await withClient(run, (client) => findPrincipal(client, id));
   if (principal === undefined)
     throw usageError(
       `no principal is called '${id}'; create it with kvadm key create --id ${id} --cert FILE`,

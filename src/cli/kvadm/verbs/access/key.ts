@@ -16,7 +16,7 @@ import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
-import { withAdmin } from "../../secrets/admin-client.ts";
+import { findPrincipal, withAdmin } from "../../secrets/admin-client.ts";
 import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
 import { issueKey, namedKeyFormat } from "../../secrets/issued-key.ts";
@@ -192,7 +192,7 @@ async function update(run: Run): Promise<Result> {
 }
 
 async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
-  const found = (await client.principals()).principals.find((one) => one.id === id);
+  const found = await findPrincipal(client, id);
   if (found === undefined) throw new KvdError(principalNotFound(id));
   return found;
 }

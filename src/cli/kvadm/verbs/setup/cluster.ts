@@ -42,6 +42,7 @@ import { withClient } from "../../../shared/session/session.ts";
 import { differs, findsEarlierFile, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
 import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
+import { findPrincipal } from "../../secrets/admin-client.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import {
   FOUNDERS_FILE,
@@ -333,7 +334,7 @@ function alreadySecure({ args }: Run, { members }: Membership): Result {
 /** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
 async function registerAdmin(client: Client, founder: Token): Promise<boolean> {
   const verifier = verifierOf(founder);
-  const found = (await client.principals()).principals.find(({ id }) => id === founder.id);
+  const found = await findPrincipal(client, founder.id);
   if (found?.keyTag === keyTagOf(verifier)) return false;
   await client.createPrincipal(founder.id, { role: "admin", verifier });
   return true;
