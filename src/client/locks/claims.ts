@@ -15,7 +15,7 @@ export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
   /** Creates the key, or takes over the one that this lease already has. */
   readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
-  /** Enqueues only if nobody else holds the lock or waits for it. Otherwise it returns undefined. */
+  /** Joins the queue of a free lock. Returns undefined if another contender holds the lock or waits for it. */
   readonly enqueueIfFree: (
     name: Uint8Array,
     entry: NewContender,
