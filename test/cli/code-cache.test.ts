@@ -73,7 +73,7 @@ t.test("a program runs where no cache can be written", async (t) => {
 
 t.test(
   "root writes nothing into another user's installation",
-  { skip: process.geteuid?.() !== 0 },
+  { skip: process.geteuid?.() !== 0 && "needs root" },
   async (t) => {
     const { run, cache } = install(t);
     fs.chownSync(join(cache, ".."), 7400, 7400);

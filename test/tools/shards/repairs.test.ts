@@ -1,9 +1,9 @@
 import t from "tap";
 import { type GroupId, HOME_GROUP } from "../../../src/core/base/ids.ts";
 import { ALL_HOME, type ShardMap } from "../../../src/core/kv/shards/map.ts";
-import { changedMap, type MapChange } from "../../../src/core/kv/shards/map-change.ts";
 import { groupPoll } from "../../../src/tools/monitor/group-poll.ts";
 import { cancelMoves, type Layout, loseGroups } from "../../../src/tools/shards/repairs.ts";
+import { changed } from "../../framework/fixtures/shard-maps.ts";
 import { reporting, VIEW } from "../monitor/polled-groups.ts";
 
 const ONE = 1 as GroupId;
@@ -15,15 +15,9 @@ function layoutOf(map: ShardMap, reports: Parameters<typeof reporting>[0]): Layo
   return { ...view, available, groups: groupPoll(view, reporting(reports)).groups };
 }
 
-function after(map: ShardMap, changes: readonly MapChange[]): ShardMap {
-  const next = changedMap(map, changes);
-  if (typeof next === "string") throw new Error(next);
-  return next;
-}
-
 function movingTo(id: GroupId, map: ShardMap): ShardMap {
   const targets = ALL_HOME.map(() => id);
-  return after(map, [{ kind: "assign", prefix: Buffer.from("users/"), targets }, { kind: "begin-move" }]);
+  return changed(map, [{ kind: "assign", prefix: Buffer.from("users/"), targets }, { kind: "begin-move" }]);
 }
 
 t.test("a move is cancelled only if its source group has a majority", async (t) => {
@@ -44,7 +38,7 @@ t.test(
     const reports = { ...MINORITY, n2: { applied: 7 }, n4: { applied: 8, keys: 3 }, n5: "silent" } as const;
     const repair = loseGroups(layoutOf(map, reports), [ONE], "recover");
     t.match(repair, { losses: [/n4 has not applied; it has 3 keys/] });
-    const lost = after(map, "changes" in repair ? repair.changes : []);
+    const lost = changed(map, "changes" in repair ? repair.changes : []);
     t.match(lost.groups[0], { isLost: true, members: [4] });
     t.strictSame(loseGroups(layoutOf(lost, reports), [ONE], "recover"), []);
     t.strictSame(cancelMoves(layoutOf(lost, reports)), []);
@@ -58,7 +52,7 @@ t.test("an operator who would abandon keys learns of the survivor that has them"
 });
 
 t.test("the loss of a move's target risks writes only if that group had the shards before", async (t) => {
-  const merged = after(movingTo(HOME_GROUP, VIEW.map), [
+  const merged = changed(movingTo(HOME_GROUP, VIEW.map), [
     { kind: "switch-owner", releasedAt: 1, adoptedAt: 2 },
     { kind: "end-move" },
   ]);

@@ -17,9 +17,9 @@ import { LoneReplica } from "../../../../src/lab/shards/lone-replica.ts";
 import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
+import { nodesUpTo } from "../../../framework/fixtures/shard-maps.ts";
 import { code } from "../../../framework/fixtures/test-bench.ts";
 import { batch, del, put, putAll, text } from "../../../framework/fixtures/test-state.ts";
-import { nodesUpTo } from "./maps.ts";
 
 const crypto = new SystemCrypto();
 const TARGET = 1 as GroupId;

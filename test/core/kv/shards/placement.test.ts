@@ -5,7 +5,7 @@ import { type GroupId, type NodeId, nodeId } from "../../../../src/core/base/ids
 import { EMPTY_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
 import { placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
-import { changed, nodesUpTo, settled, spread } from "./maps.ts";
+import { changed, nodesUpTo, settled, spread } from "../../../framework/fixtures/shard-maps.ts";
 
 function mapOf(groups: readonly (readonly number[])[], isPinned = false): ShardMap {
   return changed(

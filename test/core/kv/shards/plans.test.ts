@@ -6,8 +6,8 @@ import { ALL_HOME, EMPTY_MAP, misplacedCount } from "../../../../src/core/kv/sha
 import { changedMap, type MapChange } from "../../../../src/core/kv/shards/map-change.ts";
 import { removalPlan, replacementPlan } from "../../../../src/core/kv/shards/plans.ts";
 import { checkSpread } from "../../../../src/lab/shards/map-rules.ts";
+import { changed, nodesUpTo, settled, spread } from "../../../framework/fixtures/shard-maps.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
-import { changed, nodesUpTo, settled, spread } from "./maps.ts";
 
 const FIRST = 1 as GroupId;
 const FOUR = settled(spread(EMPTY_MAP, 4));
