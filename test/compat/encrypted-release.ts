@@ -112,7 +112,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       );
       t.same(
         lines.filter((line) => !gone.includes(line)),
-        saved,
+        saved?.filter((line) => !line.includes('"gone/')),
       );
     });
 

@@ -8,9 +8,10 @@ import { type Command, nameOf } from "../../src/cli/shared/program/command.ts";
 import { completionCommand } from "../../src/cli/shared/words/completion-verb.ts";
 import * as library from "../../src/client/open.ts";
 import { openApiDocument } from "../../src/front/gateway/openapi.ts";
+import * as testing from "../../src/tools/dev/test-server.ts";
 
-/** A line for each verb, option, route, parameter and name of the library that 0.7.0 had. Lines are never removed. */
-const RELEASED = readFileSync("test/compat/surface-0.7.0.txt", "utf8").trimEnd().split("\n");
+/** A line for each verb, option, route, parameter and name of the library that 0.8.0 had. Lines are never removed. */
+const RELEASED = readFileSync("test/compat/surface-0.8.0.txt", "utf8").trimEnd().split("\n");
 
 type Paths = Record<string, Record<string, { parameters?: { in: string; name: string }[] }>>;
 
@@ -44,6 +45,7 @@ async function* surface(): AsyncIterable<string> {
     for (const member of Object.getOwnPropertyNames(value.prototype ?? {}))
       yield `member kvd/client ${name}.${member}`;
   }
+  for (const name of Object.keys(testing)) yield `export kvd/testing ${name}`;
   const client = await library.openClient({ endpoints: [{ host: "127.0.0.1", port: 1 }] });
   for (const owner of [client, Object.getPrototypeOf(client)])
     for (const name of Object.getOwnPropertyNames(owner)) yield `member client ${name}`;

@@ -16,7 +16,12 @@ import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts"
 
 const storedBy = (release: string): StoredForms =>
   JSON.parse(gunzipSync(readFileSync(`test/compat/stored-${release}.json.gz`)).toString());
-const RELEASED = { "0.5.0": storedBy("0.5.0"), "0.6.0": storedBy("0.6.0"), "0.7.0": storedBy("0.7.0") };
+const RELEASED = {
+  "0.5.0": storedBy("0.5.0"),
+  "0.6.0": storedBy("0.6.0"),
+  "0.7.0": storedBy("0.7.0"),
+  "0.8.0": storedBy("0.8.0"),
+};
 
 const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };
 /** Each name that 0.5.0 lacks, with an operation that stores it. */
@@ -79,6 +84,13 @@ t.test("what 0.6.0 does not know is a hint that it skips, or waits for the finis
     message: /kvadm upgrade/,
   });
   t.equal(admissionRefusal(asked, { ...UNFINISHED, clusterVersion: CLUSTER_LATEST }), undefined);
+});
+
+t.test("0.8.0 knows every kind of command and row", async (t) => {
+  t.strictSame(
+    [...storedNames()].filter((name) => !RELEASED["0.8.0"].names.includes(name)),
+    [],
+  );
 });
 
 for (const [release, stored] of Object.entries(RELEASED))
