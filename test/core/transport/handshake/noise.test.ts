@@ -2,6 +2,7 @@ import t from "tap";
 import { fromHex, toHex } from "../../../../src/core/base/bytes.ts";
 import {
   IK_PSK2,
+  IN_PSK0,
   NN_PSK0,
   NoiseHandshake,
   type Pattern,
@@ -16,7 +17,7 @@ function bytes(hex: string): Uint8Array {
   return found;
 }
 
-/** From the test vectors of the Haskell library cacophony, as in snow's tests/vectors/cacophony.txt. */
+/** From vectors/cacophony.txt of github.com/haskell-cryptography/cacophony, which is in the public domain. */
 const PROLOGUE = bytes("4a6f686e2047616c74");
 const PSK = bytes("54686973206973206d7920417573747269616e20706572737065637469766521");
 const INITIATOR = {
@@ -54,7 +55,39 @@ const VECTORS = [
       "a9ff535aace3db6a1da1a7fb00fe2de2622bb373abad9fb42c00e0",
     ],
   },
+  // That file has no vector for INpsk0, which clients use. These two differ from it only in the position of "psk".
+  {
+    pattern: withPskAfter(1),
+    ciphertexts: [
+      "ca35def5ae56cec33dc2036731ab14896bc4c75dbb07a61f879f8e3afa4c794446ad262d7537818461145e5bc0a7af26a773dcd49c549b78" +
+        "e5dda261b7fa6afe8be57a6a7d5c843b02f912870f5938f26ebf96ef8853310516dcd5c310e4ec932672cd1425a034c61a56fa5c4a8990f6",
+      "95ebc60d2b1fa672c1f46a8aa265ef51bfe38e7ccb39ec5be34069f144808843ccda5fd98820a880124043f94658c21a3a42f77a80a9d893729caa644c199a",
+      "6872bbb57a75d24fba954036b06065591dd6cdad8cc23ac9d5474c",
+      "379b3f4c78a227d56d8204439c33d9d49454f68c9b63862af5bb49",
+    ],
+  },
+  {
+    pattern: withPskAfter(2),
+    ciphertexts: [
+      "ca35def5ae56cec33dc2036731ab14896bc4c75dbb07a61f879f8e3afa4c794419b6ed3a141e3a362745acaeed26e8eb9275a2fda4207610" +
+        "7c13391ac6e7188cdc5d3ec631d7009e255bb41c2ad01b5266e2ce343d4ce09c72828fdda69dfd4ccbd57deb1d4d3b73b32d7a91a1bf26b4",
+      "95ebc60d2b1fa672c1f46a8aa265ef51bfe38e7ccb39ec5be34069f144808843b0e8b564d08abfb50512b4a42993c22f5729251c8c4be44e7e4e13e9daff42",
+      "83ee9b80cb737cfe838e020536f7db4857164ce9076020dccb5a22",
+      "a5d3aa25500b6c4f4dbd2b8fa82c88b76792c2b2f6149a26ee4693",
+    ],
+  },
 ];
+
+/** Moves the first token of the clients' pattern to the end of a message, so that the vectors check its tokens too. */
+function withPskAfter(message: 1 | 2): Pattern {
+  const [hello, reply] = IN_PSK0.messages;
+  const [psk, rest] = [hello.slice(0, 1), hello.slice(1)];
+  return {
+    ...IN_PSK0,
+    name: IN_PSK0.name.replace("psk0", `psk${message}`),
+    messages: message === 1 ? [[...rest, ...psk], reply] : [rest, [...reply, ...psk]],
+  };
+}
 
 function sides(pattern: Pattern, changes: { psk?: Uint8Array; prologue?: Uint8Array } = {}) {
   const isMutual = pattern === IK_PSK2;
@@ -62,7 +95,8 @@ function sides(pattern: Pattern, changes: { psk?: Uint8Array; prologue?: Uint8Ar
     role: "initiator",
     psk: PSK,
     ephemeral: INITIATOR.ephemeral,
-    ...(isMutual ? { own: INITIATOR.own, remoteStatic: RESPONDER.own.publicKey } : {}),
+    own: pattern === NN_PSK0 ? undefined : INITIATOR.own,
+    ...(isMutual ? { remoteStatic: RESPONDER.own.publicKey } : {}),
   });
   const responder = new NoiseHandshake(crypto, pattern, changes.prologue ?? PROLOGUE, {
     role: "responder",
@@ -92,7 +126,7 @@ for (const { pattern, ciphertexts } of VECTORS) {
         .seal(nonce, new Uint8Array(0), payload, sealed);
       t.equal(toHex(sealed), ciphertexts[index + 2]);
     }
-    if (pattern === IK_PSK2) t.same(responder.remoteStatic, INITIATOR.own.publicKey);
+    if (pattern !== NN_PSK0) t.same(responder.remoteStatic, INITIATOR.own.publicKey);
   });
 
   t.test(`${pattern.name}: a changed, cut or foreign message is refused and changes nothing`, async (t) => {
