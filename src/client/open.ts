@@ -1,5 +1,6 @@
 import { Endpoint } from "../core/transport/endpoint.ts";
 import type { Credentials } from "../core/transport/handshake/keyring.ts";
+import { requireCipher } from "../system/io/ciphers.ts";
 import { readKeyFile, readKeyFileAgain } from "../system/io/key-file.ts";
 import { environmentVariable, openSystem } from "../system/io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
@@ -30,13 +31,15 @@ export type { Watch } from "./watches/watch.ts";
 
 /**
  * Opens a client with its own UDP socket. Endpoints are host names or IP addresses, and default to
- * KVD_ENDPOINTS. Rejects with `bad_request` for invalid options, and also rejects if no socket can be opened.
+ * KVD_ENDPOINTS. Rejects with `bad_request` for invalid options, and also rejects if no socket can be opened
+ * or the runtime's cipher fails its self-test.
  */
 export async function openClient(given: OpenOptions = {}): Promise<Client> {
   refuseUnfit("option", given, CLIENT_NAMES);
   const options = withAccess(given, environmentVariable);
   // Checked before the socket opens: a leaked socket would keep the process alive.
   const credentials = credentialsOf(tokenOf(options));
+  if (credentials !== undefined) requireCipher("aes-256-gcm");
   const { keyFile } = options;
   const { probe, fragmentedPackets, ...system } = await openSystem();
   return new Client(options, {

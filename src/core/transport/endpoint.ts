@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { Pauses } from "../base/pauses.ts";
 import type { Address } from "../base/seams.ts";
+import { ClientQuotas } from "./client-quotas.ts";
 import { MemoryBudget } from "./delivery/memory-budget.ts";
 import { Drops } from "./drops.ts";
 import { echoPacket, explainSilence, type Silence } from "./echo.ts";
@@ -49,7 +50,7 @@ import type {
  */
 const SWEEPS_PER_TIMEOUT = 30;
 
-/** The memory that links share for each direction: eight full links. Beyond it new messages are refused. */
+/** The memory that links share for each direction: eight full links. */
 export const SHARED_BYTES_MAX = 256 * 1024 * 1024;
 
 /** A link that this side closed, and that the handler has not yet been told about. */
@@ -67,13 +68,13 @@ export class Endpoint implements TransportService {
   readonly #checksum: Protection;
   readonly #sealing: HandshakeCrypto;
   readonly #drops = new Drops();
-  readonly #unreserved: LinkKind;
+  readonly #quotas: ClientQuotas;
   /** Reserved links are few, and must lose no message. Each has its own bound for receiving. */
   readonly #reserved: LinkKind = {
     sending: new MemoryBudget(SHARED_BYTES_MAX),
     receiving: new MemoryBudget(Number.POSITIVE_INFINITY),
   };
-  /** For each link with a socket of its own, the function that closes it. */
+  /** Closes a reserved link's own socket, or returns any other link to its quota. */
   readonly #releases = new Map<Link, () => void>();
   readonly #byId = new Map<LinkId, Link>();
   readonly #byConnection = new Map<number, Link>();
@@ -93,11 +94,7 @@ export class Endpoint implements TransportService {
   constructor(options: EndpointOptions, services: EndpointServices) {
     this.#options = options;
     this.#services = services;
-    this.#unreserved = {
-      sending: new MemoryBudget(SHARED_BYTES_MAX),
-      receiving: new MemoryBudget(SHARED_BYTES_MAX),
-      probeMsMax: options.unreservedProbeMsMax,
-    };
+    this.#quotas = new ClientQuotas(options.linksMax, SHARED_BYTES_MAX, services.keyring);
     this.#checksum = new ChecksumProtection(services.crypto);
     this.#sealing = { keyLifetime: KEY_LIFETIME, ...services, checksum: this.#checksum };
     this.#context = {
@@ -122,7 +119,8 @@ export class Endpoint implements TransportService {
       handler: services.handler,
       drops: this.#drops,
       sealing: this.#sealing,
-      hasCapacity: ({ replaces, isReserved }) => this.#hasCapacity(isReserved === true, replaces.length),
+      hasCapacity: ({ replaces, isReserved }, remote) =>
+        isReserved || this.#quotas.admits(remote, replaces.length),
       newConnection: () => this.#newConnection(),
       greeting: (connection, body) => this.#greeting(connection, body, services.keyring !== undefined),
       peer: (greeting, from, proven) =>
@@ -224,8 +222,11 @@ export class Endpoint implements TransportService {
     return isPrincipalsHello(datagram) ? "hello" : this.#byConnection.get(receiverOf(datagram))?.id;
   }
 
-  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
-    return this.#reception.screen(hello, from, nowMs);
+  screen(hello: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean {
+    if (hello[PACKET_OFFSET.version] === PACKET_VERSION)
+      return this.#reception.screen(hello, from, nowMs, isCrowded);
+    this.#onForeign(hello, from, nowMs);
+    return false;
   }
 
   tick(nowMs: number): void {
@@ -368,7 +369,7 @@ export class Endpoint implements TransportService {
       if (replaced !== undefined) this.#bringDown(replaced, "replaced");
     }
     const { isReserved = false } = halfOpen;
-    if (!this.#hasCapacity(isReserved, 0)) {
+    if (!isReserved && !this.#quotas.admits(halfOpen.peer.remote, 0)) {
       this.#drops.count("links_full");
       return undefined;
     }
@@ -431,10 +432,11 @@ export class Endpoint implements TransportService {
     nowMs: number,
   ): Link {
     assert(!this.#byConnection.has(connection), "a connection id belongs to one link");
-    const kind = isReserved ? this.#reserved : this.#unreserved;
+    const quota = isReserved ? undefined : this.#quotas.open(peer.remote);
+    const kind = quota ? { ...quota, probeMsMax: this.#options.unreservedProbeMsMax } : this.#reserved;
     const link = new Link({ id, connection, kind }, peer, this.#context, nowMs);
     const { connectTo, handler } = this.#services;
-    const release = isReserved ? connectTo?.(peer.address, () => handler.onRefused?.(id)) : undefined;
+    const release = quota?.release ?? connectTo?.(peer.address, () => handler.onRefused?.(id));
     if (release !== undefined) this.#releases.set(link, release);
     this.#byId.set(link.id, link);
     this.#byConnection.set(link.connection, link);
@@ -500,11 +502,6 @@ export class Endpoint implements TransportService {
     const datagramBytes = datagramBytesFor({ isSameHost, windowBytes, datagramBytesMax });
     const sizes = { windowBytes, datagramBytes, datagramBytesMax, messageBytesMax };
     return { address, connection: sender, ...sizes, remote, protection, mayMove };
-  }
-
-  /** Whether one more link fits after `leaving` links have been closed. */
-  #hasCapacity(isReserved: boolean, leaving: number): boolean {
-    return isReserved || this.#byId.size - leaving < this.#options.linksMax;
   }
 
   #newLinkId(): LinkId {

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import type { Address, Random } from "../base/seams.ts";
 import { Acknowledger } from "./delivery/acknowledger.ts";
 import { Inbox } from "./delivery/inbox.ts";
-import type { MemoryBudget } from "./delivery/memory-budget.ts";
+import type { Budget } from "./delivery/memory-budget.ts";
 import { Outbox } from "./delivery/outbox.ts";
 import { type SentPacket, SentPackets } from "./delivery/retransmit.ts";
 import { RttEstimator } from "./delivery/rtt.ts";
@@ -47,8 +47,6 @@ const IDLE_PROBE_MS = 250;
 const IDLE_PROBE_WEIGHT = 2;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
-/** A link that moves skips a random count of packet numbers, up to this many. */
-const SKIP_MAX = 2 ** 24;
 /** A link ends if its new address has not answered a challenge after this long. */
 const UNPROVEN_MS_MAX = 3000;
 const ECHO_AGAIN_MS = 30_000;
@@ -74,12 +72,12 @@ export interface LinkContext extends PackerContext {
   stalledUntilMs: number;
 }
 
-/** What all reserved links share, or all others. */
+/** What all reserved links share, or all links of one principal. */
 export interface LinkKind {
   /** The budget for unacknowledged messages. */
-  readonly sending: MemoryBudget;
+  readonly sending: Budget;
   /** The budget for messages of which only some pieces have arrived. */
-  readonly receiving: MemoryBudget;
+  readonly receiving: Budget;
   /** The longest wait between two probes; PROBE_MS_MAX by default. */
   readonly probeMsMax?: number | undefined;
 }
@@ -111,7 +109,7 @@ export class Link {
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
   readonly #sent = new SentPackets();
-  readonly #rtt = new RttEstimator();
+  #rtt = new RttEstimator();
   readonly #windows: Windows;
   readonly #size: PathSize;
   readonly #packer: Packer;
@@ -216,13 +214,19 @@ export class Link {
 
   /**
    * Follows the peer to the source of its newest packet. That source may be forged, to direct the link's traffic at a third
-   * party. So the link sends only challenges until one is acknowledged: pings whose numbers cannot be guessed.
+   * party. So the link sends only challenges until one is acknowledged: pings whose numbers have 32 random bits.
+   * A wrong guess ends the link.
    */
   moveTo(address: Address): void {
     if (this.#state !== "up") return;
     if (this.isProven) this.#movedMs = this.#nowMs;
+    // A new port alone is usually a NAT rebinding on the same path. Source: RFC 9000, 9.4.
+    if (address.host !== this.peer.address.host) {
+      this.#rtt = new RttEstimator();
+      this.#windows.onNewPath(this.#rtt);
+    }
     this.peer.address = address;
-    this.#sent.skip(1 + (readU32(this.#context.random.bytes(4), 0) % SKIP_MAX), this.#onGivenUp);
+    this.#sent.skip(1 + readU32(this.#context.random.bytes(4), 0), this.#onGivenUp);
   }
 
   /** Whether the peer has shown that it receives at its present address. */
@@ -274,6 +278,7 @@ export class Link {
   /** Handles a datagram with this link's connection id. Returns why the link ended, if it did. */
   receive(datagram: Uint8Array, nowMs: number): DownReason | undefined {
     const { ackBlock } = this.#context;
+    if (this.peer.protection.isSpent) return "key_limit";
     const number = numberOf(datagram);
     if (this.#received.isSeen(number)) return this.#drop("packet_repeated");
     const payload = this.peer.protection.open(datagram);
@@ -281,7 +286,10 @@ export class Link {
     const frames = ackBlock.read(payload, 0);
     const kind = frames < 0 ? "malformed" : inspectFrames(payload, frames);
     if (kind === "malformed") return this.#drop("packet_malformed");
-    if (this.#sent.isImpossible(ackBlock)) return this.#drop("ack_impossible");
+    if (this.#sent.isImpossible(ackBlock)) {
+      this.#drop("ack_impossible");
+      return this.isProven ? undefined : "wrong_challenge";
+    }
     this.#received.add(number);
     this.#heardMs = nowMs;
     this.#nowMs = nowMs;
@@ -311,7 +319,8 @@ export class Link {
     const { idleTimeoutMs } = this.#context;
     const silenceMs = nowMs - this.#heardMs;
     if (silenceMs >= idleTimeoutMs || this.#size.isTooLarge) return "silent";
-    // Millions of moves would use up the packet numbers.
+    if (this.peer.protection.isSpent) return "key_limit";
+    // Some 65,000 moves would use up the packet numbers.
     if (this.#sent.next > U48_LIMIT / 2) return "silent";
     if (!this.isProven) return nowMs - this.#movedMs >= UNPROVEN_MS_MAX ? "silent" : undefined;
     if (this.#tally.stuckMs >= this.#context.stuckTimeoutMs) return "stuck";
@@ -331,6 +340,8 @@ export class Link {
   flush(nowMs: number): void {
     if (this.#state === "ended") return;
     this.#nowMs = nowMs;
+    // The next tick reports the end.
+    if (this.peer.protection.isSpent) return this.#state === "closing" ? this.end() : undefined;
     if (!this.isProven) return this.#flushUnproven(nowMs);
     this.#windows.onFlush(nowMs);
     this.#packer.flush(nowMs);

@@ -27,6 +27,8 @@ export type DownReason =
   | "closed_by_peer"
   | "silent" // nothing heard for the idle time-out, or probes unanswered
   | "stuck" // the peer is heard, but for `stuckTimeoutMs` a message has not reached it
+  | "wrong_challenge" // the peer has moved, and acknowledged a challenge that was never sent
+  | "key_limit" // the keys have reached a usage limit of their cipher
   | "no_answer" // the handshake got no reply in time
   | "refused" // the peer said no; `detail` is its reply body
   /**
@@ -83,7 +85,7 @@ export interface LinkHandler {
 export interface EndpointOptions {
   /** Memory granted for receiving, in bytes as the kernel counts; the window offered to each peer derives from it. */
   readonly receiveBufferBytes: number;
-  /** Links at once; a hello beyond it is ignored and counted. */
+  /** Unreserved links at once. Beyond it and its principal's guarantee (`ClientQuotas`), a hello is ignored and counted. */
   readonly linksMax: number;
   /** A message longer than this is never reassembled. */
   readonly messageBytesMax: number;
@@ -192,10 +194,10 @@ export interface TransportService {
   /** The link that a datagram claims to belong to, or "hello" for a principal's. Cheap, because it checks nothing. */
   peek(datagram: Uint8Array): LinkId | "hello" | undefined;
   /**
-   * Call for a hello that would have to wait. If it lacks a cookie, its sender gets one instead, which also slows that
-   * sender down. Returns whether the hello is worth keeping.
+   * Whether a principal's hello is worth queueing. One without a valid proof is rejected now. `isCrowded`: it would wait
+   * behind many of its principal. Then it needs a cookie, and the request for one also slows its sender down.
    */
-  screen(hello: Uint8Array, from: Address, nowMs: number): boolean;
+  screen(hello: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean;
   /** Time-outs, probes, keep-alives, hellos: call at `tickDueMs`, and every few seconds; a late call is harmless. */
   tick(nowMs: number): void;
   /** When a tick is needed next, as of the last flush. Infinite if one every few seconds is enough. */

@@ -3,11 +3,12 @@ import { type Crypto, KEY_BYTES } from "../../core/base/seams.ts";
 import { verifierOfKey } from "../../core/base/verifier.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { Credentials } from "../../core/transport/handshake/keyring.ts";
+import { KEY_LIFETIME } from "../../core/transport/packets/cipher-protection.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 
 /** So short that both ends of a link change their keys all the time, also while packets are lost or late. */
-const KEY_LIFETIME = { packets: 200, ms: 3000 };
+const SHORT_LIFETIME = { ...KEY_LIFETIME, packets: 200, ms: 3000 };
 
 /** The admin with which an encrypted cluster begins. */
 export const FOUNDER = "founder";
@@ -16,7 +17,7 @@ export const openEndpoint: TransportFactory = (options, services) => new Endpoin
 
 /** Opens a real endpoint. Its links are encrypted with the keys of its node, or the credentials of its client. */
 export const openEncrypted: TransportFactory = (options, deps) =>
-  new Endpoint(options, { ...deps, keyLifetime: KEY_LIFETIME });
+  new Endpoint(options, { ...deps, keyLifetime: SHORT_LIFETIME });
 
 /** A principal's key, which follows from its name. The founder's has format 1, and all others have format 2. */
 export function credentialsOf(id: string, crypto: Crypto): Extract<Credentials, { kind: "principal" }> {

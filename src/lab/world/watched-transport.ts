@@ -147,8 +147,8 @@ class WatchedTransport implements TransportService {
     return this.#transport.peek(datagram);
   }
 
-  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
-    return this.#transport.screen(hello, from, nowMs);
+  screen(hello: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean {
+    return this.#transport.screen(hello, from, nowMs, isCrowded);
   }
 
   remoteOf(link: LinkId): Remote | undefined {

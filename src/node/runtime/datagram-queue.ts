@@ -29,8 +29,10 @@ export const HELLO_EVERY_MS = 4;
 /** A quantum counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
 export const QUANTUM_MS_MAX = 1;
 
-/** A principal with this many waiting senders may fill only this part of a queue, so that the others still fit. */
-const HEAVY = { senders: 16, part: 7 / 8 };
+/** A principal with this many waiting datagrams may fill only this part of a queue, so that the others still fit. */
+const HEAVY = { datagrams: 16, part: 7 / 8 };
+/** Beyond this part, a queue takes only the first datagram of a principal. */
+const LIGHT_PART = 15 / 16;
 
 interface System {
   readonly timers: Pick<Timers, "soon">;
@@ -43,8 +45,8 @@ export interface Receiver {
   /** The principal that a datagram claims to come from, or else its host. */
   readonly principalOf: (datagram: Uint8Array, from: Address) => string;
   readonly handle: DatagramHandler;
-  /** Gets each hello that would wait behind many of its principal. Returns whether it is worth keeping. */
-  readonly screen: (hello: Uint8Array, from: Address) => boolean;
+  /** Whether a hello is worth keeping. `isCrowded`: it would wait behind many of its principal. */
+  readonly screen: (hello: Uint8Array, from: Address, isCrowded: boolean) => boolean;
   /** This datagram will wait for about this long. */
   readonly onWait: (datagram: Uint8Array, principal: string, waitMs: number) => void;
   readonly onDropped: (kind: Deferrable) => void;
@@ -84,8 +86,10 @@ export class DatagramQueue {
     const principal = principalOf(datagram, from);
     const queue = this.#queues[kind];
     const waiting = { datagram, from, sinceMs: this.#system.clock.nowMs() };
-    const isOfHeavy = kind === "hello" && queue.isHeavy(principal);
-    if (isOfHeavy && (queue.renew(waiting, principal) || !screen(datagram, from))) return;
+    if (kind === "hello") {
+      const isCrowded = queue.isHeavy(principal);
+      if ((isCrowded && queue.renew(waiting, principal)) || !screen(datagram, from, isCrowded)) return;
+    }
     const waitMs = queue.add(waiting, principal);
     if (waitMs === undefined) onDropped(kind);
     else onWait(datagram, principal, waitMs);
@@ -148,6 +152,7 @@ interface Principal {
   readonly sinceMs: number;
   /** The quanta that its senders have had. */
   quanta: number;
+  datagrams: number;
 }
 
 /** The waiting datagrams of one kind. Principals share the service equally, and the senders of each go round-robin. */
@@ -170,7 +175,7 @@ class Queue {
   }
 
   isHeavy(principal: string): boolean {
-    return (this.#principals.get(principal)?.senders.size ?? 0) >= HEAVY.senders;
+    return (this.#principals.get(principal)?.datagrams ?? 0) >= HEAVY.datagrams;
   }
 
   /** Whether this repeats its sender's next datagram. That one then keeps its position, and counts as new. */
@@ -188,14 +193,16 @@ class Queue {
       from: { port },
     } = waiting;
     const { waitingMax, bytesMax } = this.#share;
-    const part = this.isHeavy(name) ? HEAVY.part : 1;
-    if (this.#count >= part * waitingMax || this.#bytes >= part * bytesMax) return undefined;
+    const part = this.isHeavy(name) ? HEAVY.part : this.#principals.has(name) ? LIGHT_PART : 1;
+    if (this.#count >= part * waitingMax || this.#bytes + waiting.datagram.length > part * bytesMax)
+      return undefined;
     const principal = this.#principals.get(name) ?? {
       name,
       share: new Share(this.#root),
       senders: new Map<number, Sender>(),
       sinceMs,
       quanta: 0,
+      datagrams: 0,
     };
     const sender = principal.senders.get(port) ?? {
       cost: 1,
@@ -209,6 +216,7 @@ class Queue {
       principal.share.push(sender);
     }
     sender.waiting.push(waiting);
+    principal.datagrams++;
     this.#count++;
     this.#bytes += waiting.datagram.length;
     // One round over the principal's senders, at the speed so far.
@@ -224,6 +232,7 @@ class Queue {
     const sender = this.#serving ?? this.#root.shift();
     if (sender === undefined) return undefined;
     const next = present(sender.waiting.shift(), "a sender exists only while something of it waits");
+    sender.principal.datagrams--;
     this.#count--;
     this.#bytes -= next.datagram.length;
     this.#serving = sender;

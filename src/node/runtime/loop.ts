@@ -87,7 +87,7 @@ export class Loop {
     this.#datagrams = new DatagramQueue(context, {
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
-      screen: (hello, from) => this.#screen(hello, from),
+      screen: (hello, from, isCrowded) => this.#screen(hello, from, isCrowded),
       principalOf: (datagram, from) => this.#principalOf(datagram) ?? from.host,
       onWait: (datagram, principal, waitMs) => this.#onWait(datagram, principal, waitMs),
       onDropped: (kind) => context.counters.add(`dropped_${kind}_overload`),
@@ -131,10 +131,10 @@ export class Loop {
     return link === "hello" ? principalOfHello(datagram) : this.#context.rights.of(link)?.id;
   }
 
-  #screen(hello: Uint8Array, from: Address): boolean {
-    // The cookie leaves at the end of an iteration.
+  #screen(hello: Uint8Array, from: Address, isCrowded: boolean): boolean {
+    // A cookie or hint leaves at the end of an iteration.
     this.#iterations.schedule();
-    return this.#context.transport.screen(hello, from, this.#context.clock.nowMs());
+    return this.#context.transport.screen(hello, from, this.#context.clock.nowMs(), isCrowded);
   }
 
   #onWait(datagram: Uint8Array, principal: string, waitMs: number): void {

@@ -1,22 +1,34 @@
 import { type CipherGCMTypes, createCipheriv, createDecipheriv } from "node:crypto";
 import { copyBytes } from "../../core/base/bytes.ts";
-import { type Aead, type Cipher, KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "../../core/base/seams.ts";
-import { sodiumIfBusy } from "./sodium.ts";
+import { type Aead, type Cipher, TAG_BYTES } from "../../core/base/seams.ts";
+import { passesSelfTest } from "./cipher-self-test.ts";
+import { type Sodium, sodiumIfBusy } from "./sodium.ts";
 
 /** Without a stated length, a tag cut to four bytes would pass. */
 const OPTIONS = { authTagLength: TAG_BYTES };
 
-let isChaChaKnown: boolean | undefined;
+/** The result of each self-test that has run. */
+const passed: Partial<Record<Cipher | "sodium", boolean>> = {};
 
-/** Bun and Electron lack this cipher, and OpenSSL refuses it in FIPS mode. */
-export function hasChaCha(): boolean {
-  try {
-    const [key, nonce] = [new Uint8Array(KEY_BYTES), new Uint8Array(NONCE_BYTES)];
-    isChaChaKnown ??= Boolean(createCipheriv("chacha20-poly1305", key, nonce, OPTIONS));
-  } catch {
-    isChaChaKnown = false;
-  }
-  return isChaChaKnown;
+/** Whether the runtime has this cipher, and it works. Bun, Electron and OpenSSL in FIPS mode lack ChaCha20-Poly1305. */
+export function hasCipher(cipher: Cipher): boolean {
+  passed[cipher] ??= passesSelfTest(cipher, (key) => new NodeAead(cipher, key));
+  return passed[cipher];
+}
+
+/** Throws unless `hasCipher`. */
+export function requireCipher(cipher: Cipher): void {
+  if (hasCipher(cipher)) return;
+  throw new Error(
+    `this runtime's ${cipher} failed its self-test, so kvd cannot encrypt connections; upgrade the runtime, or use Node.js`,
+  );
+}
+
+function testedSodium(): Sodium | undefined {
+  const sodium = sodiumIfBusy();
+  if (sodium === undefined) return undefined;
+  passed.sodium ??= passesSelfTest("chacha20-poly1305", (key) => new SodiumChaCha(key, sodiumIfBusy));
+  return passed.sodium ? sodium : undefined;
 }
 
 /** A cipher from Node, which needs a new object and new memory for each packet. */
@@ -58,23 +70,25 @@ export class NodeAead implements Aead {
 /** ChaCha20-Poly1305 from libsodium, which works in place and takes a fifth of Node's time for a small packet. */
 export class SodiumChaCha implements Aead {
   readonly #key: Uint8Array;
-  /** Used until libsodium is loaded, and on systems that cannot load it. It produces the same bytes. */
+  /** Used until libsodium is loaded, and where it cannot be loaded or fails its self-test. It produces the same bytes. */
   readonly #fallback: Aead;
+  readonly #sodium: () => Sodium | undefined;
 
-  constructor(key: Uint8Array) {
+  constructor(key: Uint8Array, sodium = testedSodium) {
+    this.#sodium = sodium;
     this.#key = copyBytes(key);
     this.#fallback = new NodeAead("chacha20-poly1305", key);
   }
 
   seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
-    const sodium = sodiumIfBusy();
+    const sodium = this.#sodium();
     if (sodium === undefined) this.#fallback.seal(nonce, associated, plaintext, sealed);
     else
       sodium.crypto_aead_chacha20poly1305_ietf_encrypt(sealed, plaintext, associated, null, nonce, this.#key);
   }
 
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
-    const sodium = sodiumIfBusy();
+    const sodium = this.#sodium();
     if (sodium === undefined) return this.#fallback.open(nonce, associated, sealed);
     if (sealed.length < TAG_BYTES) return undefined;
     const plaintext = sealed.subarray(0, sealed.length - TAG_BYTES);

@@ -2,7 +2,7 @@ import { createHash, createHmac, hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { shortCrc32 } from "../../core/base/crc32.ts";
 import type { Aead, Cipher, Crypto, KeyPair } from "../../core/base/seams.ts";
-import { hasChaCha, NodeAead, SodiumChaCha } from "./ciphers.ts";
+import { hasCipher, NodeAead, requireCipher, SodiumChaCha } from "./ciphers.ts";
 import { publicKeyOf, sharedSecret } from "./x25519.ts";
 
 /** Up to this length V8 keeps an array inside its heap, and a native call would first move it out. */
@@ -11,7 +11,7 @@ const SHORT_BYTES_MAX = 64;
 /** Checksums, hashes and ciphers from native code. */
 export class SystemCrypto implements Crypto {
   get lacksChaCha(): boolean {
-    return !hasChaCha();
+    return !hasCipher("chacha20-poly1305");
   }
 
   crc32(bytes: Uint8Array, seed = 0): number {
@@ -39,6 +39,7 @@ export class SystemCrypto implements Crypto {
   }
 
   aead(cipher: Cipher, key: Uint8Array): Aead {
+    requireCipher(cipher);
     return cipher === "chacha20-poly1305" ? new SodiumChaCha(key) : new NodeAead(cipher, key);
   }
 }

@@ -15,6 +15,7 @@ import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
 import { STORAGE_MUTANTS } from "./storage-mutants.ts";
 import { TLS_MUTANTS } from "./tls-mutants.ts";
+import { TRANSPORT_SECURITY_MUTANTS } from "./transport-security-mutants.ts";
 
 /** All mutants, by area. Names are unique. */
 export const MUTANTS: readonly Mutant[] = [
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DOOR_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
+  ...TRANSPORT_SECURITY_MUTANTS,
   ...OVERLOAD_MUTANTS,
   ...SERVICE_MUTANTS,
   ...SHARD_MUTANTS,

@@ -8,6 +8,7 @@ import { Link } from "../../../src/core/transport/link.ts";
 import * as requestRights from "../../../src/core/wire/request-rights.ts";
 import { PeerDisks } from "../../../src/node/runtime/members/peer-disks.ts";
 import { Roster } from "../../../src/node/runtime/members/roster.ts";
+import * as selfTest from "../../../src/system/io/cipher-self-test.ts";
 import { NodeAead } from "../../../src/system/io/ciphers.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
@@ -52,8 +53,9 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "tag-not-checked",
     breaks: "an encrypted packet is taken whatever its tag says",
     invariants: [],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("core/transport/threat-model")],
     apply() {
+      override(selfTest, "passesSelfTest", () => () => true);
       const decipher: { final(): Buffer } = Object.getPrototypeOf(
         createDecipheriv("aes-256-gcm", Buffer.alloc(32), Buffer.alloc(12)),
       );
@@ -103,7 +105,10 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "replay-taken",
     breaks: "an encrypted link takes a packet a second time",
     invariants: [],
-    detectors: [testFile("core/transport/handshake/sealed-handshake")],
+    detectors: [
+      testFile("core/transport/handshake/sealed-handshake"),
+      testFile("core/transport/threat-model"),
+    ],
     apply() {
       silence("a number is added once");
       // The first window that a link asks is the one of packet numbers.

@@ -2,7 +2,7 @@ import t from "tap";
 import type { Address } from "../../../src/core/base/seams.ts";
 import { Acknowledger } from "../../../src/core/transport/delivery/acknowledger.ts";
 import { SentPackets } from "../../../src/core/transport/delivery/retransmit.ts";
-import { AckBlock } from "../../../src/core/transport/packets/ack-ranges.ts";
+import { AckBlock, AckRanges } from "../../../src/core/transport/packets/ack-ranges.ts";
 import { numberOf } from "../../../src/core/transport/packets/packet.ts";
 import { encrypted, MEMBER, PRINCIPAL } from "../../framework/simulation/encrypted-endpoint.ts";
 import { LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
@@ -15,11 +15,11 @@ function roamingWorld(open = encrypted(PRINCIPAL)) {
   const { a, b } = world.pair();
   const sent: { to: Address; bytes: number }[] = [];
   const received = { bytes: 0 };
-  const move = (isReached = true): void => {
+  const move = (isReached = true, address = ELSEWHERE): void => {
     world.filter = (from, to, datagram) => {
       if (from.port === b.address.port) sent.push({ to, bytes: datagram.length });
       if (from.port === a.address.port) received.bytes += datagram.length;
-      if (from.port === a.address.port) b.endpoint.receive(datagram.slice(), ELSEWHERE, world.nowMs);
+      if (from.port === a.address.port) b.endpoint.receive(datagram.slice(), address, world.nowMs);
       else if (to.port === ELSEWHERE.port && isReached) {
         a.endpoint.receive(datagram.slice(), b.address, world.nowMs);
       }
@@ -87,6 +87,7 @@ t.test("a challenge has a number that cannot be guessed, nor found by bisection"
   }
   const steps = numbers.map((number, index) => number - (numbers[index - 1] ?? 0));
   t.equal(new Set(steps.filter((step) => step > 10_000)).size, 3);
+  t.ok(Math.max(...steps) > 2 ** 30);
 
   const sent = new SentPackets();
   sent.skip(1000, () => undefined);
@@ -149,3 +150,37 @@ t.test(
     }
   },
 );
+
+t.test("one wrong answer to a challenge ends the link", async (t) => {
+  const { write } = AckRanges.prototype;
+  for (const error of [-1000, 1000]) {
+    const { world, a, b, move } = roamingWorld();
+    move();
+    a.endpoint.sendDatagram(a.link, numbered(0, 4));
+    world.run(1);
+    const { restore } = t.capture(AckRanges.prototype, "write", function (this: AckRanges, ...args) {
+      const guess = new AckRanges();
+      guess.add(this.largest + error);
+      return write.apply(guess, args as Parameters<typeof write>);
+    });
+    a.endpoint.flush(world.nowMs);
+    restore();
+    t.equal(b.downs[0]?.reason, "wrong_challenge");
+  }
+});
+
+t.test("a new host resets the congestion window and round-trip time, but a new port does not", async (t) => {
+  for (const isNewHost of [true, false]) {
+    const { world, a, b, move } = roamingWorld();
+    const state = () => [b.endpoint.stats(b.link)?.windowBytes, b.endpoint.stats(b.link)?.rttMs];
+    const initial = state();
+    b.endpoint.sendMessage(b.link, numbered(0, 200_000));
+    world.run(200);
+    const grown = state();
+    t.not(grown[0], initial[0]);
+    move(false, isNewHost ? ELSEWHERE : { ...ELSEWHERE, host: a.address.host });
+    a.endpoint.sendDatagram(a.link, numbered(0, 4));
+    world.run(1);
+    t.same(state(), isNewHost ? initial : grown);
+  }
+});

@@ -7,6 +7,7 @@ import {
   PASS_DATAGRAMS,
   QUANTUM_DATAGRAMS,
   QUANTUM_MS_MAX,
+  type Receiver,
   SHARES,
 } from "../../../src/node/runtime/datagram-queue.ts";
 
@@ -17,7 +18,7 @@ type Kind = (typeof KINDS)[number];
 const many = (count: number, kind: Kind): Kind[] => new Array(count).fill(kind);
 
 /** `pass` reads datagrams of these kinds, ends the pass, and returns the kinds that were handled in it. */
-function setUp(bytes = 8, screen = () => true) {
+function setUp(bytes = 8, screen: Receiver["screen"] = () => true) {
   const waiting: (() => void)[] = [];
   const handled: Uint8Array[] = [];
   const clock = { ms: 0 };
@@ -98,7 +99,7 @@ t.test("a hello that has waited too long is dropped, and takes no time", async (
 });
 
 t.test("the hellos of a crowd are screened, and those of another principal are not", async (t) => {
-  const { pass, drain, numbers } = setUp(8, () => false);
+  const { pass, drain, numbers } = setUp(8, (_hello, _from, isCrowded) => !isCrowded);
   pass(many(PASS_DATAGRAMS, "hello"), (port) => ({ ...FROM, port }));
   pass(["hello"], () => ({ host: "other", port: 1 }));
   drain();
@@ -187,4 +188,28 @@ t.test("a sender's packets are served together", async (t) => {
       .map((number) => ports[number - PASS_DATAGRAMS]),
     [1, 1, 2, 2, 3, 3],
   );
+});
+
+t.test("a hello that fails the screening takes no room, whichever principal it names", async (t) => {
+  const { pass, drain, numbers } = setUp(8, (_hello, { host }) => host === "admin");
+  const count = 2 * SHARES.hello.waitingMax;
+  pass(many(count + 1, "hello"), (index) => ({ host: index < count ? `${index}` : "admin", port: 1 }));
+  drain();
+  t.same(numbers(), [count]);
+});
+
+t.test("neither a single socket nor many principals can fill a queue", async (t) => {
+  for (const kind of ["packet", "hello"] as const) {
+    for (const principals of [1, 600]) {
+      const { pass, drain, numbers } = setUp();
+      pass(many(PASS_DATAGRAMS, "member"));
+      const count = SHARES[kind].waitingMax;
+      pass(many(count + 1, kind), (index) => ({
+        host: index < count ? `${index % principals}` : "admin",
+        port: 1,
+      }));
+      drain();
+      t.ok(numbers().includes(PASS_DATAGRAMS + count), `${kind}s of ${principals}`);
+    }
+  }
 });

@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { FragmentPosition } from "../packets/frame.ts";
-import type { MemoryBudget } from "./memory-budget.ts";
+import type { Budget } from "./memory-budget.ts";
 
 /**
  * Fragmented messages active at once on a link. Sender and receiver use the same bounds, so a correct sender
@@ -62,11 +62,11 @@ const CONFLICT: Reassembled = { kind: "refused", reason: "fragment_conflict" };
 /** Puts messages together from pieces in any order, within bounds. It copies each piece once, to its place. */
 export class Reassembler {
   readonly #messageBytesMax: number;
-  readonly #memory: MemoryBudget;
+  readonly #memory: Budget;
   readonly #partials = new Map<number, Partial>();
   #bytes = 0;
 
-  constructor(messageBytesMax: number, memory: MemoryBudget) {
+  constructor(messageBytesMax: number, memory: Budget) {
     this.#memory = memory;
     this.#messageBytesMax = messageBytesMax;
   }

@@ -1,6 +1,6 @@
 import type { FragmentPosition } from "../packets/frame.ts";
 import { FRAGMENTED_IDS_AHEAD_MAX, Reassembler } from "./fragment.ts";
-import type { MemoryBudget } from "./memory-budget.ts";
+import type { Budget } from "./memory-budget.ts";
 import { WHOLE_IDS_AHEAD_MAX } from "./outbox.ts";
 import { SlidingWindow } from "./sliding-window.ts";
 
@@ -14,7 +14,7 @@ export class Inbox {
   readonly #reassembler: Reassembler;
   readonly #onRefused: (reason: string) => void;
 
-  constructor(messageBytesMax: number, memory: MemoryBudget, onRefused: (reason: string) => void) {
+  constructor(messageBytesMax: number, memory: Budget, onRefused: (reason: string) => void) {
     this.#reassembler = new Reassembler(messageBytesMax, memory);
     this.#onRefused = onRefused;
   }

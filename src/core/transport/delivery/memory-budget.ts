@@ -1,5 +1,8 @@
 import { assert } from "../../base/assert.ts";
 
+/** The memory that a link draws on. */
+export type Budget = Pick<MemoryBudget, "take" | "giveBack">;
+
 /** Bytes of memory that several links share. */
 export class MemoryBudget {
   readonly #bytesMax: number;

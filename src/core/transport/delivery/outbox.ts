@@ -3,7 +3,7 @@ import { Fifo } from "../fifo.ts";
 import { type FrameCursor, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
 import type { Priority, Withdrawable } from "../service.ts";
 import { FragmentSender } from "./fragment-sender.ts";
-import type { MemoryBudget } from "./memory-budget.ts";
+import type { Budget } from "./memory-budget.ts";
 import { MESSAGE_OVERHEAD_BYTES, Outgoing } from "./outgoing.ts";
 import { PART_WHOLE, type SentPacket } from "./retransmit.ts";
 import { WithdrawMarks } from "./withdraw-marks.ts";
@@ -26,7 +26,7 @@ export interface OutboxLimits {
   /** Everything not yet acknowledged, with overhead. */
   readonly heldBytesMax: number;
   /** Shared with the other links. */
-  readonly memory: MemoryBudget;
+  readonly memory: Budget;
 }
 
 /**

@@ -2,8 +2,9 @@ import type { Address } from "../../base/seams.ts";
 import type { LinkPeer } from "../link.ts";
 import type { LinkClaim } from "../service.ts";
 import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
+import { ownerOf } from "./keyring.ts";
 
-/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a burst evict each other. */
+/** Beyond this many unproven hellos, one is evicted. In a smaller table, the hellos of a burst evict each other. */
 export const HALF_OPEN_MAX = 2048;
 /** An overloaded initiator needs longer than its time-out. It would send on a link that this side has forgotten. */
 export const HALF_OPEN_MS = 3 * HANDSHAKE_TIMEOUT_MS;
@@ -26,6 +27,7 @@ export interface HalfOpen extends LinkClaim {
 export class HalfOpenTable {
   readonly #byConnection = new Map<number, HalfOpen>();
   readonly #byHello = new Map<string, HalfOpen>();
+  readonly #byOwner = new Map<string, Set<HalfOpen>>();
 
   get size(): number {
     return this.#byConnection.size;
@@ -33,13 +35,22 @@ export class HalfOpenTable {
 
   /** Returns whether an older entry was evicted. */
   add(entry: Omit<HalfOpen, "untilMs">, nowMs: number): boolean {
-    const oldest = this.#byConnection.values().next().value;
     const isFull = this.#byConnection.size >= HALF_OPEN_MAX;
-    if (isFull && oldest !== undefined) this.remove(oldest);
+    if (isFull) this.#evict();
     const halfOpen = { ...entry, untilMs: nowMs + HALF_OPEN_MS };
     this.#byConnection.set(halfOpen.connection, halfOpen);
     this.#byHello.set(helloKey(halfOpen.peer.address, halfOpen.peer.connection), halfOpen);
+    const owner = ownerOf(halfOpen.peer.remote);
+    this.#byOwner.set(owner, (this.#byOwner.get(owner) ?? new Set<HalfOpen>()).add(halfOpen));
     return isFull;
+  }
+
+  /** Removes the oldest entry of the owner with the most, so that a flood displaces only its own handshakes. */
+  #evict(): void {
+    const [oldest] = [...this.#byOwner.values()].reduce((most, next) =>
+      next.size > most.size ? next : most,
+    );
+    if (oldest !== undefined) this.remove(oldest);
   }
 
   byConnection(connection: number): HalfOpen | undefined {
@@ -53,6 +64,10 @@ export class HalfOpenTable {
   remove(halfOpen: HalfOpen): void {
     this.#byConnection.delete(halfOpen.connection);
     this.#byHello.delete(helloKey(halfOpen.peer.address, halfOpen.peer.connection));
+    const owner = ownerOf(halfOpen.peer.remote);
+    const owned = this.#byOwner.get(owner);
+    owned?.delete(halfOpen);
+    if (owned?.size === 0) this.#byOwner.delete(owner);
   }
 
   /** Entries expire in insertion order. */

@@ -1,3 +1,4 @@
+import { toHex } from "../../base/bytes.ts";
 import type { KeyPair } from "../../base/seams.ts";
 
 export type { KeyPair } from "../../base/seams.ts";
@@ -20,6 +21,8 @@ export interface Keyring {
   principalKeys(id: string): readonly Uint8Array[] | undefined;
   /** Whether `principalKeys` may still lack a valid key. A client with an unknown id or secret is then told to try again. */
   readonly isBehind?: boolean;
+  /** Whether the principal gets links and memory however many others compete for them. It grants no right. */
+  isAdmin?(id: string): boolean;
 }
 
 /**
@@ -46,6 +49,12 @@ export type Remote =
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 
 export const UNPROVEN: Remote = { kind: "unproven" };
+
+/** The name under which a peer's resources are counted. All plain links have the same. */
+export function ownerOf(remote: Remote): string {
+  if (remote.kind === "unproven") return "";
+  return remote.kind === "principal" ? remote.id : `node ${toHex(remote.key)}`;
+}
 
 /** Compares in constant time. */
 export function isSameSecret(left: Uint8Array, right: Uint8Array): boolean {

@@ -10,7 +10,9 @@ import type { LinkClaim, LinkHandler } from "../service.ts";
 import { COOKIE_BYTES, Cookies, OVERLOAD_COOKIE } from "./cookies.ts";
 import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
+import { HelloLimits } from "./hello-limits.ts";
 import { HINT, type Hint, hintPayload } from "./hint.ts";
+import type { Remote } from "./keyring.ts";
 import { receivePlain } from "./plain-handshake.ts";
 import {
   COOKIE_AT,
@@ -18,6 +20,7 @@ import {
   type HandshakeCrypto,
   type HelloFault,
   readSealed,
+  type SealedHello,
 } from "./sealed-handshake.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
@@ -25,11 +28,8 @@ import { TokenBucket } from "./token-bucket.ts";
 /** Above either limit, a hello needs a cookie before any key exchange. */
 export const HALF_OPEN_CALM = 64;
 const HELLOS_CALM = { perSecond: 100, burst: 200 };
-/** Hellos per host, without and with a cookie. A thousand clients may start at once behind one address. */
+/** Hellos without a cookie, per host. */
 const UNPROVEN_SOURCE = { perSecond: 20, burst: 50 };
-const PROVEN_SOURCE = { perSecond: 1000, burst: 2000 };
-/** Encrypted hellos beyond this rate are dropped unread, since each costs some tenths of a millisecond. */
-const HELLOS_MAX = { perSecond: 5000, burst: 2000 };
 const HINTS_MAX = { perSecond: 100, burst: 100 };
 /** Answers that wait for the end of an iteration. */
 const ANSWERS_MAX = 1024;
@@ -51,7 +51,7 @@ export interface ReceptionHost {
   readonly drops: Drops;
   readonly sealing: HandshakeCrypto;
   /** Whether one more link fits, once those that it replaces are closed. */
-  readonly hasCapacity: (claim: LinkClaim) => boolean;
+  readonly hasCapacity: (claim: LinkClaim, remote: Remote) => boolean;
   readonly newConnection: () => number;
   readonly greeting: (connection: number, body: Uint8Array) => Greeting;
   readonly peer: (
@@ -69,9 +69,7 @@ export class Reception {
   readonly #replies = new Map<string, Uint8Array>();
   readonly #cookies: Cookies;
   readonly #unproven = new Sources(UNPROVEN_SOURCE);
-  readonly #proven = new Sources(PROVEN_SOURCE);
-  readonly #hellos = new TokenBucket(HELLOS_MAX, 0);
-  readonly #screened = new TokenBucket(HELLOS_MAX, 0);
+  readonly #limits = new HelloLimits();
   readonly #calm = new TokenBucket(HELLOS_CALM, 0);
   readonly #hints = new TokenBucket(HINTS_MAX, 0);
   readonly #echoes = new TokenBucket(HINTS_MAX, 0);
@@ -94,18 +92,26 @@ export class Reception {
     const arrival = this.#read(datagram, from, nowMs);
     if (arrival === undefined) return;
     if (typeof arrival !== "string") return this.#judge(arrival, from, nowMs);
-    drops.count(arrival);
-    const hint = HINT_FOR[arrival];
-    if (hint !== undefined) this.#hint(hint, datagram, from, nowMs);
+    this.#reject(arrival, datagram, from, nowMs);
   }
 
-  /** Whether an encrypted hello is worth keeping for later. If it lacks a good cookie, its sender gets one now. */
-  screen(hello: Uint8Array, from: Address, nowMs: number): boolean {
+  /** See `TransportService.screen`. */
+  screen(datagram: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean {
     const { drops, sealing } = this.#endpoint;
     if (sealing.keyring === undefined) return true;
-    if (sealing.checksum.open(hello) === undefined) return refused(drops, "hello_malformed");
-    if (!this.#screened.take(nowMs)) return refused(drops, "hello_flood");
-    return this.#hasCookie(hello, from, nowMs) || this.#askForCookie(hello, from, nowMs, OVERLOAD_COOKIE);
+    if (sealing.checksum.open(datagram) === undefined) return refused(drops, "hello_malformed");
+    const hello = checkSealed(datagram, sealing);
+    if (typeof hello === "string") return this.#reject(hello, datagram, from, nowMs);
+    if (!isCrowded) return true;
+    if (!this.#hasCookie(datagram, from, nowMs))
+      return this.#askForCookie(datagram, from, nowMs, OVERLOAD_COOKIE);
+    return !this.#limits.isReplayed(hello, nowMs) || refused(drops, "hello_replayed");
+  }
+
+  #reject(fault: HelloFault, hello: Uint8Array, from: Address, nowMs: number): false {
+    const hint = HINT_FOR[fault];
+    if (hint !== undefined) this.#hint(hint, hello, from, nowMs);
+    return refused(this.#endpoint.drops, fault);
   }
 
   /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */
@@ -176,17 +182,18 @@ export class Reception {
       return isSealed ? "hello_encrypted" : (receivePlain(datagram, sealing.checksum) ?? "hello_malformed");
     }
     if (!isSealed) return "hello_plain";
-    if (!this.#isWelcome(datagram, from, nowMs)) return undefined;
+    // The proof comes first, so that a sender without a key spends no rate limit.
     const hello = checkSealed(datagram, sealing);
-    return typeof hello === "string" ? hello : readSealed(hello, sealing, nowMs);
+    if (typeof hello === "string") return hello;
+    return this.#isWelcome(hello, from, nowMs) ? readSealed(hello, sealing, nowMs) : undefined;
   }
 
   /** Whether the rate limits allow a key exchange. If not, the sender may get a cookie. */
-  #isWelcome(datagram: Uint8Array, from: Address, nowMs: number): boolean {
-    const { drops } = this.#endpoint;
-    if (!this.#hellos.take(nowMs)) return refused(drops, "hello_flood");
+  #isWelcome(hello: SealedHello, from: Address, nowMs: number): boolean {
+    const { datagram } = hello;
     if (this.#hasCookie(datagram, from, nowMs)) {
-      return this.#proven.take(from.host, nowMs) || refused(drops, "source_limited");
+      const refusal = this.#limits.refusal(hello, from.host, nowMs);
+      return refusal === undefined || refused(this.#endpoint.drops, refusal);
     }
     const isSparing = this.#unproven.take(from.host, nowMs);
     if (isSparing && this.#halfOpen.size < HALF_OPEN_CALM && this.#calm.take(nowMs)) return true;
@@ -218,7 +225,7 @@ export class Reception {
         return;
       }
       case "accept":
-        if (!this.#endpoint.hasCapacity(verdict)) return drops.count("links_full");
+        if (!this.#endpoint.hasCapacity(verdict, arrival.remote)) return drops.count("links_full");
         return this.#accept(arrival, verdict, { from, nowMs });
       default:
         unreachable(verdict);

@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { EMPTY_BYTES, toHex } from "../../base/bytes.ts";
 import { type Crypto, KEY_BYTES, type KeyPair, type Random, TAG_BYTES } from "../../base/seams.ts";
 import { formatOfVerifier, verifierOfKey } from "../../base/verifier.ts";
 import { CipherProtection, type KeyLifetime, type LinkSecrets } from "../packets/cipher-protection.ts";
@@ -116,6 +116,11 @@ export interface SealedHello {
   readonly id: string;
   readonly noiseAt: number;
   readonly psk: Uint8Array;
+}
+
+/** The same for all copies of a hello, whatever their source and cookie. */
+export function fingerprintOf({ datagram }: SealedHello): string {
+  return toHex(datagram.subarray(PROOF_AT, COOKIE_AT));
 }
 
 /** Whether the datagram has the form of an encrypted hello from a principal. */

@@ -3,7 +3,7 @@ import { TokenBucket } from "./token-bucket.ts";
 /** Beyond this many sources, the least recently seen is evicted. */
 export const SOURCES_MAX = 4096;
 
-/** A token bucket for each host that sends something, in bounded memory. */
+/** A token bucket for each source, such as a host, in bounded memory. */
 export class Sources {
   readonly #rate: { readonly perSecond: number; readonly burst: number };
   /** In the order of their last packet. */
@@ -17,9 +17,9 @@ export class Sources {
     return this.#buckets.size;
   }
 
-  /** Takes a token from the host's bucket; false when it is empty. */
-  take(host: string, nowMs: number): boolean {
-    const source = sourceOf(host);
+  /** Takes a token from the host's bucket; false when it is empty. Each `sender` on a host has its own. */
+  take(host: string, nowMs: number, sender = ""): boolean {
+    const source = `${sourceOf(host)} ${sender}`;
     const bucket = this.#buckets.get(source) ?? new TokenBucket(this.#rate, nowMs);
     this.#buckets.delete(source);
     this.#buckets.set(source, bucket);

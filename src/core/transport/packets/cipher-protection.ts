@@ -2,13 +2,24 @@ import { type Aead, type Cipher, type Crypto, NONCE_BYTES, TAG_BYTES } from "../
 import { numberOf, PACKET_OFFSET, PHASE_BIT } from "./packet.ts";
 import type { Protection } from "./protection.ts";
 
-/** How long a key is used at most: new ones follow when either bound is reached. */
+/** The usage limits of a link's keys. */
 export interface KeyLifetime {
+  /** A key update is due after this many packets, or this much time. */
   readonly packets: number;
   readonly ms: number;
+  /** The link ends after this many packets under one AES-GCM key. ChaCha20-Poly1305 needs no such limit. */
+  readonly aesPacketsMax: number;
+  /** The link ends after this many failed decryptions, under all of its keys together. */
+  readonly failuresMax: number;
 }
 
-export const KEY_LIFETIME: KeyLifetime = { packets: 2 ** 30, ms: 600_000 };
+/** Source: RFC 9001, 6.6. A link checks the limit of 2^23 packets before each flush, so it leaves room for one. */
+export const KEY_LIFETIME: KeyLifetime = {
+  packets: 2 ** 22,
+  ms: 600_000,
+  aesPacketsMax: 2 ** 23 - 2 ** 17,
+  failuresMax: 2 ** 36,
+};
 /** For this long after a change, packets under the old keys may still be on their way. */
 export const OLD_KEYS_MS = 30_000;
 
@@ -53,6 +64,7 @@ export class CipherProtection implements Protection {
   #receivingNext: Keys | undefined;
   #phaseBit = 0;
   #sealed = 0;
+  #failures = 0;
   /** The first number sealed under the keys in force. */
   #sealedFrom = 0;
   #isAcknowledged = false;
@@ -80,6 +92,11 @@ export class CipherProtection implements Protection {
 
   get keysAgeMs(): number {
     return Math.max(1, this.#nowMs - this.#changedMs);
+  }
+
+  get isSpent(): boolean {
+    const { aesPacketsMax, failuresMax } = this.#lifetime;
+    return this.#failures >= failuresMax || (this.#sealed >= aesPacketsMax && this.#cipher === "aes-256-gcm");
   }
 
   /** Changes to new keys when it is time, and forgets old ones. */
@@ -114,7 +131,10 @@ export class CipherProtection implements Protection {
     const former = isCurrent || !isOlder ? undefined : this.#receivingBefore;
     const keys = isCurrent ? this.#receiving : (former ?? this.#nextReceiving());
     const payload = this.#openWith(keys, datagram);
-    if (payload === undefined) return undefined;
+    if (payload === undefined) {
+      this.#failures++;
+      return undefined;
+    }
     if (number > this.#newestOpened) this.#newestOpened = number;
     if (former !== undefined) return payload;
     if (!isCurrent) this.#change();

@@ -22,6 +22,8 @@ export interface Protection {
   readonly newestOpened: number;
   /** How long the present keys have been in use, at least 1 ms; undefined without keys. */
   readonly keysAgeMs: number | undefined;
+  /** Whether the keys have reached a usage limit. The link must then end. */
+  readonly isSpent: boolean;
 }
 
 const CHECKSUM_BYTES = 4;
@@ -40,6 +42,7 @@ export class ChecksumProtection implements Protection {
   /** One checksum guards all plain links. */
   readonly newestOpened = -1;
   readonly keysAgeMs = undefined;
+  readonly isSpent = false;
   readonly #crypto: Pick<Crypto, "crc32">;
 
   constructor(crypto: Pick<Crypto, "crc32">) {

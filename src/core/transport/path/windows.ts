@@ -25,11 +25,11 @@ const LONGER_PATH_FACTOR = 2;
  */
 export class Windows {
   readonly #sent: SentPackets;
-  readonly #rtt: RttEstimator;
+  #rtt: RttEstimator;
   readonly #tally: PathTally;
   readonly #peerBytes: number;
-  readonly #congestion: CongestionWindow;
-  readonly #deliveries = new Deliveries();
+  #congestion: CongestionWindow;
+  #deliveries = new Deliveries();
   readonly #pace = new Pace();
   #datagramBytes: number;
   /** Packets below this number were sent while the congestion window limited the sender. */
@@ -87,6 +87,13 @@ export class Windows {
   resize(datagramBytes: number): void {
     this.#datagramBytes = datagramBytes;
     this.#congestion.resize(datagramBytes);
+  }
+
+  /** Forgets the capacity of the previous path. */
+  onNewPath(rtt: RttEstimator): void {
+    this.#rtt = rtt;
+    this.#congestion = new CongestionWindow(this.#datagramBytes);
+    this.#deliveries = new Deliveries();
   }
 
   onFlush(nowMs: number): void {

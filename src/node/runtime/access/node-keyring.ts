@@ -96,6 +96,11 @@ export class NodeKeyring implements Keyring {
     return ofRoot === undefined ? ofPrincipal : [...(ofPrincipal ?? []), ...ofRoot];
   }
 
+  isAdmin(id: string): boolean {
+    const isRoot = this.localPrincipal?.id === id || this.rootKeys(id) !== undefined;
+    return isRoot || this.#principals.get(id)?.role === "admin";
+  }
+
   /** The verifiers of a member's root, one for each valid cluster key. Undefined for any other id. */
   rootKeys(id: string): readonly Uint8Array[] | undefined {
     const { members } = this.#roster;

@@ -47,3 +47,14 @@ t.test("a flood pushes out its own oldest and takes no more memory", async (t) =
   t.equal(table.size, HALF_OPEN_MAX);
   t.ok(table.byConnection(10 * HALF_OPEN_MAX - 1));
 });
+
+t.test("a flood does not evict the handshake of another principal", async (t) => {
+  const table = new HalfOpenTable();
+  const remote = { kind: "principal", id: "admin", secret: new Uint8Array(32) } as const;
+  table.add({ ...entry(0), peer: { ...entry(0).peer, remote } }, 0);
+  for (let connection = 1; connection <= HALF_OPEN_MAX; connection++) table.add(entry(connection), 0);
+  t.same(
+    [0, 1, 2].map((connection) => table.byConnection(connection)?.connection),
+    [0, undefined, 2],
+  );
+});

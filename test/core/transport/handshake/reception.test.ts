@@ -197,7 +197,7 @@ t.test("a hello that would wait gets a cookie, and its sender then repeats it sl
   world.filter = (from, to, hello) => {
     if (to.port !== node.address.port) return true;
     const seconds = Math.round((world.nowMs - startMs) / 250) / 4;
-    screened.push([seconds, node.endpoint.screen(hello.slice(), from, world.nowMs)]);
+    screened.push([seconds, node.endpoint.screen(hello.slice(), from, world.nowMs, true)]);
     return false;
   };
   client.endpoint.connect(node.address, NOTHING, startMs);
@@ -211,4 +211,27 @@ t.test("a hello that would wait gets a cookie, and its sender then repeats it sl
     [1.5, true],
     [3.5, true],
   ]);
+});
+
+t.test("hellos without a key are not queued, and spend nobody's rate limit", async (t) => {
+  const world = new LossyWorld(1, encrypted());
+  const [node, sender] = [world.host(), world.host()];
+  const helloOf = (credentials: Credentials): Uint8Array => {
+    const sent: Uint8Array[] = [];
+    world.filter = (_from, _to, datagram) => sent.push(datagram.slice()) > 0;
+    sender.endpoint.connect(node.address, NOTHING, world.nowMs, credentials);
+    sender.endpoint.flush(world.nowMs);
+    return sent[0] ?? NOTHING;
+  };
+  const keyless = helloOf({ ...PRINCIPAL, secret: new Uint8Array(32) });
+  t.same(
+    [keyless, helloOf(PRINCIPAL)].map((hello) =>
+      node.endpoint.screen(hello, sender.address, world.nowMs, false),
+    ),
+    [false, true],
+  );
+  for (let count = 0; count < 2500; count++) node.endpoint.receive(keyless, sender.address, world.nowMs);
+  for (const credentials of [MEMBER, PRINCIPAL])
+    node.endpoint.receive(helloOf(credentials), sender.address, world.nowMs);
+  t.equal(node.accepted, 2);
 });

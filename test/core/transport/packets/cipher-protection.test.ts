@@ -1,11 +1,15 @@
 import t, { type Test } from "tap";
 import { CIPHERS, type Cipher, TAG_BYTES } from "../../../../src/core/base/seams.ts";
-import { CipherProtection, OLD_KEYS_MS } from "../../../../src/core/transport/packets/cipher-protection.ts";
+import {
+  CipherProtection,
+  KEY_LIFETIME,
+  OLD_KEYS_MS,
+} from "../../../../src/core/transport/packets/cipher-protection.ts";
 import { PACKET_TYPE, writeHeader } from "../../../../src/core/transport/packets/packet.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
-const LIFETIME = { packets: 100, ms: 60_000 };
+const LIFETIME = { ...KEY_LIFETIME, packets: 100, ms: 60_000 };
 
 /** One end of a link: it numbers its packets, and says with each which the newest was that it got. */
 class End {

@@ -1,7 +1,9 @@
 import t from "tap";
 import type { KeyChange } from "../../../../src/core/wire/request-messages.ts";
-import { changedKeys } from "../../../../src/node/runtime/access/node-keyring.ts";
+import { changedKeys, NodeKeyring } from "../../../../src/node/runtime/access/node-keyring.ts";
 import type { NodeKeys } from "../../../../src/node/runtime/access/node-keys.ts";
+import { newToken } from "../../../../src/system/io/principal-token.ts";
+import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
 const pair = (fill: number) => ({ publicKey: key(fill), privateKey: key(fill) });
@@ -38,4 +40,19 @@ t.test("the pair that the others know stays, however many are made after it", as
   t.equal(many.pairs[0], first);
   t.equal(many.pairs.at(-1)?.publicKey[0], 41);
   t.ok(many.pairs.length <= 16, "as many as the file of keys takes");
+});
+
+t.test("only admins and the members' roots get an admin's share of a full node", async (t) => {
+  const keyrings = new Set<NodeKeyring>();
+  const { principalKeys } = NodeKeyring.prototype;
+  t.capture(NodeKeyring.prototype, "principalKeys", function (this: NodeKeyring, id: string) {
+    keyrings.add(this);
+    return principalKeys.call(this, id);
+  });
+  await new KeyedCluster().principal(newToken("app"));
+  const [keyring] = keyrings;
+  t.same(
+    ["admin", "root@n2", "root@n9", "app", "nobody"].filter((id) => keyring?.isAdmin(id)),
+    ["admin", "root@n2"],
+  );
 });
