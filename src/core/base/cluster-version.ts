@@ -14,7 +14,8 @@ export const CLUSTER_0_5 = 3;
 /** Also covers 0.7.0. */
 export const CLUSTER_0_6 = 4;
 export const CLUSTER_0_8 = 5;
-export const CLUSTER_LATEST = CLUSTER_0_8;
+export const CLUSTER_0_9 = 6;
+export const CLUSTER_LATEST = CLUSTER_0_9;
 /** The latest version that a cluster reaches without its operator. */
 export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
 
@@ -25,8 +26,9 @@ export const CLUSTER_VERSIONS = [
   CLUSTER_0_5,
   CLUSTER_0_6,
   CLUSTER_0_8,
+  CLUSTER_0_9,
 ] as const;
-const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0"] as const;
+const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0"] as const;
 
 /**
  * Each rule that has changed, with the version from which it holds. The behaviour without the rule has to stay, because an old

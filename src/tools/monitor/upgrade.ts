@@ -1,7 +1,6 @@
 import { unreachable } from "../../core/base/assert.ts";
 import {
   CLUSTER_AUTOMATIC_MAX,
-  CLUSTER_LATEST,
   type ClusterVersion,
   laterVersion,
   releaseOf,
@@ -13,8 +12,6 @@ import { compareNames, type PolledMember } from "./poll.ts";
 /** Whether a node can return to the release before. */
 export type WayBack =
   | { readonly kind: "open"; readonly release: string }
-  /** The later release has the same rules and format, so there is nothing to finish. */
-  | { readonly kind: "lasting"; readonly release: string }
   /** No member is ahead of the cluster's rules. */
   | { readonly kind: "none" }
   /** A finish is in the log of a member, and takes effect if a leader finds it there. */
@@ -63,7 +60,6 @@ export function areAllEmpty(members: readonly PolledMember[]): boolean {
 function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): WayBack {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };
-  if (oldest === releaseOf(CLUSTER_LATEST)) return { kind: "lasting", release: oldest };
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
 }
 
@@ -94,8 +90,6 @@ export function wayBackText({ wayBack, newest }: Upgrade): string {
   switch (wayBack.kind) {
     case "open":
       return `any node can go back to ${wayBack.release} until you run kvadm upgrade finish`;
-    case "lasting":
-      return `any node can go back to ${wayBack.release}, which has the same rules and data format; there is nothing to finish`;
     case "none":
       return `a node that runs ${newest} cannot go back to an earlier release`;
     case "closing":

@@ -25,9 +25,10 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * It also has long rows in the log, and snapshots whose changes hold their keys.
  * Version 22 added tails for large rows of `keys` and `replaced`. It also keeps 0.5.0 away from a state with later rules.
  * Version 23 added the policy for leaders to the mark. It keeps 0.6.0 and 0.7.0 away in the same way.
+ * Version 24 keeps 0.8.0 from opening a state with the rules of 0.9.0.
  * Older records are read as they are.
  */
-const FORMATS = [18, 19, 20, 21, 22, 23] as const;
+const FORMATS = [18, 19, 20, 21, 22, 23, 24] as const;
 export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];
 /** The oldest format that a running node can keep. A start raises an older directory to it. */
 export const FORMAT_VERSION_WRITTEN_MIN = 21;

@@ -26,9 +26,6 @@ import { demandYes } from "../../../shared/terminal/confirmation.ts";
 const RELEASE = releaseOf(CLUSTER_LATEST);
 /** What a cluster gains with the latest cluster version, as a user sees it. */
 const ENABLED = [
-  "a revision of its own for each lease that expires, without making other writes wait",
-  "the settings leaders and speed-moves of kvadm config",
-  "a warning for each backup that is late, even while others run",
   `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
