@@ -6,7 +6,11 @@ import { readKeyFileAgain } from "../../system/io/key-file.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import type { Log } from "../runtime/log.ts";
-import { backupPrincipalOf, isBackupPrincipal } from "../runtime/members/backup-principal.ts";
+import {
+  backupPrincipalOf,
+  isBackupPrincipal,
+  removedBackupPrincipals,
+} from "../runtime/members/backup-principal.ts";
 import { ownMember } from "../runtime/members/roster.ts";
 import type { KvdNode } from "../runtime/node.ts";
 import type { Config } from "../settings/config.ts";
@@ -43,6 +47,27 @@ export async function provideBackupKey(
       reason: error instanceof Error ? error.message : String(error),
     });
   }
+}
+
+/**
+ * Returns a function that revokes the backup keys of removed members; call it whenever the node has news. Every node does
+ * this, because the client that asked for the removal may have been interrupted, and the leader may never have met the member.
+ */
+export function backupKeyRevoker(node: KvdNode): () => Promise<void> {
+  const { memberRecords } = node;
+  const exists = (id: string): boolean => node.principals().get(id)?.role === "backup";
+  let removed = { changes: -1, ids: [] as readonly string[] };
+  let isRevoking = false;
+  return async () => {
+    const { changes } = memberRecords.roster;
+    if (changes !== removed.changes) removed = { changes, ids: removedBackupPrincipals(memberRecords) };
+    if (isRevoking || !removed.ids.some(exists)) return;
+    isRevoking = true;
+    // This leaves the node's loop, which is not reentrant, and spaces out failed attempts.
+    await pause(RETRY_MS);
+    for (const id of removed.ids.filter(exists)) await settle(node, { kind: "principal-revoke", id });
+    isRevoking = false;
+  };
 }
 
 /** The principal may exist, from an earlier start or from an attempt whose answer was lost. */

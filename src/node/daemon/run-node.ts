@@ -53,7 +53,7 @@ import { readMovedMembers, writeSecrets } from "../storage/directory/text-files.
 import { oldestReaderOf } from "../storage/format/schema.ts";
 import { groupPath } from "../storage/group-directory.ts";
 import type { Storage } from "../storage/storage.ts";
-import { provideBackupKey } from "./backup-key.ts";
+import { backupKeyRevoker, provideBackupKey } from "./backup-key.ts";
 import { findPageDamage } from "./census-thread.ts";
 import { DirectorySize, directoryBytes } from "./directory-size.ts";
 import type { FrontSetup } from "./front-messages.ts";
@@ -135,10 +135,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       marks: openMarks(config.data_dir),
       network,
       frontStream: front?.stream,
-      onNews: () => {
-        front?.tellNews();
-        leaveContact(node.membersToSave);
-      },
+      onNews: () => onNews(),
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
       clock,
@@ -157,6 +154,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
       quarantine: quarantining(lastWords, config.data_dir),
     },
   );
+  const onNews = newsHandler(node, front, leaveContact);
   leaveContact(node.membersToSave);
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
@@ -171,6 +169,19 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
   await front?.close();
   await node.stop();
   return finish(lastWords);
+}
+
+function newsHandler(
+  node: KvdNode,
+  front: FrontSupervisor | undefined,
+  leaveContact: ReturnType<typeof contactWriter>,
+): () => void {
+  const revokeBackupKeys = backupKeyRevoker(node);
+  return () => {
+    front?.tellNews();
+    leaveContact(node.membersToSave);
+    void revokeBackupKeys();
+  };
 }
 
 function serviceReport(

@@ -29,6 +29,7 @@ import { Measures } from "./health/measures.ts";
 import { Status } from "./health/status.ts";
 import { Survey } from "./leading/survey.ts";
 import { Loop } from "./loop.ts";
+import type { MemberRecords } from "./members/backup-principal.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -188,6 +189,11 @@ export class KvdNode {
   /** The same array until the members change. Undefined while the disk is stalled, because the daemon saves it. */
   get membersToSave(): readonly Member[] | undefined {
     return this.#groups.home.mayUseFiles ? this.#context.roster.members : undefined;
+  }
+
+  /** What this node knows about current and former members. */
+  get memberRecords(): MemberRecords {
+    return this.#context;
   }
 
   /** For the problems that only the daemon or its front can see. */

@@ -1,5 +1,9 @@
-import { toHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
+import type { NodeId } from "../../../core/base/ids.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
+import type { NodeContext } from "../node-context.ts";
+
+export type MemberRecords = Pick<NodeContext, "roster" | "disks" | "identity">;
 
 const DISK_BYTES = 4;
 
@@ -17,4 +21,15 @@ export function backupPrincipalOf(
 
 export function isBackupPrincipal(id: string): boolean {
   return /^kvd-backup-[0-9a-f]{8}$/.test(id);
+}
+
+/** Both names that each removed member may have used: by its id, and by its disk if this node has ever met it. */
+export function removedBackupPrincipals({ roster, disks, identity }: MemberRecords): readonly string[] {
+  return Array.from({ length: roster.membership.nextNodeId - 1 }, (_, index) => (index + 1) as NodeId)
+    .filter((id) => roster.isRemoved(id))
+    .flatMap((id) =>
+      [EMPTY_BYTES, disks.incarnationOf(id)].flatMap((incarnation) =>
+        incarnation === undefined ? [] : backupPrincipalOf({ id, incarnation }, identity.clusterId),
+      ),
+    );
 }

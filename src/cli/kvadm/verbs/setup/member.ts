@@ -296,7 +296,9 @@ async function removing(
     if ((await client.principals()).principals.some((one) => one.id === id)) await client.revokePrincipal(id);
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
-    print(run, { note: `warning: the key of its backup may be left: kvadm key revoke ${id}\n` });
+    // The members revoke it too, and may have been faster.
+    if (error.failure.code !== "principal_not_found")
+      print(run, { note: `warning: the key of its backup may be left: kvadm key revoke ${id}\n` });
   }
   if (!commands) return result;
   return {
