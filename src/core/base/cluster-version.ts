@@ -77,6 +77,8 @@ const RULES = {
   "watched-backups": CLUSTER_0_8,
   /** A member answers the survey of costs. Nothing of that is stored, so the version of the single member counts. */
   surveys: CLUSTER_0_8,
+  /** An etcd login token carries its credential. Earlier tokens, which a node's files suffice to compute, are refused. */
+  "sealed-logins": CLUSTER_0_9,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule holds under this version. A state or status that names no version has the oldest. */

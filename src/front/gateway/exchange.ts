@@ -42,6 +42,9 @@ export async function exchange(found: Route, request: FastifyRequest, scope: Req
   if (route.access === "write") refuseWeakChange(input.query);
   const plan = await route.plan(input);
   await scope.pause();
+  // The request was authenticated by its headers, and a client can delay the body.
+  if (request.body !== undefined) await scope.principal.refresh();
+  refuseRevoked(scope.principal);
   // The sender relies on its condition, so a write must not ignore it.
   if (route.access === "write" && plan.conditional !== true)
     refuseConditions(input, "only PUT and DELETE of /v1/kv/KEY do, and /v1/txn has compares");
@@ -54,9 +57,18 @@ export async function exchange(found: Route, request: FastifyRequest, scope: Req
     ...(identity === undefined ? {} : { identity }),
     ...(fence === undefined ? {} : { fence }),
   };
-  return plan.act({ ...context, change }).catch((error: unknown) => {
+  const answer = await plan.act({ ...context, change }).catch((error: unknown) => {
     throw plan.conditional === true ? new ConditionalError(error) : error;
   });
+  // A read may have waited for later writes. A change has been applied by now, so its client must learn the outcome.
+  if (route.access !== "write" && ["GET", "HEAD"].includes(request.method)) refuseRevoked(scope.principal);
+  return answer;
+}
+
+function refuseRevoked({ isRevoked }: Principal): void {
+  if (!isRevoked()) return;
+  const message = "the credential expired, or was revoked or rotated, during this request; use a valid one";
+  throw new HttpError(401, "unauthenticated", message, { headers: { "WWW-Authenticate": "Bearer" } });
 }
 
 /** No header counts as the source, because any caller can write one. */

@@ -14,7 +14,7 @@ export type PasswordJob = { readonly password: Uint8Array } & (
 /** etcd's default. */
 const COST = 10;
 /** bcrypt ignores the rest. */
-const PASSWORD_BYTES_MAX = 72;
+export const PASSWORD_BYTES_MAX = 72;
 
 let worker: Worker | undefined;
 let lastJob: Promise<unknown> = Promise.resolve();
@@ -27,15 +27,16 @@ export function passwordProblem(password: string): string | undefined {
 
 /** The password must not be empty, here and in `matchesPassword`. */
 export async function hashPassword(password: string): Promise<string> {
-  return String(await enqueue({ password: bytesOf(password), cost: COST }));
+  return String(await enqueue({ password: passwordBytes(password), cost: COST }));
 }
 
 /** Without a hash the answer is false, and its time does not reveal why. */
 export async function matchesPassword(password: string, hash = UNMATCHED_HASH): Promise<boolean> {
-  return (await enqueue({ password: bytesOf(password), hash })) === true;
+  return (await enqueue({ password: passwordBytes(password), hash })) === true;
 }
 
-function bytesOf(password: string): Uint8Array {
+/** The part of a password that bcrypt reads. */
+export function passwordBytes(password: string): Uint8Array {
   return unescapedBytes(password).slice(0, PASSWORD_BYTES_MAX);
 }
 

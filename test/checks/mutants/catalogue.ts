@@ -1,6 +1,7 @@
 import { ANSWER_MUTANTS } from "./answer-mutants.ts";
 import { AUDIT_MUTANTS } from "./audit-mutants.ts";
 import { BACKUP_MUTANTS } from "./backup-mutants.ts";
+import { CREDENTIAL_MUTANTS } from "./credential-mutants.ts";
 import { DOOR_MUTANTS } from "./door-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...AUDIT_MUTANTS,
   ...ANSWER_MUTANTS,
   ...DOOR_MUTANTS,
+  ...CREDENTIAL_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
   ...TRANSPORT_SECURITY_MUTANTS,

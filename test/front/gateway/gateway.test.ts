@@ -1,5 +1,6 @@
 import t from "tap";
 import type { Authentication } from "../../../src/front/gateway/access/access.ts";
+import { ANONYMOUS } from "../../../src/front/gateway/access/access.ts";
 import { allowedMethods, allRoutes } from "../../../src/front/gateway/routes.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
@@ -64,7 +65,7 @@ t.test(
 
 t.test("a principal is asked about every key that a request touches", async (t) => {
   const rights = { id: "p", role: "read-write", prefix: Buffer.from("a") } as const;
-  const principal = { id: "p", rights, whenRevoked: () => undefined };
+  const principal = { ...ANONYMOUS, id: "p", rights };
   const accepted: Authentication = { kind: "accepted", principal };
   const { ask, world } = simulatedGateway(t, async () => accepted);
   t.match(await ask("POST /kv/set-multi", { body: '{"a":"1","b":"2"}' }), {

@@ -1,5 +1,6 @@
 import type { Test } from "tap";
 import t from "tap";
+import { Client } from "../../../src/client/client.ts";
 import type { Principal, Role } from "../../../src/core/kv/access/principal.ts";
 import { Authenticator } from "../../../src/front/gateway/access/authenticator.ts";
 import { allRoutes, methodsOf } from "../../../src/front/gateway/routes.ts";
@@ -299,4 +300,27 @@ t.test("a principal with a prefix cannot list all keys by omitting it", async (t
         status: 403,
         json: { code: "forbidden", outcome: "not_applied", detail: /only keys that start with 'app\/'/ },
       });
+});
+
+t.test("a write is refused if its key is rotated between its headers and its body", async (t) => {
+  const { askAs, tokenOf, gateway, world } = guarded(t);
+  let rotated = "other";
+  gateway.app.addHook("preParsing", async () => void tokenOf(rotated, "admin", ""));
+  const put = () => askAs(tokenOf("app", "admin", ""), () => ["PUT /v1/kv/k", { body: "v" }], "");
+  t.equal((await put()).status, 201);
+  const { revision } = world;
+  rotated = "app";
+  t.equal((await put()).status, 401);
+  t.equal(world.revision, revision);
+});
+
+t.test("a read gets no answer if its key is rotated while it waits", async (t) => {
+  const { askAs, tokenOf, world } = guarded(t);
+  await world.resolve(world.client().put("k", SECRET));
+  const { get } = Client.prototype;
+  t.capture(Client.prototype, "get", function (this: Client, ...args: Parameters<typeof get>) {
+    tokenOf("app", "admin", "");
+    return get.apply(this, args);
+  });
+  t.equal((await askAs(tokenOf("app", "admin", ""), () => ["GET /v1/kv/k"], "")).status, 401);
 });

@@ -1,4 +1,3 @@
-import { present } from "../../../core/base/assert.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
 import type { Timers } from "../../../core/base/seams.ts";
 import { pause } from "../../../core/calls/pause.ts";
@@ -6,7 +5,7 @@ import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
 import type { NodeView } from "../../../node/daemon/front-messages.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
-import { matchesPassword } from "../../../system/io/passwords.ts";
+import { matchesPassword, passwordBytes } from "../../../system/io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import {
   ANONYMOUS,
@@ -24,7 +23,7 @@ import {
 import type { NodePort } from "../../port/node-port.ts";
 import type { Door } from "../services/service.ts";
 import type { LocalNode } from "./local-node.ts";
-import { loginOf, loginToken } from "./login-token.ts";
+import { LoginTokens } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
 
 /** How often a call that waits for that confirmation checks whether it should still wait. */
@@ -70,6 +69,7 @@ export class Callers {
   readonly #timers: Timers;
   readonly #authenticator: Authenticator;
   readonly #passwords: PasswordChecks;
+  readonly #tokens: LoginTokens;
   #confirming: Promise<void> | undefined;
   /** The callers that were authenticated under `#view`, by their token or else by their connection. */
   readonly #known = new Map<string | Peer, DoorCaller>();
@@ -88,6 +88,7 @@ export class Callers {
     });
     node.listeners.add(() => this.#authenticator.sweep());
     this.#passwords = new PasswordChecks(clock, matchesPassword);
+    this.#tokens = new LoginTokens(node, clock);
     this.isEncrypted = options.hasKeys;
   }
 
@@ -161,19 +162,18 @@ export class Callers {
     const isCurrent = this.#node.hasLeader || !this.wasConfirmed;
     if (isCurrent) await this.refresh();
     if (!this.checks(rights)) throw etcdError("authNotEnabled");
-    const { status, loginKeys } = present(this.#node.view, "a call begins after the first view");
-    const loginKey = present(loginKeys[0], "a cluster has a key for tokens");
     const table = this.#node.principals();
     const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
     if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
       // The doors of older members know only the key itself.
-      const isUpgraded = hasRule(status.clusterVersion, "login-tokens");
-      return isUpgraded ? loginToken(name, verifierOf(key), loginKey) : formatToken(key);
+      const isUpgraded = hasRule(this.#node.view?.status.clusterVersion, "login-tokens");
+      return isUpgraded ? this.#tokens.issue({ ...key, verifier: verifierOf(key) }) : formatToken(key);
     }
     const hash = table.get(name)?.passwordHash;
     // A file of etcd may hold the hash of the empty password.
     const isRight = password !== "" && (await this.#passwords.check({ ...attempt, hash }));
-    if (isRight && hash !== undefined) return loginToken(name, Buffer.from(hash), loginKey);
+    if (isRight && hash !== undefined)
+      return this.#tokens.issue({ id: name, secret: passwordBytes(password), verifier: Buffer.from(hash) });
     // Clients take a refusal as final, so it must be certain.
     if (isCurrent) throw etcdError("authFailed");
     await this.refresh();
@@ -251,15 +251,13 @@ export class Callers {
     return this.#confirming;
   }
 
-  /** The authenticator rejects only when no leader confirms the table. */
+  /** Rejects when no leader confirms the table, or a password check is over a limit. */
   async #verify(peer: Peer, sent: string | undefined, isForStatus: boolean): Promise<Authentication> {
     const token = sent && (bearerOf(sent) ?? sent);
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
-    const login = loginOf(token ?? "", this.#node.view?.loginKeys ?? []);
-    const verdict = await this.#authenticator
+    const login = this.#tokens.loginOf(token ?? "", peer.remoteAddress);
+    return this.#authenticator
       .authenticate({ ...peer, headers, login, isForStatus })
-      .catch(() => undefined);
-    if (verdict === undefined) throw etcdError("noLeader");
-    return verdict;
+      .catch((error: unknown) => Promise.reject(error instanceof EtcdError ? error : etcdError("noLeader")));
   }
 }

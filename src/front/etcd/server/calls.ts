@@ -154,7 +154,10 @@ export class Calls {
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
       const isReport =
         STATUS_METHODS.has(method.name) && (callers.wasConfirmed || node.isLeaderless || node.isLeftBehind);
-      if (known === undefined && !isReport) await this.#confirmCaller(call, requests);
+      // A client can delay its message until the check of its headers is out of date.
+      const isConfirmed = isOpen || (known !== undefined && known === callers.known(peer, token));
+      if (!isConfirmed && !isReport) await this.#confirmCaller(call, requests);
+      call.refuseRevoked();
       if (exchange.isJson) callers.checkForJson(peer);
       if (method.streams === "none") call.end(await this.#answer(call, handler, requests));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
@@ -212,7 +215,10 @@ export class Calls {
       return handler(request, call) as Promise<Fields>;
     };
     try {
-      return await attempt();
+      const response = await attempt();
+      // A read may have waited for a leader, and then sees later writes.
+      if (call.exchange.method.name === "Range") call.refuseRevoked();
+      return response;
     } catch (error) {
       const { callers, node } = this.#options;
       const { rights, exchange } = call;

@@ -97,13 +97,21 @@ export class OpenCall implements DoorCall, Requester {
     // One stream may carry thousands of watches.
     setMaxListeners(0, signal);
     if (this.#isOver) this.#controller.abort();
-    const lost = this.exchange.token === undefined ? "permissionDenied" : "invalidAuthToken";
     // After a timeout, a client resumes its watches, and the door checks each against the new rights.
     this.caller.principal.whenRevoked(
-      (why) => this.end(etcdError(why === "changed" ? "timeout" : lost)),
+      (why) => this.end(why === "changed" ? etcdError("timeout") : this.#revoked()),
       signal,
     );
     return signal;
+  }
+
+  /** Throws if the caller's credential has become invalid since the call began. */
+  refuseRevoked(): void {
+    if (this.caller.principal.isRevoked()) throw this.#revoked();
+  }
+
+  #revoked(): EtcdError {
+    return etcdError(this.exchange.token === undefined ? "permissionDenied" : "invalidAuthToken");
   }
 
   get sender(): string {

@@ -18,7 +18,7 @@ export interface Attempt {
   readonly password: string;
   /** Undefined if the user does not exist, or has no password. */
   readonly hash: string | undefined;
-  readonly signal: AbortSignal;
+  readonly signal?: AbortSignal;
 }
 
 type Matches = (password: string, hash: string | undefined) => Promise<boolean>;
@@ -62,7 +62,7 @@ export class PasswordChecks {
   }
 
   async #checkNow({ source, name, password, hash, signal }: Attempt): Promise<boolean> {
-    if (signal.aborted) return false;
+    if (signal?.aborted) return false;
     const who = this.#digest(`${source} ${name}`);
     // To repeat a wrong password is no guess: a client with an old one must not lock out its neighbours.
     const guess = this.#digest(JSON.stringify([who, hash, password]));
@@ -89,7 +89,8 @@ export class PasswordChecks {
   }
 }
 
-function remember<Value>(table: Map<string, Value>, key: string, value: Value): void {
+/** Sets an entry of a bounded cache, and evicts the oldest if it is full. */
+export function remember<Value>(table: Map<string, Value>, key: string, value: Value): void {
   table.delete(key);
   const [oldest = key] = table.set(key, value).keys();
   if (table.size > REMEMBERED_MAX) table.delete(oldest);

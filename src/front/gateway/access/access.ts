@@ -8,6 +8,10 @@ export interface Principal {
   readonly id: string;
   /** Undefined: it may do everything. */
   readonly rights: Rights | undefined;
+  /** Whether its credential is no longer valid, according to the node's table of principals. */
+  readonly isRevoked: () => boolean;
+  /** Resolves once that table is recent enough for a new request. Rejects with a 503 if no leader confirms it. */
+  readonly refresh: () => Promise<void>;
   /** Calls `end` once when the principal is no longer valid or its rights have changed, unless `until` has fired. */
   readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
 }
@@ -16,7 +20,7 @@ export interface Principal {
 export interface Login {
   readonly id: string;
   /** Whether it has logged in with the key of this verifier, or with the password of this hash. */
-  readonly proves: (verifier: Uint8Array) => boolean;
+  readonly proves: (verifier: Uint8Array) => Promise<boolean>;
 }
 
 /** The parts of a request that show who sent it. */
@@ -43,7 +47,13 @@ export type Authentication =
 export type Authenticate = (credentials: Credentials) => Promise<Authentication>;
 
 /** The sender of a request that needs no token. */
-export const ANONYMOUS: Principal = { id: "", rights: undefined, whenRevoked: () => undefined };
+export const ANONYMOUS: Principal = {
+  id: "",
+  rights: undefined,
+  isRevoked: () => false,
+  refresh: () => Promise.resolve(),
+  whenRevoked: () => undefined,
+};
 
 /** Gives every request all rights. For loopback only. */
 export const acceptAnonymous: Authenticate = async () => ({ kind: "accepted", principal: ANONYMOUS });

@@ -40,8 +40,7 @@ export interface PrincipalSource {
 /** A request that is under way for a principal. */
 interface UnderWay {
   readonly rights: Rights;
-  readonly verifier: Uint8Array;
-  readonly hasLapsed: Credentials["hasLapsed"];
+  readonly isRevoked: Principal["isRevoked"];
   readonly end: Parameters<Principal["whenRevoked"]>[0];
 }
 
@@ -94,10 +93,10 @@ export class Authenticator {
     if (isForStatus !== true) await this.becomeFresh();
     const table = this.#source.table();
     // Everyone knows the verifier of a principal without a key, so it proves nothing.
-    const verifier = verifiersOf(table.get(id), table.timeMs).find(
-      (one) => !equalVerifiers(one, KEYLESS_VERIFIER) && proves(one),
-    );
-    return (verifier && this.#verify(id, verifier)) ?? refused(401, UNKNOWN);
+    for (const verifier of verifiersOf(table.get(id), table.timeMs))
+      if (!equalVerifiers(verifier, KEYLESS_VERIFIER) && (await proves(verifier)))
+        return this.#verify(id, verifier) ?? refused(401, UNKNOWN);
+    return refused(401, UNKNOWN);
   }
 
   async #byCertificate(
@@ -123,12 +122,18 @@ export class Authenticator {
 
   #principal(rights: Rights, verifier: Uint8Array, hasLapsed?: () => boolean): Principal {
     const { id } = rights;
+    const isRevoked = (): boolean => {
+      const table = this.#source.table();
+      return !isGood(table.get(id), verifier, table.timeMs) || hasLapsed?.() === true;
+    };
     return {
       id,
       rights,
+      isRevoked,
+      refresh: () => this.becomeFresh(),
       whenRevoked: (end, until) => {
         if (until.aborted) return;
-        const request = { rights, verifier, hasLapsed, end };
+        const request = { rights, isRevoked, end };
         this.#underWay.add(request);
         this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.sweep());
         until.addEventListener("abort", () => this.#underWay.delete(request), { once: true });
@@ -182,9 +187,9 @@ export class Authenticator {
   }
 
   #recheck(request: UnderWay, table: PrincipalTable): void {
-    const { rights, verifier, hasLapsed, end } = request;
+    const { rights, isRevoked, end } = request;
     const stored = table.get(rights.id);
-    const isValid = isGood(stored, verifier, table.timeMs) && hasLapsed?.() !== true;
+    const isValid = !isRevoked();
     if (isValid && equalRights(rights, rightsOf(rights.id, stored))) return;
     this.#underWay.delete(request);
     end(isValid ? "changed" : "revoked");

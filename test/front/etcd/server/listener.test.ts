@@ -39,6 +39,7 @@ import { encodeFrame, PREFIX_BYTES } from "../../../../src/system/etcd-protocol/
 import { EtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
 import { GrpcClient } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import { METHODS } from "../../../../src/system/etcd-protocol/messages.generated.ts";
+import { formatToken, newToken, verifierOf } from "../../../../src/system/io/principal-token.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { freePorts } from "../../../../src/tools/dev/ports.ts";
 import { DAY_MS, issue } from "../../../framework/certificates/site.ts";
@@ -159,7 +160,7 @@ async function openDoor(
   const figure = (name: string) =>
     new Map<string, number>([...calls.figures, ...listener.figures]).get(`etcd_${name}`);
   return {
-    ...{ world, node, calls, listener, etcd, session, address, url, figure, pending },
+    ...{ services, port, world, node, calls, listener, etcd, session, address, url, figure, pending },
     /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */
     raw: (bytes: Uint8Array, headers: OutgoingHttpHeaders = {}, isWhole = false): Promise<string> => {
       const stream = session.request({
@@ -740,4 +741,37 @@ t.test("a node that waits for its first leader lets streams try again", async (t
 t.test("a scrape fails while the node does not answer, so that the member counts as down", async (t) => {
   const { url } = await openDoor(t);
   t.equal((await fetch(`${url}/metrics`)).status, 503);
+});
+
+t.test("a request ends with the key that authenticated it", async (t) => {
+  const { services, port, etcd, session, calls, world, node, isIdle } = await openDoor(t, { hasKeys: true });
+  Object.assign(port, { read: async () => ({}) });
+  const rotate = async () => {
+    const key = newToken("app");
+    const verifier = verifierOf(key);
+    world.principals = [
+      { id: "app", principal: { role: "admin", prefix: Buffer.of(), verifier, former: undefined } },
+    ];
+    await node.look();
+    return { token: formatToken(key) };
+  };
+  const metadata = await rotate();
+  await etcd.call("KV.Put", {}, { metadata });
+  await isIdle();
+  const delayed = session.request({
+    ":method": "POST",
+    ":path": PUT,
+    "content-type": "application/grpc",
+    ...metadata,
+  });
+  await until("the headers have arrived", async () => calls.count === 1);
+  const next = await rotate();
+  const [headers] = await once(delayed.end(encodeFrame("PutRequest", {})).resume(), "response");
+  t.equal(headers["grpc-status"], "16");
+  t.equal(world.calls.length, 1, "the delayed write is not executed");
+  await t.resolves(etcd.call("KV.Range", {}, { metadata: next }));
+  Object.assign(services.KV!, { Range: () => rotate().then(() => ({})) });
+  await t.rejects(etcd.call("KV.Range", {}, { metadata: next }), {
+    message: "etcdserver: invalid auth token",
+  });
 });

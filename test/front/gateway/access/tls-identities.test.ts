@@ -170,3 +170,8 @@ t.test("with allowed hosts, a common name is not enough", async (t) => {
   gateway.renewTls({ cert: pem, key: pem, ca: ours.chain, allowedHosts: ["app", "127.0.0.1"] });
   t.match(await caller(issue("client", "app", ours))(), /^401 .*none of tls.allowed_hosts/);
 });
+
+t.test("a node certificate is no client certificate, even if a principal has the node's name", async (t) => {
+  const { caller } = await serve(t, ours.chain);
+  t.match(await caller(issue("server", "app", ours))(), /^401 .*INVALID_PURPOSE/);
+});
