@@ -73,7 +73,7 @@ export class RightsTrial {
         await host.sleep(PHASES.watching);
         for (const key of KEYS) await admin.put(key, "before", CALL);
         await host.sleep(PHASES.watching);
-        if (isCutOff) this.#cutOff(member);
+        if (isCutOff) this.#cluster.cutOff(member);
         await this.#takeRight(admin, id, loss);
         for (const key of KEYS) await admin.put(key, "after", CALL);
         await this.#heal();
@@ -124,14 +124,6 @@ export class RightsTrial {
     const graceMs = loss === "rotated" ? 0 : PHASES.grace;
     await admin.rotatePrincipal(id, { verifier: this.#verifierOf("new"), graceMs, ...CALL });
     return this.#cluster.host.sleep(graceMs);
-  }
-
-  #cutOff({ name }: Member): void {
-    const { members, network } = this.#cluster;
-    for (const other of members) {
-      network.cut(name, other.name);
-      network.cut(other.name, name);
-    }
   }
 
   /** The member catches up with the shards first, so it has their events before it knows of the lost right. */

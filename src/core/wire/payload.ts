@@ -28,6 +28,7 @@ export const MESSAGE_TYPE = {
   alarms: 26,
   survey: 27,
   "lead-moved": 28,
+  membership: 29,
   sideLogRequest: 31,
   mutateRequest: 32,
   getRequest: 33,
@@ -97,6 +98,7 @@ export type PayloadKind =
   | "alarms"
   | "survey"
   | "lead-moved"
+  | "membership"
   | "request"
   | "reply";
 
@@ -110,6 +112,7 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   if (type === MESSAGE_TYPE.alarms) return "alarms";
   if (type === MESSAGE_TYPE.survey) return "survey";
   if (type === MESSAGE_TYPE["lead-moved"]) return "lead-moved";
+  if (type === MESSAGE_TYPE.membership) return "membership";
   if (type >= MESSAGE_TYPE.sideLogRequest && type <= MESSAGE_TYPE.backupRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.reportReply) return "reply";
   return undefined;

@@ -35,8 +35,10 @@ export interface Routing {
   readonly group?: GroupId;
   /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
   readonly scope?: Scope;
-  /** The principal for which a front reads. It is used only to count and share the load. */
+  /** The principal for which a gateway or a member reads. */
   readonly reader?: string;
+  /** Identifies the secrets and role that the sending member has checked for the request's principal. Never 0. */
+  readonly fingerprint?: number;
   /** A get or a range reads the store as of this wall-clock time, and a watch with `from: 0` starts after it. */
   readonly atMs?: number;
 }

@@ -2,16 +2,18 @@ import { Client } from "../../client/client.ts";
 import { Intake } from "../../core/admission/intake.ts";
 import { present } from "../../core/base/assert.ts";
 import { type Failure, KvdError } from "../../core/base/errors.ts";
-import type { MessageStream } from "../../core/base/seams.ts";
+import type { MessageStream, Network } from "../../core/base/seams.ts";
+import type { Credentials } from "../../core/transport/handshake/keyring.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
 import { decodeCall, isCall } from "../../core/wire/port-codec.ts";
 import { CallStream } from "../../front/port/call-stream.ts";
 import { libraryOn } from "../../front/port/library.ts";
+import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, keysOfNodes, openEndpoint } from "../world/encrypted-transport.ts";
 import { clientHost, type Host } from "../world/host.ts";
-import { genesisOf, type Member, type MemberOptions } from "../world/member.ts";
+import { genesisOf, type Member, type MemberOptions, withJoiners } from "../world/member.ts";
 import { MemoryStream } from "../world/memory-stream.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
@@ -33,7 +35,14 @@ const KEY_EXCHANGE_MS = 2;
 const CLIENT_PORT_FIRST = 20_000;
 
 type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
-  Pick<TransportWatcher, "isSwallowed"> & { readonly size?: number };
+  Pick<TransportWatcher, "isSwallowed"> & {
+    readonly size?: number;
+    /** Further nodes, which start only once they are invited. */
+    readonly joiners?: number;
+  };
+
+/** A principal's id, from which its key follows, or other credentials. */
+export type Principal = string | Extract<Credentials, { kind: "principal" }>;
 
 export interface SlowFront {
   readonly client: Client;
@@ -47,6 +56,7 @@ export class SlowCluster {
   readonly random: SeededRandom;
   readonly trace: Trace;
   readonly members: readonly Member[];
+  readonly keys: readonly NodeKeys[];
   /** All clients run here, and their work takes no time. */
   readonly host: Host;
   readonly network: SimulatedNetwork;
@@ -55,15 +65,19 @@ export class SlowCluster {
   readonly #fronts = new Map<Host, MemoryStream>();
   #clients = 0;
 
-  constructor(run: SeededRun, { isSwallowed = () => false, size = 3, ...options }: SlowClusterOptions) {
+  constructor(
+    run: SeededRun,
+    { isSwallowed = () => false, size = 3, joiners = 0, ...options }: SlowClusterOptions,
+  ) {
     const { scheduler } = this;
     const { crypto } = run;
     const random = new SeededRandom(run.seed);
     const trace = new Trace(crypto, () => scheduler.nowMs);
     const network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
-    const keys = keysOfNodes(size, crypto);
-    const world = { scheduler, network, trace, crypto, random, ...options };
-    const wired = wiredMembers(genesisOf(size, true), world, (index, member) => {
+    const keys = keysOfNodes(size + joiners, crypto);
+    const genesis = genesisOf(size, true);
+    const world = { scheduler, network, trace, crypto, random, genesis, ...options };
+    const wired = wiredMembers(withJoiners(genesis, joiners, true), world, (index, member) => {
       const charge = (payload: Uint8Array): void => member().host.processor.charge(costMsOf(payload));
       const openSlowEndpoint: TransportFactory = (options, { handler, ...services }) => {
         const judge: typeof handler.judge = (...hello) => {
@@ -83,6 +97,7 @@ export class SlowCluster {
       member.start();
       return member;
     });
+    this.keys = keys;
     this.random = random;
     this.trace = trace;
     this.#run = run;
@@ -91,15 +106,28 @@ export class SlowCluster {
     this.host.start(() => undefined);
   }
 
-  /** A client that talks only to these members. */
-  client(principal: string, members: readonly Member[], openTransport = openEndpoint): Client {
-    const { host } = this;
-    const { crypto } = this.#run;
-    const network = this.network.open({
-      host,
+  /** A socket on the clients' machine. */
+  openSocket(): Network {
+    return this.network.open({
+      host: this.host,
       local: { host: "127.0.0.1", port: CLIENT_PORT_FIRST + this.#clients++ },
     });
-    const credentials = credentialsOf(principal, crypto);
+  }
+
+  /** Partitions a member from the others. Clients still reach it. */
+  cutOff({ name }: Member): void {
+    for (const other of this.members) {
+      this.network.cut(name, other.name);
+      this.network.cut(other.name, name);
+    }
+  }
+
+  /** A client that talks only to these members. */
+  client(principal: Principal, members: readonly Member[], openTransport = openEndpoint): Client {
+    const { host } = this;
+    const { crypto } = this.#run;
+    const network = this.openSocket();
+    const credentials = typeof principal === "string" ? credentialsOf(principal, crypto) : principal;
     return new Client(
       { endpoints: members.map(({ address }) => address), onlyEndpoints: true },
       { network, openTransport, credentials, crypto, clock: host, timers: host, random: this.random.fork() },

@@ -9,6 +9,7 @@ const PREFIX = {
   alarms: "message:",
   survey: "message:",
   "lead-moved": "message:",
+  membership: "message:",
   request: "request:",
   reply: "reply:",
 } as const;

@@ -1,8 +1,10 @@
+import { copyBytes } from "../../core/base/bytes.ts";
 import { HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { AcceptMessage, ChosenMessage, Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import { decodeAlarms } from "../../core/wire/members/alarm-codec.ts";
+import { decodeAnnouncement } from "../../core/wire/members/announcement-codec.ts";
 import { decodeLeadMove, decodeSurvey } from "../../core/wire/members/leading-codec.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { decodeQuiescence } from "../../core/wire/members/quiescence-codec.ts";
@@ -50,9 +52,11 @@ export class Demultiplexer {
     const kind = payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
-    const { peers } = this.#members;
-    // Once the log names the members' disks, messages from a node with another disk must be ignored.
-    peers.followRoster();
+    const { peers, trust } = this.#members;
+    // The previous payload may have removed this one's sender.
+    this.#members.followRoster();
+    const stranger = trust?.strangerAt(link);
+    if (stranger !== undefined) return this.#onStranger(stranger, payload);
     this.#arrival = kind === "request" ? this.#router.arrivalAt(link) : undefined;
     if (this.#arrival !== undefined) return void this.#router.onRequest(this.#arrival, payload);
     if (kind === "reply") {
@@ -60,6 +64,7 @@ export class Demultiplexer {
       return "quick";
     }
     if (kind === undefined) return this.#drop("payload_unknown");
+    if (kind === "membership") return this.#onAnnouncement(link, payload);
     const from = peers.memberOf(link);
     if (from === undefined) return this.#drop("peer_message_from_stranger");
     this.#context.counters.trafficWith(from).receivedBytes += payload.length;
@@ -83,6 +88,24 @@ export class Demultiplexer {
     const hasRequest = this.#arrival !== undefined;
     this.#arrival = undefined;
     return hasRequest;
+  }
+
+  /** Takes only the answers to the root group's catch-up (I51). */
+  #onStranger(from: NodeId, payload: Uint8Array): undefined {
+    const decoded = payloadKind(payload) === "peer" ? decodePeer(payload) : decodeSnapshotMessage(payload);
+    const message = typeof decoded !== "string" && decoded.group === HOME_GROUP ? decoded.message : undefined;
+    if (message?.kind === "chosen") this.#onPeerMessage(from, payload);
+    else if (message?.kind === "snapshot-offer" || message?.kind === "chunk")
+      this.#groups.home.snapshots.onMessage(from, message, this.#context.clock.nowMs());
+    else this.#drop("peer_message_from_newcomer");
+  }
+
+  #onAnnouncement(link: LinkId, payload: Uint8Array): undefined {
+    const from = this.#members.peers.provenMemberOf(link);
+    if (from === undefined) return this.#drop("peer_message_from_stranger");
+    const decoded = decodeAnnouncement(copyBytes(payload));
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    this.#members.trust?.onAnnouncement(from, link, decoded);
   }
 
   #onAlarms(from: NodeId, link: LinkId, payload: Uint8Array): undefined {
@@ -113,9 +136,8 @@ export class Demultiplexer {
   #onPeerMessage(from: NodeId, payload: Uint8Array): Haste {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
-    const { peers, founding, disks } = this.#members;
+    const { founding, disks } = this.#members;
     const { message } = decoded;
-    if (!peers.hears(from, message)) return this.#drop("peer_message_from_newcomer");
     const isHome = decoded.group === HOME_GROUP;
     const hosted = this.#groups.touch(decoded.group);
     const group = isHome ? this.#groups.home : hosted?.group;

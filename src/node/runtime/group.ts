@@ -68,6 +68,8 @@ export class Group {
   #fetchesElection = false;
   /** The watermark of the last heartbeat. */
   #chosenAtLeader = 0;
+  /** The highest watermark that has come with any value. */
+  #chosenWithValues = 0;
 
   constructor(node: NodeContext, core: GroupCore) {
     const context = groupContext(node, core);
@@ -133,6 +135,11 @@ export class Group {
     return fitness === "stalled" && !this.state.hasCapacity && this.state.applied < this.#chosenAtLeader;
   }
 
+  /** Whether the state has every change that was acknowledged before any value that this node has received. */
+  get isCaughtUp(): boolean {
+    return this.#chosenWithValues <= (this.state.isLost ? 0 : this.state.applied);
+  }
+
   get isLeading(): boolean {
     return this.consensus.view.role === "leader";
   }
@@ -165,6 +172,10 @@ export class Group {
     if (message.kind === "fetch" && message.range?.end !== message.from) {
       if (this.peerSender.isComing(from, this.consensus.view.promised, message.from)) return;
       this.snapshots.pins.onLogFetch(from, message.from, this.context.clock.nowMs());
+    }
+    if (message.kind === "accept" || message.kind === "chosen" || message.kind === "promise") {
+      const chosen = message.kind === "accept" ? message.chosen : message.learned;
+      this.#chosenWithValues = Math.max(this.#chosenWithValues, chosen);
     }
     if (message.kind === "heartbeat") {
       this.#chosenAtLeader = message.chosen;

@@ -209,6 +209,7 @@ export class Loop {
     if (this.#groups.watchDisks()) this.wake();
     lifetimes?.tick(nowMs);
     members.peers.tick(nowMs);
+    members.trust?.tick(nowMs);
     members.vouching.tick(nowMs);
     members.alarms.tick(nowMs);
     this.#context.survey.tick(nowMs, nowMs - this.#tickDueMs);
@@ -279,12 +280,12 @@ export class Loop {
     router.run();
     const hasMore = this.#groups.endIteration();
     const hasAsked = this.#mover.run();
-    this.#parts.members.peers.followRoster();
+    this.#parts.members.followRoster();
     this.#parts.members.handshakes.followRoster();
     this.#context.keyring?.followRoster();
     this.#send();
     this.#iterations.onEnded();
-    if (hasMore || hasAsked || router.admission.isReady) this.#iterations.schedule();
+    if (hasMore || hasAsked || router.isReady) this.#iterations.schedule();
   }
 
   /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */

@@ -53,6 +53,9 @@ export interface NodeContext extends NodeDeps, MembersView {
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */
 export interface MembersView {
   readonly peers: { linkTo(node: NodeId): LinkId | undefined; hasLastingKey(node: NodeId): boolean };
+  readonly trust:
+    | { readonly newcomers: readonly NodeId[]; readonly strangers: ReadonlyMap<NodeId, LinkId> }
+    | undefined;
   readonly disks: {
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;

@@ -98,11 +98,21 @@ export class KvdNode {
       quiescence: new HomeQuiescence(consensus.clock, roster, log),
     };
     const members = new Members(base, home);
-    const { peers, disks, vouching, founding } = members;
-    const rights = new LinkRights(transport, peers, principals, keyring);
+    const { peers, trust, disks, vouching, founding } = members;
+    const rights = new LinkRights(base, peers, principals, keyring);
     const sources = new LinkSources({ ...base, rights });
     const survey = new Survey({ ...base, peers, disks });
-    const context: NodeContext = { ...base, peers, disks, vouching, founding, rights, sources, survey };
+    const context: NodeContext = {
+      ...base,
+      peers,
+      trust,
+      disks,
+      vouching,
+      founding,
+      rights,
+      sources,
+      survey,
+    };
 
     const groups = new Groups(context, new Group(context, home), time);
     this.#context = context;

@@ -17,6 +17,7 @@ import { STATE_MUTANTS } from "./state-mutants.ts";
 import { STORAGE_MUTANTS } from "./storage-mutants.ts";
 import { TLS_MUTANTS } from "./tls-mutants.ts";
 import { TRANSPORT_SECURITY_MUTANTS } from "./transport-security-mutants.ts";
+import { TRUST_MUTANTS } from "./trust-mutants.ts";
 
 /** All mutants, by area. Names are unique. */
 export const MUTANTS: readonly Mutant[] = [
@@ -38,4 +39,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...OVERLOAD_MUTANTS,
   ...SERVICE_MUTANTS,
   ...SHARD_MUTANTS,
+  ...TRUST_MUTANTS,
 ];

@@ -99,6 +99,11 @@ export function isOnlyVoter({ members }: Membership, node: NodeId): boolean {
   return members.every(({ id, role }) => id === node || role !== "voter");
 }
 
+/** Ids are never reused, so an assigned id without a member belongs to a removed one. */
+export function wasRemoved(membership: Membership, node: NodeId): boolean {
+  return node < membership.nextNodeId && memberOf(membership, node) === undefined;
+}
+
 export function memberOf({ members }: Membership, node: NodeId): Member | undefined {
   return members.find(({ id }) => id === node);
 }

@@ -1,10 +1,10 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Address } from "../../base/seams.ts";
-import { type Decoded, declaredMessage, mapped, optional, sized, unchecked } from "../declared-message.ts";
+import { type Decoded, declaredMessage, optional, sized, unchecked } from "../declared-message.ts";
 import { malformed, portField, textField, wordField, wordNumber } from "../fields.ts";
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { MemberStep, MembersView } from "../member-messages.ts";
-import { keyField, membershipBody, membershipField } from "../members/membership-codec.ts";
+import { keyField, MEMBERSHIP } from "../members/membership-codec.ts";
 import type { kvd } from "../schema.generated.js";
 
 // Lists and changes of the members.
@@ -64,11 +64,6 @@ function contactField({ host, port, key }: ChangeBody): MemberContact {
     ...(key.length > 0 && { key: keyField(key) }),
   };
 }
-
-const MEMBERSHIP = mapped(
-  (body: kvd.MembersReply["membership"]) => membershipField(body ?? malformed("a membership is missing")),
-  membershipBody,
-);
 
 export const MEMBERS_VIEW = declaredMessage<kvd.MembersReply.$Properties, MembersView>({
   clusterId: sized("cluster id", CLUSTER_ID_BYTES),

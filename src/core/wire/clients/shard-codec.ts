@@ -4,7 +4,7 @@ import { type GroupId, HOME_GROUP, type NodeId } from "../../base/ids.ts";
 import { encodeShape, listOf, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import { NODE_ID, SHARD_MAP, type ShardMap } from "../../kv/shards/map.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
-import { bytesField, malformed, shapeField } from "../fields.ts";
+import { bytesField, countField, malformed, shapeField } from "../fields.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import type { Request, Routing } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
@@ -27,14 +27,20 @@ export const SHARD_VIEW = struct<ShardView>({
 /** Wraps the payload of a request. A request for all of home stays unwrapped, so that every version can read it. */
 export function routedPayload(
   request: Uint8Array,
-  { group = HOME_GROUP, scope, reader = "" }: { readonly [Name in keyof Routing]: Routing[Name] | undefined },
+  {
+    group = HOME_GROUP,
+    scope,
+    reader = "",
+    fingerprint = 0,
+  }: { readonly [Name in keyof Routing]: Routing[Name] | undefined },
 ): Uint8Array {
-  if (group === HOME_GROUP && scope === undefined && reader === "") return request;
+  if (group === HOME_GROUP && scope === undefined && reader === "" && fingerprint === 0) return request;
   const body = {
     group,
     scope: scope === undefined ? EMPTY_BYTES : encodeShape(SCOPE, scope),
     request,
     reader,
+    ...(fingerprint !== 0 && { fingerprint }),
   };
   return encodePayload(MESSAGE_TYPE.groupRequest, kvd.GroupRequest, body);
 }
@@ -46,6 +52,8 @@ export function readRouted(reader: protobuf.Reader, read: (reader: protobuf.Read
   if (typeof request === "string") return malformed(request);
   const group = body.group as GroupId;
   if (body.reader !== "") Object.assign(request, { reader: principalIdField(body.reader) });
+  if (body.fingerprint !== 0)
+    Object.assign(request, { fingerprint: countField(body.fingerprint, "fingerprint") });
   if (body.scope.length === 0) return Object.assign(request, { group });
   if (request.kind !== "range" && request.kind !== "watch")
     return malformed("only ranges and watches take shards");

@@ -4,6 +4,7 @@ import { NODE_ID_MAX } from "../../base/ids.ts";
 import { KEY_BYTES } from "../../base/seams.ts";
 import type { Member, MemberRole, Membership } from "../../paxos/membership/membership.ts";
 import type { MembershipCodec, MembershipEntry } from "../../paxos/membership/membership-entry.ts";
+import { mapped } from "../declared-message.ts";
 import {
   bytesField,
   countField,
@@ -47,6 +48,12 @@ export const MEMBERSHIP_CODEC: MembershipCodec = {
   decode: (bytes) => decodeBytes(bytes, readEntry),
 };
 
+/** A required field of a message. */
+export const MEMBERSHIP = mapped(
+  (body: kvd.MembersReply["membership"]) => membershipField(body ?? malformed("a membership is missing")),
+  membershipBody,
+);
+
 function readEntry(reader: protobuf.Reader): MembershipEntry {
   const { replaces, membership } = kvd.MembershipEntry.decode(reader);
   if (membership === null || membership === undefined) return malformed("an entry without a membership");
@@ -57,11 +64,11 @@ function readMembership(reader: protobuf.Reader): Membership {
   return membershipField(kvd.Membership.decode(reader));
 }
 
-export function membershipBody({ epoch, members, nextNodeId }: Membership): kvd.Membership.$Properties {
+function membershipBody({ epoch, members, nextNodeId }: Membership): kvd.Membership.$Properties {
   return { epoch, members: members.map(memberBody), nextNodeId };
 }
 
-export function membershipField(body: kvd.Membership.$Properties): Membership {
+function membershipField(body: kvd.Membership.$Properties): Membership {
   const epoch = positiveField(body.epoch ?? 0, "epoch");
   const bodies = body.members ?? [];
   if (bodies.length > NODE_ID_MAX) malformed(`${bodies.length} members`);

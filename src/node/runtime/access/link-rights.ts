@@ -1,17 +1,24 @@
-import { equalBytes } from "../../../core/base/bytes.ts";
-import type { Failure } from "../../../core/base/errors.ts";
+import { EMPTY_BYTES, equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
+import type { Crypto } from "../../../core/base/seams.ts";
 import {
   idOfSender,
+  isTrusted,
   type Rights,
   rightsOf,
   senderName,
   trustedRights,
 } from "../../../core/kv/access/rights.ts";
+import { textBytes } from "../../../core/kv/key-text.ts";
+import type { Member } from "../../../core/paxos/membership/membership.ts";
+import { rootIdOf } from "../../../core/transport/handshake/member-root.ts";
+import { readU48 } from "../../../core/transport/packets/octets.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { forbiddenRequest } from "../../../core/wire/request-rights.ts";
-import type { KnownPrincipals } from "./known-principals.ts";
+import type { Roster } from "../members/roster.ts";
+import type { KnownPrincipal, KnownPrincipals } from "./known-principals.ts";
 import type { NodeKeyring } from "./node-keyring.ts";
 
 /** The link of a request that this node makes itself. It has all rights, and its answer goes only to `onAnswer`. */
@@ -22,39 +29,55 @@ export function isFrontLink(link: LinkId): boolean {
   return link < OWN_LINK;
 }
 
+/** The fingerprint of a name that is neither a principal's nor that of a member's root. */
+const NO_CREDENTIALS = 1;
+
+const OUTDATED = failure(
+  "unavailable",
+  "not_applied",
+  "the principal has changed, and not all nodes know that yet; try again, or try another node",
+);
+
+interface Context {
+  readonly transport: Pick<TransportService, "remoteOf">;
+  readonly roster: Pick<Roster, "members" | "membership">;
+  readonly crypto: Pick<Crypto, "sha256">;
+}
+
 interface Peers {
   provenMemberOf(link: LinkId): NodeId | undefined;
 }
 
 /** The rights of each link, as of the last applied slot. Undefined rights are all rights. */
 export class LinkRights {
-  readonly #transport: Pick<TransportService, "remoteOf">;
+  readonly #context: Context;
+  readonly #fingerprints = new WeakMap<KnownPrincipal | Member, number>();
   readonly #peers: Peers;
   readonly #principals: Pick<KnownPrincipals, "get" | "keysOf" | "epoch">;
   /** Undefined when links are plain: then everyone may do everything. */
-  readonly #keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys"> | undefined;
+  readonly #keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys" | "memberKeys"> | undefined;
 
   constructor(
-    transport: Pick<TransportService, "remoteOf">,
+    context: Context,
     peers: Peers,
     principals: Pick<KnownPrincipals, "get" | "keysOf" | "epoch">,
-    keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys"> | undefined,
+    keyring: Pick<NodeKeyring, "pairs" | "localPrincipal" | "rootKeys" | "memberKeys"> | undefined,
   ) {
-    this.#transport = transport;
+    this.#context = context;
     this.#peers = peers;
     this.#principals = principals;
     this.#keyring = keyring;
   }
 
-  /** See `KnownPrincipals.epoch`. */
+  /** Rises whenever a principal or a member's root may have lost a right. */
   get epoch(): number {
-    return this.#principals.epoch;
+    return this.#principals.epoch + this.#context.roster.membership.epoch;
   }
 
   /** The rights of the principal or member at the other end. */
   of(link: LinkId): Rights | undefined {
     if (this.#keyring === undefined || link === OWN_LINK || isFrontLink(link)) return undefined;
-    const remote = this.#transport.remoteOf(link);
+    const remote = this.#context.transport.remoteOf(link);
     if (remote?.kind === "principal") {
       // Other parts of this process may do everything, because they check the rights of their own callers.
       if (remote.id === this.#keyring.localPrincipal?.id) return undefined;
@@ -81,8 +104,30 @@ export class LinkRights {
   /** The rights of the caller for whom the front asks. Undefined on other links, and for the front's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
     if (this.#keyring === undefined || !isFrontLink(link)) return undefined;
-    const name = request.kind === "mutate" ? request.principal : request.reader;
+    const name = senderIn(request);
     return name === undefined ? undefined : this.named(name);
+  }
+
+  ofRequest(link: LinkId, request: Request): Rights | undefined {
+    return this.of(link) ?? this.ofCaller(link, request);
+  }
+
+  /** Equal at two nodes if they know the same secrets and the same role for the holder of these rights. */
+  fingerprintOf(rights: Rights): number {
+    const { roster, crypto } = this.#context;
+    const holder = isTrusted(rights)
+      ? roster.members.find(({ name }) => rootIdOf(name) === rights.id)
+      : rights.role && this.#principals.get(rights.id);
+    if (holder === undefined) return NO_CREDENTIALS;
+    const known = this.#fingerprints.get(holder);
+    if (known !== undefined) return known;
+    const facts =
+      "verifier" in holder
+        ? [toHex(holder.verifier), holder.passwordHash, holder.role, toHex(holder.prefix)]
+        : [holder.id, toHex(holder.key ?? this.#keyring?.memberKeys?.get(holder.id) ?? EMPTY_BYTES)];
+    const fingerprint = NO_CREDENTIALS + 1 + readU48(crypto.sha256(textBytes(facts.join())), 0);
+    this.#fingerprints.set(holder, fingerprint);
+    return fingerprint;
   }
 
   #current(id: string): Rights {
@@ -105,7 +150,19 @@ export class LinkRights {
 
   /** Why this may not be asked over the link, as of now; undefined when it may. */
   refusal(link: LinkId, request: Request): Failure | undefined {
-    const rights = this.of(link) ?? this.ofCaller(link, request);
-    return rights && forbiddenRequest(rights, request);
+    return this.refusalWith(this.ofRequest(link, request), request);
   }
+
+  /** The same for rights that were just looked up. A member has all rights, but may have checked an outdated principal. */
+  refusalWith(rights: Rights | undefined, request: Request): Failure | undefined {
+    if (rights !== undefined) return forbiddenRequest(rights, request);
+    const { fingerprint } = request;
+    if (fingerprint === undefined) return undefined;
+    return fingerprint === this.fingerprintOf(this.named(senderIn(request) ?? "")) ? undefined : OUTDATED;
+  }
+}
+
+/** The `senderName` of the principal for which a gateway or a member sends the request. */
+export function senderIn(request: Request): string | undefined {
+  return request.kind === "mutate" ? request.principal : request.reader;
 }

@@ -14,16 +14,14 @@ interface Pin {
 }
 
 /** Why a node is not the member that it claims to be. */
-export type PinProblem = "no-key" | "other-key" | "key-of-another";
+export type PinProblem = "no-key" | "other-key" | "stranger";
 
-/**
- * The keys by which members prove who they are, as the membership has them. Keys of removed members are remembered as
- * long as the process lives, so that none of them returns under the id of a new member.
- */
+/** The members that this node trusts, and the keys by which they prove who they are. */
 export class PinnedKeys {
   readonly #clock: Clock;
   readonly #unlisted: NodeKeys["memberKeys"];
   readonly #pins = new Map<NodeId, Pin>();
+  #members: readonly Member[] = [];
 
   /** `unlisted`: the keys of members for which the membership has none. */
   constructor(clock: Clock, unlisted?: NodeKeys["memberKeys"]) {
@@ -31,8 +29,14 @@ export class PinnedKeys {
     this.#unlisted = unlisted;
   }
 
-  /** Takes over the keys of the present membership. */
+  get members(): readonly Member[] {
+    return this.#members;
+  }
+
+  /** Trusts these members from now on, and no others. */
   follow(members: readonly Member[]): void {
+    this.#members = members;
+    for (const node of this.#pins.keys()) if (!members.some(({ id }) => id === node)) this.#pins.delete(node);
     for (const { id, key = this.#unlisted?.get(id) } of members) {
       const pin = this.#pins.get(id);
       if (key === undefined || (pin !== undefined && equalBytes(pin.key, key))) continue;
@@ -45,21 +49,12 @@ export class PinnedKeys {
     return this.#pins.get(node)?.key;
   }
 
-  /**
-   * Why the other end of a link is not this member. Undefined when it is, and also for a member that this node does not
-   * know yet, which has proven that it holds the cluster's key.
-   */
+  /** Why the other end of a link is not this member; undefined when it is. */
   problem(node: NodeId, remote: Remote | undefined): PinProblem | undefined {
-    const nowMs = this.#clock.nowMs();
     if (remote?.kind !== "node") return "no-key";
     const pin = this.#pins.get(node);
-    if (pin !== undefined) return isTaken(pin, remote.key, nowMs) ? undefined : "other-key";
-    const isOfAnother = [...this.#pins.values()].some((other) => isTaken(other, remote.key, nowMs));
-    return isOfAnother ? "key-of-another" : undefined;
-  }
-
-  has(node: NodeId): boolean {
-    return this.#pins.has(node);
+    if (pin === undefined) return "stranger";
+    return isTaken(pin, remote.key, this.#clock.nowMs()) ? undefined : "other-key";
   }
 }
 

@@ -9,13 +9,23 @@ import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../../core/w
 import type { HelloReply, PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { GroupCore } from "../group-context.ts";
 import type { NodeContext } from "../node-context.ts";
-import { isFinalRefusal, type PeerRefusal } from "./peer-disks.ts";
+import { isFinalRefusal, type PeerDisks, type PeerRefusal } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
+import type { PeerTrust } from "./peer-trust.ts";
 
 type Context = Pick<
   NodeContext,
-  "name" | "identity" | "roster" | "clock" | "counters" | "alarms" | "log" | "retire" | "transport"
->;
+  | "name"
+  | "identity"
+  | "roster"
+  | "clock"
+  | "counters"
+  | "alarms"
+  | "log"
+  | "retire"
+  | "transport"
+  | "keyring"
+> & { readonly trust: PeerTrust | undefined; readonly disks: Pick<PeerDisks, "helloTo"> };
 
 /** Decides who may open a link to this node, and tells clients what they need to know of the cluster. */
 export class Handshakes {
@@ -33,14 +43,19 @@ export class Handshakes {
     this.#home = home;
   }
 
-  /** `remote`: who is at the other end, as far as the handshake has proven it. */
+  /** Answers a hello from `remote`. It may be a replay, so nothing changes until its link is up. */
   judge(bytes: Uint8Array, remote: Remote): HelloVerdict {
     const hello = decodeHello(bytes);
     if (typeof hello === "string") {
       this.#context.counters.add("hello_malformed");
       return { kind: "ignore" };
     }
-    return hello.kind === "peer" ? this.#judgePeer(hello, remote) : this.#judgeClient(hello.clusterId);
+    if (hello.kind === "peer") return this.#judgePeer(hello, remote);
+    // The only node key that a client may use is this node's own.
+    const isStranger =
+      remote.kind === "node" &&
+      !this.#context.keyring?.pairs.some(({ publicKey }) => equalBytes(publicKey, remote.key));
+    return isStranger ? this.#ignoreStranger() : this.#judgeClient(hello.clusterId);
   }
 
   onUp(link: LinkId, body: Uint8Array, initiator: boolean): void {
@@ -114,14 +129,22 @@ export class Handshakes {
           replaces: verdict.replaces,
           isReserved: true,
         };
-      case "wait":
+      case "stranger": {
+        const { trust, disks } = this.#context;
+        if (!trust?.admitsStranger(hello.node)) return this.#ignoreStranger();
+        return { kind: "accept", reply: encodeHelloReply(disks.helloTo(hello.node)), replaces: [] };
+      }
+      case "outdated":
         return { kind: "ignore" };
       case "refused":
-        this.#onRefusal(hello.node, verdict);
-        return refuse({ kind: "refused", code: verdict.code, message: verdict.message });
-      case "amnesia":
-        return this.#context.retire("forgotten", verdict.message);
+        if (verdict.code === "removed") this.#onRefusal(hello.node, verdict);
+        return refuse(verdict);
     }
+  }
+
+  #ignoreStranger(): HelloVerdict {
+    this.#context.counters.add("hello_from_stranger");
+    return { kind: "ignore" };
   }
 
   /** A removed member is expected to try once more, so that is no alarm. */
@@ -140,8 +163,9 @@ export class Handshakes {
         peer: this.#context.roster.nameOf(hello.node),
         start_count: hello.startCount,
       });
-      return;
+      return this.#context.trust?.announce();
     }
+    if (verdict.kind === "stranger" && !initiator) return this.#context.trust?.onStrangerUp(hello.node, link);
     if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);
     if (verdict.kind === "refused") this.#onRefusal(hello.node, verdict);
     this.#context.transport.close(link);

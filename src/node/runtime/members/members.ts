@@ -7,6 +7,7 @@ import { Founding } from "./founding.ts";
 import { Handshakes } from "./handshakes.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import { PeerLinks } from "./peer-links.ts";
+import { PeerTrust } from "./peer-trust.ts";
 import { MembershipUpkeep } from "./upkeep.ts";
 import { Vouching } from "./vouching.ts";
 
@@ -14,6 +15,8 @@ import { Vouching } from "./vouching.ts";
 export class Members {
   readonly disks: PeerDisks;
   readonly peers: PeerLinks;
+  /** Undefined when links are unencrypted. */
+  readonly trust: PeerTrust | undefined;
   readonly vouching: Vouching;
   readonly founding: Founding;
   readonly upkeep: MembershipUpkeep;
@@ -28,10 +31,17 @@ export class Members {
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
     this.disks = new PeerDisks(context, () => home.state.machine.clusterVersion, pins);
     this.peers = new PeerLinks(context, this.disks, new HostNames(lookup), pins);
+    this.trust = pins && new PeerTrust(context, home.consensus, this.peers, pins);
     this.vouching = new Vouching(context, this.disks);
     this.founding = new Founding(context, home.consensus, this.peers, this.disks);
     this.upkeep = new MembershipUpkeep({ clock, roster: context.roster, peers: this.peers }, home.consensus);
-    this.handshakes = new Handshakes(context, this.peers, home);
+    this.handshakes = new Handshakes({ ...context, trust: this.trust, disks: this.disks }, this.peers, home);
     this.alarms = new ClusterAlarms(context, this.peers);
+  }
+
+  /** Cuts off the nodes and disks that the roster no longer has. */
+  followRoster(): void {
+    this.trust?.followRoster();
+    this.peers.followRoster();
   }
 }

@@ -58,8 +58,10 @@ type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" |
 
 /** Why a member is not let in. */
 export type PeerRefusal =
-  /** Its identity is not on disk here yet: it may try again in a moment. */
-  | { readonly kind: "wait" }
+  /** Its id is in no membership that this node knows. */
+  | { readonly kind: "stranger" }
+  /** The hello is from a process that has been restarted since. */
+  | { readonly kind: "outdated" }
   | { readonly kind: "refused"; readonly code: RefusalCode; readonly message: string }
   /** The peer remembers a promise that is not on this node's disk: that is an old copy, or lost writes. */
   | { readonly kind: "amnesia"; readonly message: string };
@@ -144,7 +146,7 @@ export class PeerDisks {
 
   /**
    * Why a member that says this hello is not let in; undefined when it is. `remote`: who is at the other end, as far as
-   * the handshake has proven it. The gravest reason wins.
+   * the handshake has proven it. The gravest reason wins. Records nothing, because the hello may be a replay.
    */
   judge(hello: PeerHello, remote?: Remote): PeerRefusal | undefined {
     const { identity } = this.#context;
@@ -164,17 +166,14 @@ export class PeerDisks {
         "version",
         `${this.#context.roster.nameOf(hello.node)} runs an earlier release than the cluster version: install kvd ${releaseOf(this.clusterVersion)} or later there`,
       );
-    // A node of this cluster may be a member by an entry that is not applied here yet.
     const disk = this.#diskOf(hello.node);
-    const foreign = this.foreignReason(hello);
+    const foreign = this.#foreignReason(hello);
     if (foreign !== undefined) return foreign;
     // Once they have met, the member also remembers votes of this process.
     const amnesia = disk.met === undefined ? this.#amnesiaReason(hello) : undefined;
     if (amnesia !== undefined) return { kind: "amnesia", message: amnesia };
     this.forgetForeign(disk.id);
-    const lie = identityReason(disk, hello, this.#context.roster.nameOf(disk.id));
-    if (lie !== undefined) return lie;
-    return this.#isRemembered(disk, hello) ? undefined : { kind: "wait" };
+    return identityReason(disk, hello, this.#context.roster.nameOf(disk.id));
   }
 
   /** Whether a later start of the member was noted since this hello was said. */
@@ -185,8 +184,10 @@ export class PeerDisks {
   }
 
   /** A link to the process that said this hello is up. */
-  onUp({ node, nonce, isCopy, version = CLUSTER_0_2, otherDoors = [] }: PeerHello): void {
+  onUp(hello: PeerHello): void {
+    const { node, nonce, isCopy, version = CLUSTER_0_2, otherDoors = [] } = hello;
     const disk = this.#diskOf(node);
+    this.#remember(disk, hello);
     disk.startNonce ??= nonce.slice();
     disk.met = { isCopy, version };
     for (const door of otherDoors) this.#reportedDoors.set(door.node, door.url);
@@ -273,7 +274,7 @@ export class PeerDisks {
   }
 
   /** Refuses a disk that is not the one that the log names for the member, whatever this node remembers. */
-  foreignReason({ node, incarnation }: PeerHello): PeerRefusal | undefined {
+  #foreignReason({ node, incarnation }: PeerHello): PeerRefusal | undefined {
     const { roster } = this.#context;
     const disk = roster.diskOf(node);
     if (disk === undefined || equalBytes(disk, incarnation)) return undefined;
@@ -321,11 +322,8 @@ export class PeerDisks {
           "unknown_node",
           `${name} has another key in the membership: install its newest node file and restart it, or restore its key`,
         );
-      case "key-of-another":
-        return refused(
-          "unknown_node",
-          `a node claims to be ${name}, but has the key of another member, or of a former one`,
-        );
+      case "stranger":
+        return { kind: "stranger" };
       default:
         return unreachable(problem);
     }
@@ -347,14 +345,13 @@ export class PeerDisks {
     );
   }
 
-  /** Whether the member's identity is on disk here; starts writing it down when it is not. */
-  #isRemembered(disk: PeerDisk, hello: PeerHello): boolean {
+  /** Begins to write the member's identity to disk, if it is new or has restarted. */
+  #remember(disk: PeerDisk, hello: PeerHello): void {
     const isFirstMeeting = disk.record === undefined;
     const isNewStart = disk.record === undefined || hello.startCount > disk.record.startCount;
     const { startCount, doorUrl } = hello;
     // A record from before format 20 has no URL.
     if ((isNewStart || doorUrl !== disk.record?.doorUrl) && disk.pending?.startCount !== hello.startCount) {
-      // Noted together with the start: until a link is up, the same process may say hello many times.
       disk.startNonce = hello.nonce.slice();
       const record = withHeard(
         {
@@ -369,7 +366,6 @@ export class PeerDisks {
       else disk.record = record;
       this.#context.commits.addPeer(record);
     }
-    return !isFirstMeeting;
   }
 
   #otherVoters(): readonly NodeId[] {

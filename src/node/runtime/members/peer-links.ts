@@ -1,7 +1,6 @@
 import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
-import type { Message } from "../../../core/paxos/messages.ts";
 import type { Credentials, Remote } from "../../../core/transport/handshake/keyring.ts";
 import type { HostNames } from "../../../core/transport/host-names.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
@@ -41,7 +40,7 @@ type Context = Pick<NodeContext, "identity" | "roster" | "transport">;
 
 export type PeerVerdict =
   | { readonly kind: "welcome"; readonly reply: PeerHello; readonly replaces: readonly LinkId[] }
-  | PeerRefusal;
+  | Exclude<PeerRefusal, { readonly kind: "amnesia" }>;
 
 /** One link to each other member, kept up from both sides. */
 export class PeerLinks {
@@ -68,7 +67,6 @@ export class PeerLinks {
     const { identity, roster } = this.#context;
     if (roster.changes === this.#rosterChanges) return;
     this.#rosterChanges = roster.changes;
-    this.#pins?.follow(roster.members);
     for (const { id } of roster.members) if (id !== identity.node) this.#peerOf(id);
     for (const peer of this.#peers.values()) {
       const isForeign = this.#disks.forgetForeign(peer.id);
@@ -103,26 +101,27 @@ export class PeerLinks {
     return peer === undefined || this.#disks.isPending(peer.id) ? undefined : peer.id;
   }
 
-  /** The same, if the member has proven itself by its key in the membership. */
+  /** The same, also while the member's identity is being written down. */
   provenMemberOf(link: LinkId): NodeId | undefined {
-    const member = this.memberOf(link);
-    return member === undefined || this.#pins?.has(member) === false ? undefined : member;
+    return this.#byLink.get(link)?.id;
   }
 
-  /**
-   * Whether a message of this node counts. A node without a known key may be a member by an entry that is not learned
-   * here yet. It may lead, and may help to learn that entry, but it has no vote here.
-   */
-  hears(from: NodeId, { kind }: Message): boolean {
-    return OF_NEWCOMERS.has(kind) || this.#pins?.has(from) !== false;
+  /** Closes the links whose key is no longer that of a member. */
+  closeUntrusted(): void {
+    for (const peer of this.#peers.values()) {
+      this.#closeUnproven(peer);
+      // Its refusal could stop this node.
+      if (peer.dialing !== undefined && this.#credentialsFor(peer.id) === "missing")
+        this.#close(peer.dialing, peer);
+    }
   }
 
   /** Dials every member that no link reaches, and closes links that their other end has given up. */
   tick(nowMs: number): void {
-    const { roster, transport } = this.#context;
-    for (const { id, address } of roster.members) {
-      const peer = this.#peers.get(id);
-      if (peer === undefined) continue;
+    const { identity, roster, transport } = this.#context;
+    for (const { id, address } of (this.#pins ?? roster).members) {
+      if (id === identity.node) continue;
+      const peer = this.#peerOf(id);
       this.#closeAbandoned(peer, nowMs);
       this.#closeUnproven(peer);
       this.#closeOutdated(peer);
@@ -153,24 +152,24 @@ export class PeerLinks {
   /** Decides about the hello of a member. `remote`: who is at the other end, as far as the handshake has proven it. */
   judge(hello: PeerHello, remote?: Remote): PeerVerdict {
     const refusal = this.#disks.judge(hello, remote);
-    if (refusal !== undefined) return refusal;
+    // Only a hello that is no replay may stop this node, so `onUp` finds the amnesia again.
+    if (refusal !== undefined && refusal.kind !== "amnesia") return refusal;
     const replaces = this.#staleLinks(this.#peerOf(hello.node), hello, false);
     return { kind: "welcome", reply: this.#disks.helloTo(hello.node), replaces };
   }
 
   /** A handshake is complete: by the peer's hello, or by its reply to the hello of this side. */
   onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
-    const peer = this.#peers.get(hello.node);
-    if (peer === undefined || (initiator && this.#byLink.get(link) !== peer)) {
+    const peer = this.#peerOf(hello.node);
+    if (initiator && this.#byLink.get(link) !== peer) {
       const message = `${this.#context.roster.nameOf(hello.node)} answered, but another node was expected`;
       return { kind: "refused", code: "unknown_node", message };
     }
     const { transport } = this.#context;
     const disks = this.#disks;
-    if (disks.isOfEarlierStart(hello)) return { kind: "wait" };
-    // Since the peer was accepted, the log may have named the members' disks.
-    const refusal = initiator ? disks.judge(hello, transport.remoteOf(link)) : disks.foreignReason(hello);
-    if (refusal !== undefined && refusal.kind !== "wait") return refusal;
+    if (disks.isOfEarlierStart(hello)) return { kind: "outdated" };
+    const refusal = disks.judge(hello, transport.remoteOf(link));
+    if (refusal !== undefined) return refusal;
     // Two hellos of one peer may both have been accepted before either link was proven.
     for (const stale of this.#staleLinks(peer, hello, initiator))
       if (stale !== link) this.#close(stale, peer);
@@ -299,14 +298,3 @@ export class PeerLinks {
     if (peer.incoming === link) peer.incoming = undefined;
   }
 }
-
-/** A member that is far behind needs these from a sender that it does not know yet: to learn, and to vote. */
-const OF_NEWCOMERS: ReadonlySet<Message["kind"]> = new Set([
-  "prepare",
-  "accept",
-  "heartbeat",
-  "pre-vote",
-  "pre-vote-reply",
-  "fetch",
-  "chosen",
-]);

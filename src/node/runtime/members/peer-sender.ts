@@ -20,6 +20,11 @@ import { LateAccepts } from "./late-accepts.ts";
 /** The messages that depend on no promise of their sender. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
+type Kind = (Message | SnapshotMessage)["kind"];
+
+/** All that an isolated node sends to a stranger (I51). */
+const FOR_STRANGERS: ReadonlySet<Kind> = new Set(["fetch", "snapshot-ask", "chunk-ask"]);
+
 /** Sends the messages of one group to its members. A member without a link misses them, and asks for what it lacks. */
 export class PeerSender {
   readonly #context: GroupContext;
@@ -35,11 +40,12 @@ export class PeerSender {
     this.#late = context.group === HOME_GROUP ? new LateAccepts() : undefined;
   }
 
-  /** The members that have a link to this node. The leader counts even if this node has not learned that it has joined. */
+  /** The members that have a link to this node, including those whose joining it has not learned yet. */
   get linked(): readonly NodeId[] {
-    const { groupRoster, peers, consensus } = this.#context;
-    const known = new Set([...groupRoster.members.map(({ id }) => id), consensus.view.leader]);
-    return [...known].filter((id) => peers.linkTo(id) !== undefined);
+    const { groupRoster, consensus, group, trust } = this.#context;
+    const newcomers = (group === HOME_GROUP && trust?.newcomers) || [];
+    const known = new Set([...groupRoster.members.map(({ id }) => id), consensus.view.leader, ...newcomers]);
+    return [...known].filter((id) => this.#linkFor(id, "fetch") !== undefined);
   }
 
   /** Sends one message to several members. */
@@ -67,7 +73,7 @@ export class PeerSender {
 
   sendSnapshot(to: NodeId, message: SnapshotMessage): void {
     const payload = encodeSnapshotMessage(this.#context.group, message);
-    const link = this.#countedLink(to, payload);
+    const link = this.#countedLink(to, message.kind, payload);
     if (link === undefined) return;
     const priority = message.kind === "chunk" ? "background" : "prompt";
     this.#context.transport.sendMessage(link, payload, undefined, priority);
@@ -121,17 +127,22 @@ export class PeerSender {
   #post(to: NodeId, message: Message, payload: Uint8Array): void {
     const { transport, vouching } = this.#context;
     if (this.#agreement.isSetAside || (!vouching.mayVote && !LEARNING.has(message.kind))) return;
-    const link = this.#countedLink(to, payload);
+    const link = this.#countedLink(to, message.kind, payload);
     if (link === undefined) return;
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
       transport.sendDatagram(link, payload);
     else transport.sendMessage(link, payload, subjectOf(this.#context.group, message));
   }
 
+  #linkFor(to: NodeId, kind: Kind): LinkId | undefined {
+    const { peers, trust } = this.#context;
+    return peers.linkTo(to) ?? (FOR_STRANGERS.has(kind) ? trust?.strangers.get(to) : undefined);
+  }
+
   /** The link to a member, if there is one. Counts the payload as sent over it, or as unsent. */
-  #countedLink(to: NodeId, payload: Uint8Array): LinkId | undefined {
-    const { peers, counters } = this.#context;
-    const link = peers.linkTo(to);
+  #countedLink(to: NodeId, kind: Kind, payload: Uint8Array): LinkId | undefined {
+    const { counters } = this.#context;
+    const link = this.#linkFor(to, kind);
     if (link === undefined) counters.trafficWith(to).unsent++;
     else counters.trafficWith(to).sentBytes += payload.length;
     return link;

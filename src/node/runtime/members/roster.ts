@@ -2,7 +2,7 @@ import { present } from "../../../core/base/assert.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
-import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
+import { memberOf, wasRemoved } from "../../../core/paxos/membership/membership-step.ts";
 import type { LeaderHint } from "../../../core/wire/status-messages.ts";
 import type { Identity } from "../../storage/storage.ts";
 
@@ -78,7 +78,7 @@ export class Roster {
 
   /** Whether this id belonged to a member that is removed and not needed any more. */
   isRemoved(node: NodeId): boolean {
-    return this.#isSettled && node < this.#membership.nextNodeId && this.#member(node) === undefined;
+    return this.#isSettled && wasRemoved(this.#membership, node);
   }
 
   /** A member that was removed before this process started, or that has just been added, is known only by its id. */

@@ -1,9 +1,9 @@
 import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
-import { type Failure, failure } from "../../../core/base/errors.ts";
+import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, HOME_GROUP, NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
-import { idOfSender, narrowed, type Rights } from "../../../core/kv/access/rights.ts";
+import { idOfSender, type Rights } from "../../../core/kv/access/rights.ts";
 import type { Command } from "../../../core/kv/command.ts";
 import { groupOf, type ShardGroup } from "../../../core/kv/shards/map.ts";
 import { movedAway } from "../../../core/kv/shards/owned-shards.ts";
@@ -14,10 +14,9 @@ import { LOAD_REPORT } from "../../../core/wire/clients/report-codec.ts";
 import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
-import { LINEARIZABLE, type Request, type WatchRequest } from "../../../core/wire/request-messages.ts";
-import { forbiddenChange, forbiddenRequest } from "../../../core/wire/request-rights.ts";
-import { demotedBy, LastAdmin } from "../access/last-admin.ts";
-import { OWN_LINK } from "../access/link-rights.ts";
+import type { Request } from "../../../core/wire/request-messages.ts";
+import { Authorizer, type Write } from "../access/authorizer.ts";
+import { OWN_LINK, senderIn } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
 import { isDataRequest, type Meter } from "../health/load.ts";
@@ -27,18 +26,16 @@ import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { AdmissionControl, type RequestJob } from "./admission-control.ts";
 import { CALLER_GONE, FrontCall, FrontPort } from "./front-port.ts";
-import { OperatorRequests, type ShrinkRequests } from "./operator/operator-requests.ts";
+import {
+  isOperatorRequest,
+  type OperatorRequest,
+  OperatorRequests,
+  type ShrinkRequests,
+} from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
 import { WaitNotices } from "./wait-notices.ts";
-import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
-
-/** A request to write, and its command if that has been decoded. */
-interface Write {
-  readonly request: Extract<Request, { kind: "mutate" }>;
-  readonly command?: Command | undefined;
-}
 
 /** What all requests of one packet share. */
 export interface Arrival {
@@ -55,7 +52,7 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 /** A request may wait for this part of its time. The node cannot see how long it took to come, or its answer will take. */
 const WAITING_PART = 0.8;
 
-/** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
+/** Passes each request through the authorizer and admission control, to the part that answers it. */
 export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
@@ -66,7 +63,7 @@ export class Router {
   readonly #relay: Relay;
   readonly #status: Pick<Status, "report">;
   readonly #readVotes: ReadVotes;
-  readonly #lastAdmin = new LastAdmin();
+  readonly #authorizer: Authorizer;
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
   /** Home's leader in the last iteration. */
@@ -89,6 +86,12 @@ export class Router {
     });
     this.front = new FrontPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
+    this.#authorizer = new Authorizer(context, groups.home, this);
+  }
+
+  /** Whether `run` has work. */
+  get isReady(): boolean {
+    return this.admission.isReady || this.#authorizer.isReady;
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -114,7 +117,7 @@ export class Router {
     const principal = this.#principalOf(arrival, request);
     const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), call);
     const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
-    const forbidden = rights && forbiddenRequest(rights, request);
+    const forbidden = this.#authorizer.refusal(origin.link, request, rights);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     const command = typeof decoded === "string" ? undefined : decoded;
@@ -148,6 +151,13 @@ export class Router {
     this.#route({ link: OWN_LINK, id: request.id, onAnswer }, request, undefined);
   }
 
+  /** The same at the root group's leader. */
+  askLeader(request: Request, onAnswer: AnswerObserver): void {
+    const { role, leader } = this.#groups.home.consensus.view;
+    if (role === "leader") this.ask(request, onAnswer);
+    else this.#relay.send({ link: OWN_LINK, id: request.id, onAnswer }, request, leader);
+  }
+
   /** The leader has answered what was forwarded to it. */
   onReply(link: LinkId, payload: Uint8Array): void {
     const reply = decodeReply(payload);
@@ -160,6 +170,7 @@ export class Router {
     const { leader } = this.#groups.home.consensus.view;
     if (leader !== this.#leader) this.tick();
     this.#leader = leader;
+    this.#authorizer.run();
     for (const [id, operator] of this.#operators) {
       operator.settle();
       if (id !== HOME_GROUP && !operator.isWaiting) this.#operators.delete(id);
@@ -194,9 +205,8 @@ export class Router {
 
   /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
   #resume({ origin, request, command, deadlineMs }: RequestJob): void {
-    const rights =
-      this.#context.rights.of(origin.link) ?? this.#context.rights.ofCaller(origin.link, request);
-    const forbidden = rights && forbiddenRequest(rights, request);
+    const rights = this.#context.rights.ofRequest(origin.link, request);
+    const forbidden = this.#authorizer.refusal(origin.link, request, rights);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     if (request.kind !== "mutate") return this.#route(origin, request, rights);
     // The leader to which a write is forwarded must not keep it for longer than its client waits.
@@ -223,14 +233,23 @@ export class Router {
     if (named === undefined && id !== HOME_GROUP)
       return this.#relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
-    if (group === undefined) return this.#passOn(origin, request, rights);
+    if (request.kind === "mutate") {
+      const decoded = command ?? decodeCommand(request.command);
+      if (typeof decoded !== "string")
+        return this.#write(group, origin, { link: origin.link, request, command: decoded, rights });
+      return this.#relay.refuse(
+        origin,
+        request,
+        failure("bad_request", "not_applied", `the command is malformed: ${decoded}`),
+      );
+    }
+    if (isOperatorRequest(request)) return this.#operate(group, origin, request);
+    if (group === undefined)
+      return request.kind === "cancel" ? this.#relay.cancel(origin) : this.#relay.send(origin, request);
     // Another attempt at this node would only keep the front's caller from asking elsewhere.
-    if (origin.call !== undefined && request.kind !== "mutate" && group.isLeftBehind)
-      origin.call.isFinal = true;
+    if (origin.call !== undefined && group.isLeftBehind) origin.call.isFinal = true;
     if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
     switch (request.kind) {
-      case "mutate":
-        return this.#write(group, origin, { request, command }, rights);
       case "get":
       case "range":
       case "history":
@@ -255,8 +274,6 @@ export class Router {
       case "ping":
         if (request.overloadedBy !== undefined) this.#noteOverload(origin, request.overloadedBy, rights);
         return group.replies.answer(origin, this.#pong(origin, request, rights));
-      default:
-        return this.#operatorOf(group).begin(origin, request);
     }
   }
 
@@ -310,69 +327,39 @@ export class Router {
     };
   }
 
-  /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
-  #write(group: Group, origin: Origin, write: Write, linkRights: Rights | undefined): void {
+  /** `group` is undefined if it is not at this node. */
+  #write(group: Group | undefined, origin: Origin, write: Write): void {
     const { request } = write;
-    const { rights: known } = this.#context;
-    const { forwarded, principal } = request;
-    const { role, leader } = group.consensus.view;
-    const isLeading = role === "leader";
-    if (forwarded && !known.isMember(origin.link)) {
-      const message = "only members may forward requests, and the sender is not a known member";
-      return group.replies.refuse(origin, failure("unavailable", "not_applied", message));
+    if (group?.consensus.view.role === "leader") {
+      if (origin.link !== OWN_LINK) group.requests++;
+      const command = this.#authorizer.authorizeProposal(group, write);
+      return "code" in command
+        ? this.#relay.refuse(origin, request, command)
+        : group.writes.admit(origin, command);
     }
-    if (forwarded && !isLeading) {
+    if (group !== undefined && request.forwarded) {
       const message = "the request was forwarded to a node that is not the leader";
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
-    // The leader of another group may not have learned of a new principal yet. The first node has checked its rights.
-    const isChecked = !forwarded || principal === undefined || group.id !== HOME_GROUP;
-    const rights = isChecked ? linkRights : known.named(principal);
-    const sender = known.senderOf(linkRights, principal);
-    const source = this.#context.sources.of(origin.link, request.source);
-    if (isLeading) {
-      const permitted = this.#permitted(origin, write, rights);
-      if (origin.link !== OWN_LINK) group.requests++;
-      if (
-        permitted !== undefined &&
-        this.#keepsAdmin(group, origin, permitted) &&
-        this.#isNoForgery(group, origin, permitted, source)
-      )
-        group.writes.admit(origin, {
-          bytes: permitted.bytes,
-          command: permitted.command,
-          principal: sender,
-          source,
-        });
-    } else if (this.#mayPass(origin, write, rights))
+    const onward = this.#authorizer.authorizeForwarding(write);
+    if ("code" in onward) this.#relay.refuse(origin, request, onward);
+    else if (group === undefined) this.#relay.send(origin, onward);
+    else
       this.#relay.send(
         origin,
-        {
-          ...request,
-          forwarded: true,
-          principal: sender ?? "",
-          source: source ?? "",
-          clientLink: origin.link,
-        },
-        leader,
+        { ...onward, forwarded: true, clientLink: origin.link },
+        group.consensus.view.leader,
       );
   }
 
-  /** Refuses a note for the audit trail that a client has sent. */
-  #isNoForgery({ replies }: Group, origin: Origin, { command }: EncodedCommand, source?: string): boolean {
-    if (command.operation.kind !== "audit-note" || source === undefined) return true;
-    replies.refuse(origin, failure("forbidden", "not_applied", "only members write to the audit trail"));
-    return false;
-  }
-
-  /** Refuses the revocation or demotion of an encrypted cluster's last admin. */
-  #keepsAdmin({ state, time, replies }: Group, origin: Origin, { command }: EncodedCommand): boolean {
-    const id = demotedBy(command.operation);
-    if (id === undefined || this.#context.keyring === undefined) return true;
-    const leaving = { id, untilMs: command.identity.deadlineMs };
-    const refusal = this.#lastAdmin.refusalOf(leaving, state.machine.principals, time.timeMs);
-    if (refusal !== undefined) replies.refuse(origin, refusal);
-    return refusal === undefined;
+  #operate(group: Group | undefined, origin: Origin, request: OperatorRequest): void {
+    this.#authorizer.authorizeOperator(group, origin.link, request, (refusal) => {
+      if (refusal !== undefined) return this.#relay.refuse(origin, request, refusal);
+      // The group may have been dropped during a confirmation.
+      const current = this.#groups.wake(request.group ?? HOME_GROUP);
+      if (current === undefined) this.#relay.send(origin, request);
+      else this.#operatorOf(current).begin(origin, request);
+    });
   }
 
   /** A lost group serves nothing but the copy of its shards, even if its members are back. */
@@ -389,51 +376,15 @@ export class Router {
     this.#relay.refuse(origin, request, failure("moved", "not_applied", message));
   }
 
-  /** The request is for a group that is not at this node. */
-  #passOn(origin: Origin, request: Request, rights: Rights | undefined): void {
-    if (request.kind === "cancel") return this.#relay.cancel(origin);
-    if (request.kind !== "mutate") return this.#relay.send(origin, request);
-    const principal = this.#context.rights.senderOf(rights, request.principal) ?? "";
-    const source = this.#context.sources.of(origin.link, request.source) ?? "";
-    if (this.#mayPass(origin, { request }, rights))
-      this.#relay.send(origin, { ...request, principal, source });
-  }
-
-  /** Without limits to its rights, a command that goes on to another node need not be checked here. */
-  #mayPass(origin: Origin, write: Write, rights: Rights | undefined): boolean {
-    return rights === undefined || this.#permitted(origin, write, rights) !== undefined;
-  }
-
   #operatorOf(group: Group): OperatorRequests {
     const operator = this.#operators.get(group.id) ?? new OperatorRequests(group, this.#groups, this.#status);
     this.#operators.set(group.id, operator);
     return operator;
   }
 
-  /** The command, restricted to what these rights allow; undefined when it was refused. */
-  #permitted(origin: Origin, write: Write, rights: Rights | undefined): EncodedCommand | undefined {
-    const { request } = write;
-    const bytes = request.command;
-    const command = write.command ?? decodeCommand(bytes);
-    if (typeof command === "string") {
-      const message = `the command is malformed: ${command}`;
-      this.#relay.refuse(origin, request, failure("bad_request", "not_applied", message));
-      return undefined;
-    }
-    if (rights === undefined) return { bytes, command };
-    const { identity, operation } = command;
-    const forbidden = forbiddenChange(rights, operation);
-    if (forbidden !== undefined) {
-      this.#relay.refuse(origin, request, forbidden);
-      return undefined;
-    }
-    const allowed = narrowed(rights, operation);
-    return allowed === operation ? { bytes, command } : encodedCommand(identity, allowed);
-  }
-
   /** Empty if the request needs none. Only a link with all rights may name another principal. */
   #principalOf({ rights }: Arrival, request: Request): string {
-    const named = this.#context.keyring && (request.kind === "mutate" ? request.principal : request.reader);
+    const named = this.#context.keyring && senderIn(request);
     return rights?.id ?? idOfSender(named ?? "");
   }
 
@@ -445,16 +396,6 @@ export class Router {
     return meter;
   }
 
-  /**
-   * Rights change in home's log, where the events of another group have no place. A linearizable read of home shows every
-   * change that came before those events (I49).
-   */
-  #confirmRights(link: LinkId, request: WatchRequest, report: (refusal: Failure | undefined) => void): void {
-    this.ask({ kind: "floor", id: 0, timeoutMs: request.timeoutMs, consistency: LINEARIZABLE }, ({ kind }) =>
-      report(kind === "failure" ? HOME_IS_AWAY : this.#context.rights.refusal(link, request)),
-    );
-  }
-
   /** The latency of a forwarded request is measured at the node that the client asked. */
   #originOf(
     { link, nowMs, rights }: Arrival,
@@ -464,7 +405,13 @@ export class Router {
   ): Origin {
     const { id, kind, group = HOME_GROUP } = request;
     if (kind === "watch" && group !== HOME_GROUP && (rights ?? this.#context.rights.ofCaller(link, request)))
-      return { link, id, meter, call, confirmRights: (report) => this.#confirmRights(link, request, report) };
+      return {
+        link,
+        id,
+        meter,
+        call,
+        confirmRights: (report) => this.#authorizer.authorizeEvents(link, request, report),
+      };
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id, meter, call, onReplied: undefined };
     const onAnswer = this.#context.recorder?.onRequest(group, link, request);

@@ -79,42 +79,40 @@ const UNDISTURBED = { failed: 0, ballots: 1, surplus: 0 };
 const count = (events: readonly string[], event: string): number =>
   events.filter((one) => one === event).length;
 
-t.test("a new cluster key ends the links of strangers, and members renew theirs unnoticed", async (t) => {
-  const cluster = new KeyedCluster();
-  const { admin, endpoints, events } = cluster;
-  const { clusterId, membership } = await cluster.ended(admin.operator.members());
-  const pair = cluster.seams().crypto.keyPair(new Uint8Array(32).fill(7));
-  const keyring = { pairs: [pair], clusterKeys: [cluster.clusterKey], principalKeys: () => [] };
-  const n1: Credentials = { kind: "node", key: present(membership.members[0]?.key, "n1 has a key") };
-  const identity = {
-    clusterId,
-    node: 9,
-    incarnation: new Uint8Array(16),
-    startCount: 1,
-    nonce: new Uint8Array(8),
-  };
-  const newcomer = encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
-    ...identity,
-    version: CLUSTER_LATEST,
-  });
-  const strangers = [newcomer, CLIENT_HELLO].map((hello) => linkTo(cluster, hello, n1, keyring));
-  await cluster.runFor(2_000);
-  t.same(strangers, [["up"], ["up"]]);
-  const outcome = await underLoad(cluster, async () => {
-    events.length = 0;
-    const key = new Uint8Array(32).fill(8);
-    for (const kind of ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const)
-      await cluster.ended(Promise.all(endpoints.map((at) => admin.operator.changeKeys(at, { kind, key }))));
-    await cluster.runFor(500);
-    t.same(strangers, [
-      ["up", "closed_by_peer"],
-      ["up", "closed_by_peer"],
-    ]);
-    await cluster.runFor(3_000);
-  });
-  t.same(outcome, UNDISTURBED);
-  t.equal(count(events, "peer_up"), 6, "both ends of three links");
-});
+t.test(
+  "the cluster key alone opens no link, and members renew theirs unnoticed when it changes",
+  async (t) => {
+    const cluster = new KeyedCluster();
+    const { admin, endpoints, events } = cluster;
+    const { clusterId, membership } = await cluster.ended(admin.operator.members());
+    const pair = cluster.seams().crypto.keyPair(new Uint8Array(32).fill(7));
+    const keyring = { pairs: [pair], clusterKeys: [cluster.clusterKey], principalKeys: () => [] };
+    const n1: Credentials = { kind: "node", key: present(membership.members[0]?.key, "n1 has a key") };
+    const identity = {
+      clusterId,
+      node: 9,
+      incarnation: new Uint8Array(16),
+      startCount: 1,
+      nonce: new Uint8Array(8),
+    };
+    const newcomer = encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
+      ...identity,
+      version: CLUSTER_LATEST,
+    });
+    const strangers = [newcomer, CLIENT_HELLO].map((hello) => linkTo(cluster, hello, n1, keyring));
+    await cluster.runFor(7_000);
+    t.same(strangers, [["no_answer"], ["no_answer"]]);
+    const outcome = await underLoad(cluster, async () => {
+      events.length = 0;
+      const key = new Uint8Array(32).fill(8);
+      for (const kind of ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const)
+        await cluster.ended(Promise.all(endpoints.map((at) => admin.operator.changeKeys(at, { kind, key }))));
+      await cluster.runFor(3_500);
+    });
+    t.same(outcome, UNDISTURBED);
+    t.equal(count(events, "peer_up"), 6, "both ends of three links");
+  },
+);
 
 t.test(
   "a principal's link ends with its key: at a revocation, and after the grace of a rotation",

@@ -40,10 +40,10 @@ t.test("both keys are accepted for a while after a change, then only the new one
   t.equal(pins.problem(N1, holderOf(11)), undefined);
 });
 
-t.test("a removed member cannot return as a newcomer", async (t) => {
+t.test("a removed member is a stranger, under its own id or a new one", async (t) => {
   const { pins, members } = world();
   pins.follow(members.filter(({ id }) => id !== N2));
-  t.equal(pins.problem(NEW, holderOf(2)), "key-of-another");
-  t.equal(pins.problem(NEW, holderOf(9)), undefined);
-  t.notOk(pins.has(NEW));
+  t.equal(pins.problem(N2, holderOf(2)), "stranger");
+  t.equal(pins.problem(NEW, holderOf(2)), "stranger");
+  t.equal(pins.problem(NEW, holderOf(9)), "stranger");
 });

@@ -3,9 +3,10 @@ import { without } from "../../../../src/core/paxos/membership/membership-step.t
 import { HINT, hintPayload } from "../../../../src/core/transport/handshake/hint.ts";
 import { SEALED_BODY_BYTES_MAX } from "../../../../src/core/transport/handshake/sealed-handshake.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
-import { decodeHelloReply } from "../../../../src/core/wire/members/hello-codec.ts";
+import { decodeHelloReply, encodeHello } from "../../../../src/core/wire/members/hello-codec.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
 import { encodeWelcome, Handshakes } from "../../../../src/node/runtime/members/handshakes.ts";
+import type { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
 import { Roster } from "../../../../src/node/runtime/members/roster.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
@@ -32,12 +33,14 @@ t.test(
   },
 );
 
+const UNENCRYPTED = { trust: undefined, disks: {} as PeerDisks };
+
 /** n1, whose attempt to reach n3 has ended with the hint that n3 has another key. */
 function afterWrongKey(linkFromPeer: LinkId | undefined) {
   const [alarms, roster] = [new Alarms("n1", () => undefined), new Roster({}, membershipOf(3))];
   const context = fakeContext({ alarms, roster });
   const peers: Partial<PeerLinks> = { onDown: () => n(3), linkTo: () => linkFromPeer };
-  const handshakes = new Handshakes(context, peers as PeerLinks, context);
+  const handshakes = new Handshakes({ ...context, ...UNENCRYPTED }, peers as PeerLinks, context);
   handshakes.onDown(1 as LinkId, "hint", hintPayload(HINT.nodeKey));
   return { alarms, roster, handshakes };
 }
@@ -58,10 +61,33 @@ t.test("the alarm about a member ends with its removal", async (t) => {
 t.test("a malformed hello is counted, and gets no answer", async (t) => {
   const counted: string[] = [];
   const context = fakeContext({ counters: { add: (name) => void counted.push(name) } });
-  const verdict = new Handshakes(context, {} as PeerLinks, context).judge(Uint8Array.of(255), {
-    kind: "node",
-    key: new Uint8Array(32),
-    clusterKey: new Uint8Array(32),
-  });
+  const verdict = new Handshakes({ ...context, ...UNENCRYPTED }, {} as PeerLinks, context).judge(
+    Uint8Array.of(255),
+    {
+      kind: "node",
+      key: new Uint8Array(32),
+      clusterKey: new Uint8Array(32),
+    },
+  );
   t.same([verdict, counted], [{ kind: "ignore" }, ["hello_malformed"]]);
+});
+
+t.test("a refused hello raises no alarm, because it may be a replay", async (t) => {
+  const alarms = new Alarms("n1", () => undefined);
+  const context = fakeContext({ alarms, roster: new Roster({}, membershipOf(3)) });
+  const peers: Partial<PeerLinks> = {
+    judge: () => ({ kind: "refused", code: "stale_start", message: "an old copy" }),
+  };
+  const ids = {
+    clusterId: new Uint8Array(32),
+    node: n(2),
+    incarnation: new Uint8Array(16),
+    nonce: new Uint8Array(8),
+  };
+  const witness = { witnessPromised: 0, witnessAccepted: 0, witnessEnd: 0, groupWitnesses: [] };
+  const hello = encodeHello({ kind: "peer", ...ids, ...witness, startCount: 1, isCopy: false });
+  const verdict = new Handshakes({ ...context, ...UNENCRYPTED }, peers as PeerLinks, context).judge(hello, {
+    kind: "unproven",
+  });
+  t.same([verdict.kind, alarms.texts], ["refuse", []]);
 });

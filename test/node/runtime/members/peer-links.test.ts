@@ -112,13 +112,15 @@ function harness(records: readonly PeerRecord[] = [], pins?: PinnedKeys) {
 
 const KNOWN: PeerRecord = { node: nodeId(1), incarnation: DISK, startCount: 1 };
 
-t.test("a member met for the first time is written down before it is let in", async (t) => {
+t.test("a member is written down once its link is up, and counts only after that", async (t) => {
   const { links, disks, remembered } = harness();
-  t.equal(links.judge(hello()).kind, "wait");
-  t.equal(links.judge(hello()).kind, "wait");
-  t.equal(remembered.length, 1);
+  t.equal(links.judge(hello({ incarnation: OTHER_DISK })).kind, "welcome");
+  t.same(remembered, [], "a hello alone may be a replay");
+  const link = 7 as LinkId;
+  t.equal(links.onUp(link, hello(), false), undefined);
+  t.same([remembered.length, links.memberOf(link)], [1, undefined]);
   disks.onRemembered(remembered[0] as PeerRecord);
-  t.equal(links.judge(hello()).kind, "welcome");
+  t.equal(links.memberOf(link), 1);
 });
 
 t.test("nothing that a member says over our own link counts before it is written down", async (t) => {
@@ -194,7 +196,8 @@ t.test("the disk that the log names is the member's, whatever was met before", a
     message: /when the cluster was founded/,
   });
   t.match(links.onUp(link, stranger, false), { kind: "refused" }, "though it was accepted before");
-  t.equal(links.judge(hello()).kind, "wait", "met for the first time");
+  t.equal(links.onUp(link, hello(), false), undefined);
+  t.equal(links.memberOf(link), undefined, "met for the first time");
   t.match(remembered.at(-1), { incarnation: DISK, startCount: 1 });
 });
 
@@ -212,8 +215,8 @@ t.test(
 
 t.test("a slow commit of one start does not undo a later one", async (t) => {
   const { links, disks, remembered } = harness([KNOWN]);
-  links.judge(hello({ startCount: 2 }));
-  links.judge(hello({ startCount: 3, nonce: OTHER_PROCESS }));
+  links.onUp(7 as LinkId, hello({ startCount: 2 }), false);
+  links.onUp(8 as LinkId, hello({ startCount: 3, nonce: OTHER_PROCESS }), false);
   disks.onRemembered(remembered[0] as PeerRecord);
   t.match(links.judge(hello({ startCount: 2 })), { kind: "refused", code: "stale_start" });
 });
@@ -237,37 +240,50 @@ t.test("a handshake of a member's former process that ends late changes nothing"
   const { links } = harness([KNOWN]);
   t.equal(links.judge(hello()).kind, "welcome");
   const again = hello({ startCount: 2, nonce: OTHER_PROCESS });
-  t.equal(links.judge(again).kind, "welcome");
-  t.match(links.onUp(7 as LinkId, hello(), false), { kind: "wait" });
-  t.equal(links.linkTo(nodeId(1)), undefined);
+  links.onUp(8 as LinkId, again, false);
+  t.match(links.onUp(7 as LinkId, hello(), false), { kind: "outdated" });
+  t.equal(links.linkTo(nodeId(1)), 8);
   t.equal(links.judge(again).kind, "welcome");
 });
 
-t.test("foreign clusters, the own id and removed members are refused, unknown nodes are not", async (t) => {
-  const { links, roster, remembered, dialed } = harness([KNOWN]);
-  t.match(links.judge(hello({ clusterId: new Uint8Array(32) })), { kind: "refused", code: "foreign" });
-  t.equal(links.judge(hello({ node: nodeId(8) })).kind, "wait", "it may be a member by an entry to come");
-  t.equal(remembered.at(-1)?.node, 8);
-  links.tick(0);
-  t.same(dialed, [7400, 7402], "but where it is only its entry tells");
-  const changed = withLearner(without(GENESIS, nodeId(3)), joining(4));
-  roster.update(changed, false);
-  t.equal(links.judge(hello({ node: nodeId(3) })).kind, "wait", "n3 may still be needed");
-  roster.update(changed, true);
-  links.followRoster();
-  t.match(links.judge(hello({ node: nodeId(3) })), { kind: "refused", code: "removed" });
-  links.tick(1000);
-  t.equal(dialed.at(-1), 7403, "n4 in its place");
-  t.match(links.judge(hello({ node: nodeId(2) })), { kind: "refused", code: "unknown_node" });
-});
+t.test(
+  "without keys, foreign clusters, the own id and removed members are refused, unknown nodes are not",
+  async (t) => {
+    const { links, roster, remembered, dialed } = harness([KNOWN]);
+    t.match(links.judge(hello({ clusterId: new Uint8Array(32) })), { kind: "refused", code: "foreign" });
+    t.equal(
+      links.onUp(7 as LinkId, hello({ node: nodeId(8) }), false),
+      undefined,
+      "it may be a member by an entry to come",
+    );
+    t.equal(remembered.at(-1)?.node, 8);
+    links.tick(0);
+    t.same(dialed, [7400, 7402], "but where it is only its entry tells");
+    const changed = withLearner(without(GENESIS, nodeId(3)), joining(4));
+    roster.update(changed, false);
+    t.equal(links.judge(hello({ node: nodeId(3) })).kind, "welcome", "n3 may still be needed");
+    roster.update(changed, true);
+    links.followRoster();
+    t.match(links.judge(hello({ node: nodeId(3) })), { kind: "refused", code: "removed" });
+    links.tick(1000);
+    t.equal(dialed.at(-1), 7403, "n4 in its place");
+    t.match(links.judge(hello({ node: nodeId(2) })), { kind: "refused", code: "unknown_node" });
+  },
+);
 
 t.test("a witness of what this disk no longer holds is amnesia of our own", async (t) => {
-  const { links } = harness([KNOWN]);
-  t.equal(links.judge(hello({ witnessPromised: ballot(5, nodeId(1)) })).kind, "welcome");
-  t.equal(links.judge(hello({ witnessPromised: ballot(6, nodeId(1)) })).kind, "amnesia");
-  t.equal(links.judge(hello({ witnessAccepted: ballot(5, nodeId(1)) })).kind, "amnesia");
-  t.equal(links.judge(hello({ witnessEnd: 9 })).kind, "welcome");
-  t.equal(links.judge(hello({ witnessEnd: 10 })).kind, "amnesia", "a slot of the same ballot is missing");
+  const outcome = (witness: Partial<PeerHello>) =>
+    harness([KNOWN]).links.onUp(7 as LinkId, hello(witness), false)?.kind;
+  t.equal(outcome({ witnessPromised: ballot(5, nodeId(1)) }), undefined);
+  t.equal(outcome({ witnessPromised: ballot(6, nodeId(1)) }), "amnesia");
+  t.equal(outcome({ witnessAccepted: ballot(5, nodeId(1)) }), "amnesia");
+  t.equal(outcome({ witnessEnd: 9 }), undefined);
+  t.equal(outcome({ witnessEnd: 10 }), "amnesia", "a slot of the same ballot is missing");
+  t.equal(
+    harness([KNOWN]).links.judge(hello({ witnessEnd: 10 })).kind,
+    "welcome",
+    "a hello alone stops no node",
+  );
 });
 
 t.test("a member's statements about its disk are sent back to it", async (t) => {
@@ -411,7 +427,7 @@ t.test("only a member's own key proves who it is", async (t) => {
     message: /not authenticated with a member's key/,
   });
   t.match(links.judge(hello(), withKey(2)), { message: /n1 has another key in the membership/ });
-  t.match(links.judge(hello({ node: nodeId(3) }), withKey(1)), { message: /the key of another member/ });
+  t.match(links.judge(hello({ node: nodeId(3) }), withKey(1)), { kind: "stranger" });
   t.same(remembered, []);
   t.equal(links.judge(hello(), withKey(1)).kind, "welcome");
 });

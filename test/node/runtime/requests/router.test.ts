@@ -21,6 +21,7 @@ import { Replies } from "../../../../src/node/runtime/replies.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import { Router } from "../../../../src/node/runtime/requests/router.ts";
 import type { EncodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
+import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { request as anyRequest } from "../../../framework/fixtures/arbitraries.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { membershipOf } from "../../../framework/fixtures/paxos.ts";
@@ -121,14 +122,14 @@ class Bench {
       provenMemberOf: (link: LinkId) => (link === MEMBER ? nodeId(2) : undefined),
     };
     this.rights = new LinkRights(
-      transport,
+      { transport, roster, crypto: new SystemCrypto() },
       peers,
       {
         epoch: 0,
         get: (id) => this.principals.get(id),
         keysOf: (id) => (this.principals.has(id) ? [VERIFIER] : []),
       },
-      { pairs: [], localPrincipal: { id: ".http" }, rootKeys: () => undefined },
+      { pairs: [], localPrincipal: { id: ".http" }, rootKeys: () => undefined, memberKeys: undefined },
     );
     const { rights } = this;
     const context = fakeContext({

@@ -2,6 +2,7 @@ import { failure } from "../../../../core/base/errors.ts";
 import { HOME_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
 import { KEY_BYTES } from "../../../../core/base/seams.ts";
 import type { AuditKind } from "../../../../core/kv/audit/entry.ts";
+import { isWord } from "../../../../core/wire/fields.ts";
 import type { ChangeKeysRequest, Request } from "../../../../core/wire/request-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -24,25 +25,30 @@ const KEY_CHANGES = {
   "keep-cluster-key": "dropped the old cluster keys",
 };
 
-type DataKind =
-  | "mutate"
-  | "get"
-  | "range"
-  | "principals"
-  | "audit"
-  | "side-log"
-  | "load"
-  | "history"
-  | "leases"
-  | "floor"
-  | "watch"
-  | "map"
-  | "copy-page"
-  | "cancel"
-  | "ping";
+const DATA_KINDS = [
+  "mutate",
+  "get",
+  "range",
+  "principals",
+  "audit",
+  "side-log",
+  "load",
+  "history",
+  "leases",
+  "floor",
+  "watch",
+  "map",
+  "copy-page",
+  "cancel",
+  "ping",
+] as const;
 
 /** Administrative requests. */
-export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
+export type OperatorRequest = Exclude<Request, { kind: (typeof DATA_KINDS)[number] }>;
+
+export function isOperatorRequest(request: Request): request is OperatorRequest {
+  return !isWord(DATA_KINDS, request.kind);
+}
 
 export interface ShrinkRequests {
   readonly shrinker: Pick<Groups["shrinker"], "request" | "canAwait">;

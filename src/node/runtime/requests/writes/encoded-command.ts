@@ -1,4 +1,5 @@
 import { assert } from "../../../../core/base/assert.ts";
+import type { Failure } from "../../../../core/base/errors.ts";
 import type { Random } from "../../../../core/base/seams.ts";
 import type { Command, Operation, RequestIdentity } from "../../../../core/kv/command.ts";
 import { decodeCommand, encodeCommand } from "../../../../core/wire/commands/command-codec.ts";
@@ -11,6 +12,8 @@ export interface EncodedCommand {
   readonly principal?: string | undefined;
   /** The address of its sender; absent for a command of a node. */
   readonly source?: string | undefined;
+  /** Authorizes the command again, once a new leader has applied its log. */
+  readonly recheck?: (() => Failure | undefined) | undefined;
 }
 
 /** Encodes a command that this node makes itself. */

@@ -1,5 +1,6 @@
 import { assert } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
+import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
@@ -73,6 +74,17 @@ export class Proposals {
   enqueue(admitted: Admitted): void {
     this.#queue.push(admitted);
     this.#queuedBytes += admitted.bytes.length;
+  }
+
+  /** Refuses the queued commands that fail their `recheck`. */
+  dropUnauthorized(refuse: (origin: Origin, refusal: Failure) => void): void {
+    const queued = this.#queue.splice(this.#head);
+    this.#queuedBytes = 0;
+    for (const admitted of queued) {
+      const refusal = admitted.recheck?.();
+      if (refusal === undefined) this.enqueue(admitted);
+      else if (admitted.origin !== undefined) refuse(admitted.origin, refusal);
+    }
   }
 
   /** The next batch: what fits, at least one command; empty when nothing waits. */

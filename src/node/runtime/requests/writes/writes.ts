@@ -97,7 +97,7 @@ export class Writes {
   }
 
   /** Admits a command, or answers why not. */
-  admit(origin: Origin, { bytes, command, principal, source }: EncodedCommand): void {
+  admit(origin: Origin, { bytes, command, principal, source, recheck }: EncodedCommand): void {
     const { state, time, space, replies } = this.#context;
     const { machine } = state;
     this.#iterationTimeMs ??= time.timeMs;
@@ -120,7 +120,7 @@ export class Writes {
     if (refusal?.code === "deadline_too_far" && !time.isLeading) return replies.refuse(origin, NOT_READY);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
-    this.#proposals.enqueue({ origin, bytes, principal, source, command });
+    this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck });
   }
 
   /** Queues a compaction of the leader's own, unless the queue is full. */
@@ -224,6 +224,7 @@ export class Writes {
     if (isFounding && !consensus.canPropose) return;
     this.#readyAt = undefined;
     time.lead(ballot);
+    this.#proposals.dropUnauthorized((origin, refusal) => this.#context.replies.refuse(origin, refusal));
     this.#etcd.onLeading();
     this.#clockWatch.onLeading();
     if (!isFounding) return;

@@ -1,0 +1,231 @@
+// Decides whether a request may run (I52). Every request is first checked against this node's own table of principals.
+// That is enough for a read, because the table belongs to the state that is read. But the table may predate a revocation,
+// so whatever changes something also needs the leader:
+//
+// - A write reaches the leader anyway, with the name and the fingerprint of the principal that its first node has checked.
+// - Any other change waits for a *confirmation*: a linearizable read at the leader with that name and fingerprint.
+//
+// PROTOCOL.md, "Who may make a request", lists the repairs that are exempt because they must work without a quorum.
+
+import { type Failure, failure } from "../../../core/base/errors.ts";
+import { HOME_GROUP, NOBODY } from "../../../core/base/ids.ts";
+import { isTrusted, narrowed, type Rights, senderName } from "../../../core/kv/access/rights.ts";
+import type { Command } from "../../../core/kv/command.ts";
+import { rootIdOf } from "../../../core/transport/handshake/member-root.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
+import {
+  LINEARIZABLE,
+  type Request,
+  type RequestOf,
+  type WatchRequest,
+} from "../../../core/wire/request-messages.ts";
+import { forbiddenChange } from "../../../core/wire/request-rights.ts";
+import type { Group } from "../group.ts";
+import { HOME_IS_AWAY } from "../groups/groups.ts";
+import type { NodeContext } from "../node-context.ts";
+import type { AnswerObserver } from "../node-recorder.ts";
+import type { OperatorRequest } from "../requests/operator/operator-requests.ts";
+import { type EncodedCommand, encodedCommand } from "../requests/writes/encoded-command.ts";
+import { demotedBy, LastAdmin } from "./last-admin.ts";
+import { isFrontLink } from "./link-rights.ts";
+
+const CONFIRMATIONS_MAX = 1_024;
+/** A client retries after this, so a request never runs long after its sender has given up. */
+const CONFIRMATION_MS = 3_000;
+
+const TOO_MANY = failure(
+  "overloaded",
+  "not_applied",
+  "too many administrative requests are waiting; try again later",
+);
+const NOT_A_MEMBER = failure(
+  "unavailable",
+  "not_applied",
+  "only members may forward requests, and the sender is not a known member",
+);
+const FORGED_NOTE = failure("forbidden", "not_applied", "only members write to the audit trail");
+const UNCONFIRMED = failure(
+  "no_leader",
+  "not_applied",
+  "no leader has confirmed your permissions; restore the quorum, or run the command as root on this node's machine, without a key file",
+);
+
+type WriteRequest = RequestOf<"mutate">;
+type Report = (refusal: Failure | undefined) => void;
+
+/** A write, the link that it came over, and the rights that this node grants it. Undefined rights are all rights. */
+export interface Write {
+  readonly link: LinkId;
+  readonly request: WriteRequest;
+  readonly command: Command;
+  readonly rights: Rights | undefined;
+}
+
+/** Makes requests of the node itself. */
+interface Asker {
+  ask(request: Request, onAnswer: AnswerObserver): void;
+  askLeader(request: Request, onAnswer: AnswerObserver): void;
+}
+
+export class Authorizer {
+  readonly #context: Pick<NodeContext, "name" | "rights" | "sources" | "keyring">;
+  readonly #home: Group;
+  readonly #asker: Asker;
+  readonly #lastAdmin = new LastAdmin();
+  #confirming = 0;
+  /** An answer may arrive in the middle of a protocol step, so its request continues only in `run`. */
+  readonly #answered: (() => void)[] = [];
+
+  constructor(context: NodeContext, home: Group, asker: Asker) {
+    this.#context = context;
+    this.#home = home;
+    this.#asker = asker;
+  }
+
+  /** Whether `run` has work. */
+  get isReady(): boolean {
+    return this.#answered.length > 0;
+  }
+
+  run(): void {
+    while (this.isReady) this.#answered.shift()?.();
+  }
+
+  /** The first check of every request, against this node's own table. */
+  refusal(link: LinkId, request: Request, rights: Rights | undefined): Failure | undefined {
+    const known = this.#context.rights;
+    if (request.kind === "mutate" && request.forwarded && !known.isMember(link)) return NOT_A_MEMBER;
+    return known.refusalWith(rights, request);
+  }
+
+  /** The request to send on to another node, which will check its principal again. */
+  authorizeForwarding({ link, request, command, rights }: Write): WriteRequest | Failure {
+    const { rights: known, sources } = this.#context;
+    return (
+      (rights && forbiddenChange(rights, command.operation)) ?? {
+        ...request,
+        principal: known.senderOf(rights, request.principal) ?? "",
+        source: sources.of(link, request.source) ?? "",
+        ...(rights && { fingerprint: known.fingerprintOf(rights) }),
+      }
+    );
+  }
+
+  /** The command that the leader of `group` may propose, restricted to what its principal may do. */
+  authorizeProposal(group: Group, write: Write): EncodedCommand | Failure {
+    const { link, request, command } = write;
+    const { identity, operation } = command;
+    const rights = this.#authorRights(request, write.rights);
+    const source = this.#context.sources.of(link, request.source);
+    const refusal =
+      (rights && forbiddenChange(rights, operation)) ??
+      (operation.kind === "audit-note" && source !== undefined
+        ? FORGED_NOTE
+        : this.#lastAdminRefusal(group, command));
+    if (refusal !== undefined) return refusal;
+    const allowed = rights === undefined ? operation : narrowed(rights, operation);
+    const encoded =
+      allowed === operation ? { bytes: request.command, command } : encodedCommand(identity, allowed);
+    return {
+      bytes: encoded.bytes,
+      command: encoded.command,
+      principal: this.#context.rights.senderOf(write.rights, request.principal),
+      source,
+      // A new leader queues writes before it has applied its predecessor's revocations.
+      recheck: rights && !group.time.isLeading ? () => this.#recheck(write) : undefined,
+    };
+  }
+
+  /** Reports whether an operator's request may run: at once, or after its confirmation. `group` is undefined if it is elsewhere. */
+  authorizeOperator(group: Group | undefined, link: LinkId, request: OperatorRequest, report: Report): void {
+    const known = this.#context.rights;
+    const rights = known.ofRequest(link, request);
+    if (rights === undefined || this.#isLocal(link, rights) || !this.#needsConfirmation(group, request))
+      return report(undefined);
+    if (this.#confirming >= CONFIRMATIONS_MAX) return report(TOO_MANY);
+    this.#confirming++;
+    const principal = { reader: senderName(rights), fingerprint: known.fingerprintOf(rights) };
+    this.#asker.askLeader({ ...barrier(CONFIRMATION_MS), ...principal }, ({ kind }) =>
+      this.#answered.push(() => {
+        this.#confirming--;
+        report(known.refusal(link, request) ?? (kind === "failure" ? UNCONFIRMED : undefined));
+      }),
+    );
+  }
+
+  /**
+   * Reports whether a shard's events may be sent. They have no position in the root group's log, where rights change. A
+   * linearizable read there shows every change that came before them (I49).
+   */
+  authorizeEvents(link: LinkId, request: WatchRequest, report: Report): void {
+    this.#asker.ask(barrier(request.timeoutMs), ({ kind }) =>
+      report(kind === "failure" ? HOME_IS_AWAY : this.#context.rights.refusal(link, request)),
+    );
+  }
+
+  /** Whether the rights come from this node's own key or TLS settings, which no leader can revoke. */
+  #isLocal(link: LinkId, rights: Rights): boolean {
+    return isTrusted(rights) && (isFrontLink(link) || rights.id === rootIdOf(this.#context.name));
+  }
+
+  #needsConfirmation(group: Group | undefined, request: OperatorRequest): boolean {
+    switch (request.kind) {
+      case "shorten-log":
+      case "backup":
+        return true;
+      case "change-keys":
+        return request.change.kind !== "certificate" || request.change.text !== "";
+      // A follower only redirects these.
+      case "change-members":
+      case "hand-over":
+        return group === undefined || group.consensus.view.role === "leader";
+      // Only while there is no leader is this a repair.
+      case "stand":
+        return this.#home.consensus.view.leader !== NOBODY;
+      // The recorder has the values that this node has received, applied or not.
+      case "recording":
+        return !this.#home.isCaughtUp;
+      case "refetch":
+      case "status":
+      case "members":
+      case "measure":
+      case "age":
+      case "log":
+      case "state-hash":
+      case "snapshot":
+      case "chunk":
+        return false;
+    }
+  }
+
+  /** The leader of a shard group may not know a new grant yet, so it relies on the first node's check and the fingerprint. */
+  #authorRights(
+    { forwarded, principal, group = HOME_GROUP }: WriteRequest,
+    rights: Rights | undefined,
+  ): Rights | undefined {
+    return forwarded && principal !== undefined && group === HOME_GROUP
+      ? this.#context.rights.named(principal)
+      : rights;
+  }
+
+  #recheck({ link, request, command }: Write): Failure | undefined {
+    const known = this.#context.rights;
+    const rights = this.#authorRights(request, known.ofRequest(link, request));
+    return known.refusal(link, request) ?? (rights && forbiddenChange(rights, command.operation));
+  }
+
+  #lastAdminRefusal({ state, time }: Group, { operation, identity }: Command): Failure | undefined {
+    const id = demotedBy(operation);
+    if (id === undefined || this.#context.keyring === undefined) return undefined;
+    return this.#lastAdmin.refusalOf(
+      { id, untilMs: identity.deadlineMs },
+      state.machine.principals,
+      time.timeMs,
+    );
+  }
+}
+
+/** The cheapest linearizable read. */
+function barrier(timeoutMs: number): Request {
+  return { kind: "floor", id: 0, timeoutMs, consistency: LINEARIZABLE };
+}

@@ -1,0 +1,115 @@
+import t from "tap";
+import { rootVerifierOf } from "../../../../src/core/transport/handshake/member-root.ts";
+import { MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
+import { failureOf, SlowCluster } from "../../../../src/lab/overload/cluster.ts";
+import { credentialsOf, FOUNDER } from "../../../../src/lab/world/encrypted-transport.ts";
+import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
+import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
+
+const crypto = new SystemCrypto();
+const SHORT = { timeoutMs: 1_500 };
+const NEW_KEY = { kind: "add-cluster-key", key: new Uint8Array(32) } as const;
+
+const outcomeOf = async (request: Promise<unknown>) => (await failureOf(request))?.message ?? "done";
+
+/** Three nodes with a second admin, `former`. Messages of the types in `lost` do not arrive. */
+async function startCluster() {
+  const lost = new Set<unknown>();
+  const cluster = new SlowCluster(
+    { seed: 1, crypto, settle: settledPromises },
+    { isSwallowed: ([type]) => lost.has(type) },
+  );
+  const admin = cluster.client(FOUNDER, cluster.members);
+  const former = {
+    role: "admin",
+    verifier: credentialsOf("former", crypto).secret,
+    timeoutMs: 20_000,
+  } as const;
+  await cluster.play(admin.createPrincipal("former", former).then(() => cluster.host.sleep(1_000)));
+  const leader = cluster.members.find(({ isServing }) => isServing)!;
+  const [node, third] = cluster.members.filter((member) => member !== leader);
+  const rootOf = ({ id, name }: typeof leader) => {
+    const { pairs, clusterKeys } = cluster.keys[id - 1]!;
+    const secret = rootVerifierOf(pairs[0]!.publicKey, clusterKeys[0]!, crypto);
+    return { kind: "principal", id: `root@${name}`, secret, pair: pairs[0]! } as const;
+  };
+  const play = (story: () => Promise<void>) => cluster.play(story());
+  return { cluster, admin, leader, node: node!, third: third!, lost, rootOf, play };
+}
+
+t.test("without a quorum an admin can diagnose a node, and only its own root can change it", async (t) => {
+  const { cluster, leader, node, third, rootOf, play } = await startCluster();
+  await play(async () => {
+    for (const member of [leader, third]) member.kill();
+    await cluster.host.sleep(2_000);
+    const { address } = node;
+    const { operator } = cluster.client(FOUNDER, [node]);
+    t.match(await outcomeOf(operator.installCertificate(address, "PEM", SHORT)), /no leader has confirmed/);
+    t.match(await outcomeOf(operator.shortenLog(address, 0, SHORT)), /no leader has confirmed/);
+    t.equal(await outcomeOf(operator.status(address)), "done");
+    t.match(await outcomeOf(operator.certificates(address)), /keeps no certificate/);
+    t.match(await outcomeOf(operator.recording(address, 0)), /recorder is turned off/);
+    t.match(await outcomeOf(operator.refetch(address)), /not fenced/);
+    const changeAs = (member: typeof node) =>
+      outcomeOf(cluster.client(rootOf(member), [node]).operator.changeKeys(address, NEW_KEY, SHORT));
+    t.match(await changeAs(third), /no leader has confirmed/);
+    t.equal(await changeAs(node), "done");
+  });
+});
+
+t.test("a node that cannot catch up obeys a current admin, but not a revoked one", async (t) => {
+  const { cluster, admin, node, lost, play } = await startCluster();
+  await play(async () => {
+    node.kill();
+    await admin.revokePrincipal("former");
+    await cluster.host.sleep(1_000);
+    lost.add(MESSAGE_TYPE.chosen);
+    node.start();
+    await cluster.host.sleep(2_000);
+    const [current, former] = [cluster.client(FOUNDER, [node]), cluster.client("former", [node])];
+    t.equal(await outcomeOf(current.put("secret", "later")), "done");
+    t.equal(await outcomeOf(current.operator.changeKeys(node.address, NEW_KEY)), "done");
+    t.match(await outcomeOf(current.operator.recording(node.address, 0)), /recorder is turned off/);
+    t.match(
+      await outcomeOf(former.operator.installCertificate(node.address, "PEM", SHORT)),
+      /no leader has confirmed/,
+    );
+    t.match(await outcomeOf(former.operator.recording(node.address, 0, SHORT)), /no leader has confirmed/);
+    t.match(await outcomeOf(former.operator.stand(node.address, SHORT)), /no leader has confirmed/);
+  });
+});
+
+t.test("a new leader drops the writes that it has queued before it learned of a revocation", async (t) => {
+  const { cluster, admin, leader, node, third, lost, play } = await startCluster();
+  await play(async () => {
+    lost.add(MESSAGE_TYPE.accepted);
+    await failureOf(admin.revokePrincipal("former", { timeoutMs: 200 }));
+    leader.kill();
+    let successor: typeof node | undefined;
+    while (successor === undefined) {
+      await cluster.host.sleep(10);
+      successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
+    }
+    const puts = ["former", FOUNDER].map((id) => outcomeOf(cluster.client(id, [successor]).put(id, "1")));
+    await cluster.host.sleep(100);
+    lost.clear();
+    t.match(await Promise.all(puts), [/was revoked/, "done"]);
+  });
+});
+
+t.test("the watch of a member's root ends with the member's removal", async (t) => {
+  const { cluster, admin, leader, node, rootOf, play } = await startCluster();
+  await play(async () => {
+    const watch = cluster.client(rootOf(node), [leader]).watch({ key: "secret" });
+    const first = failureOf(watch[Symbol.asyncIterator]().next());
+    await cluster.host.sleep(500);
+    node.isDismissed = true;
+    const { membership } = await admin.operator.members();
+    await admin.operator.changeMembers({
+      epoch: membership.epoch,
+      step: { kind: "remove", name: node.name },
+    });
+    await admin.put("secret", "later");
+    t.match(await first, { code: "forbidden" });
+  });
+});
