@@ -51,7 +51,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     folders: ["base", "paxos", "kv", "wire"],
-    files: ["src/system/files/owner.ts", "src/system/io/kernel/file-lock.ts", "src/system/io/lmdb-engine.ts"],
+    files: [
+      "src/system/files/descriptors.ts",
+      "src/system/files/owner.ts",
+      "src/system/io/kernel/file-lock.ts",
+      "src/system/io/lmdb-engine.ts",
+    ],
     outside: ["node:path"],
     // The real side of the seam in `storage/disk.ts`.
     exceptions: {
@@ -85,7 +90,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
         folders: [],
         outside: ["lmdb", "node:crypto", "node:fs", "node:path", "node:url", "node:worker_threads"],
       },
-      "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:os", "node:util"] },
+      "src/system/io/kernel/": { folders: [], outside: ["koffi", "node:fs", "node:os", "node:util"] },
       "src/system/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
       "src/system/io/memory-usage.ts": { folders: [], outside: ["node:v8"] },
       "src/system/io/private-file.ts": { folders: [], outside: ["node:fs"] },
@@ -196,7 +201,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/core/kv/shards/"],
     outside: ["node:*"],
   },
-  files: { folders: ["base"], outside: ["yaml", "zod", "node:*"] },
+  files: {
+    folders: ["base"],
+    files: ["src/system/io/kernel/credentials.ts"],
+    outside: ["yaml", "zod", "node:*"],
+  },
   settings: {
     folders: [
       "base",

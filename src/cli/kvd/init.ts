@@ -19,6 +19,7 @@ import {
   writeMovedMembers,
 } from "../../node/storage/directory/text-files.ts";
 import { CERTIFICATE_FILE, SECRETS_FILE } from "../../node/storage/format/schema.ts";
+import { withRealPaths } from "../../system/files/owner.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
@@ -70,7 +71,7 @@ async function init(run: Run): Promise<Result> {
   if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
   if (args.flag("add-keys")) return addKeys(run, file);
   const node = file === undefined ? await newNodeOf(run) : await plannedNew(run, file);
-  return inNodeDirectory(node.directory, () => ensure(run, node));
+  return inNodeDirectory(node.directory, (directory) => ensure(run, { ...node, directory }));
 }
 
 async function ensure({ args }: Run, node: NewNode): Promise<Result> {
@@ -121,7 +122,7 @@ export async function initMissing(run: Run, file: string): Promise<void> {
   const { directory } = await locationOf(run);
   if (!isMissing(directory)) return;
   const node = await plannedNew(run, file);
-  printResult(run, await inNodeDirectory(directory, () => make(node)));
+  printResult(run, await inNodeDirectory(directory, (path) => make({ ...node, directory: path })));
 }
 
 async function make(node: NewNode): Promise<Result> {
@@ -136,10 +137,11 @@ async function make(node: NewNode): Promise<Result> {
 }
 
 function resultOf(
-  { directory }: NewNode,
+  node: NewNode,
   outcome: "created" | "unchanged" | "updated" | "keys_added",
   text: string,
 ): Result {
+  const directory = withRealPaths(node.directory);
   return {
     kind: "init",
     json: { directory, outcome, changed: outcome !== "unchanged" },
@@ -160,7 +162,7 @@ async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   const node = nodeOf(await plannedNodeOf(run, file), (await locationOf(run)).directory);
   const { keys } = node;
   if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
-  return inNodeDirectory(node.directory, () => writeKeys(run, node, keys));
+  return inNodeDirectory(node.directory, (directory) => writeKeys(run, { ...node, directory }, keys));
 }
 
 async function writeKeys(run: Run, node: NewNode, keys: NodeKeys): Promise<Result> {

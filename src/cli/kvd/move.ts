@@ -30,8 +30,7 @@ export const moveCommand: Command = {
 async function move({ args, terminal }: Run): Promise<Result> {
   const directory = args.optionalText("data-dir") ?? terminal.environment["KVD_SERVER_DATA_DIR"];
   if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
-  const path = resolve(directory);
-  return inNodeDirectory(path, async () => {
+  return inNodeDirectory(resolve(directory), async (path) => {
     const { membership } = await readIdentity(path, new SystemCrypto());
     const moved = args.texts("members").map((text) => parseMove(text, membership));
     const earlier = parseMoved(readMovedMembers(path));

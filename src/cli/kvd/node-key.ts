@@ -1,10 +1,9 @@
-import { writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
 import { toHex } from "../../core/base/bytes.ts";
 import { localError } from "../../core/base/program-error.ts";
 import { newKeyPair } from "../../node/settings/cluster-secrets.ts";
 import { keyOf } from "../../node/settings/node-keys-text.ts";
-import { asOwner } from "../../system/files/owner.ts";
+import { readOwned } from "../../system/files/owner.ts";
+import { createDurably } from "../../system/files/whole-file.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
@@ -26,7 +25,7 @@ export const nodeKeyCommand: Command = {
         ["$0 key new n1.private", "pass the public key to kvadm cluster new n1=HOST=PUBLIC-KEY"],
         ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd/main", "then, on the same machine"],
       ],
-      run: (run) => asOwner(dirname(run.args.text("file")), () => create(run), "packaged"),
+      run: create,
     },
   ],
 };
@@ -34,13 +33,13 @@ export const nodeKeyCommand: Command = {
 async function create(run: Run): Promise<Result> {
   const path = run.args.text("file");
   if (findsEarlierFile(run, path)) {
-    const earlier = keyOf(readPrivateFile(path).trim());
+    const earlier = keyOf(readOwned(path, readPrivateFile).trim());
     if (earlier === undefined) throw differs(`'${path}' was not written by kvd key new; name another file`);
     return resultOf(new SystemCrypto().keyPair(earlier).publicKey, false);
   }
   const { publicKey, privateKey } = newKeyPair(new SystemRandom());
   try {
-    await writeFile(path, `${toHex(privateKey)}\n`, { flag: "wx", mode: 0o600, flush: true });
+    await createDurably(path, `${toHex(privateKey)}\n`);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     const message =

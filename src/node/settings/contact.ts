@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { readOwned } from "../../system/files/owner.ts";
 import { replaceFile } from "../storage/directory/text-files.ts";
 
 const CONTACT_FILE = "contact";
@@ -30,7 +31,10 @@ export function writeContact(
 
 /** Undefined if no node has started from this directory, or if this user may not read it. */
 export function readContact(directory: string): Contact | undefined {
-  const [name, endpoint, clusterId, address, ...others] = textIn(directory).trim().split(" ");
+  const line = textIn(directory).trim();
+  // Root's commands print these words.
+  if (/\p{Cc}/u.test(line)) return undefined;
+  const [name, endpoint, clusterId, address, ...others] = line.split(" ");
   return name && endpoint && clusterId && address
     ? { name, endpoint, clusterId, address, others }
     : undefined;
@@ -38,7 +42,7 @@ export function readContact(directory: string): Contact | undefined {
 
 function textIn(directory: string): string {
   try {
-    return readFileSync(join(directory, CONTACT_FILE), "utf8");
+    return readOwned(join(directory, CONTACT_FILE), (path) => readFileSync(path, "utf8"));
   } catch {
     return "";
   }

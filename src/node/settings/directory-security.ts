@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { equalBytes } from "../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
+import { readOwned } from "../../system/files/owner.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
 import type { NodeKeys } from "../runtime/access/node-keys.ts";
 import { NOTHING_THERE_ADVICE } from "../storage/directory/data-directory-error.ts";
@@ -38,7 +39,7 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
 /** Reads the file `keys` of a data directory. Throws a ProgramError. */
 export function readNodeKeys(path: string): NodeKeys {
   try {
-    return parseNodeKeys(readPrivateFile(path));
+    return parseNodeKeys(readOwned(path, readPrivateFile));
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
     throw new ProgramError(`the keys of this node are not usable: ${why}`, {

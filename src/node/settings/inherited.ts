@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { z } from "zod";
+import { readOwned } from "../../system/files/owner.ts";
 import { INHERITED_FILES } from "../storage/format/schema.ts";
 
 // A node that joins takes over the members' settings, such as their etcd door. `kvadm member add` asks one of them, the
@@ -33,7 +34,7 @@ export function readInherited(
   directory: string,
 ): { readonly path: string; readonly text: string } | undefined {
   const path = join(directory, SETTINGS_FILE);
-  return existsSync(path) ? { path, text: readFileSync(path, "utf8") } : undefined;
+  return existsSync(path) ? { path, text: readOwned(path, (file) => readFileSync(file, "utf8")) } : undefined;
 }
 
 /** How `etcd.listen` and `etcd.metrics_listen` are compared between members, whose addresses differ. */

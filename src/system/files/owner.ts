@@ -1,15 +1,14 @@
 // Root must leave no file in a node's directory that the node cannot read. It must also not lend its rights to a link that the
 // node's user has put there. So root takes that user's identity while it works in such a directory, and the kernel sees to both.
 //
-// That fails if root's own directories keep the user from the place or from this program, or if root has been keeping its files
-// there. Root then refuses the user's links, works as itself, and gives away the new files afterwards.
+// If a directory of root keeps the user from the place, the work gets there through a descriptor that root has opened. If root
+// cannot take the identity, the command fails.
 
 import {
   closeSync,
   constants,
   fchownSync,
   fstatSync,
-  lchownSync,
   lstatSync,
   openSync,
   readdirSync,
@@ -17,14 +16,17 @@ import {
   statSync,
 } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { userInfo } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import { localError } from "../../core/base/program-error.ts";
+import { dropRoot, outranks, switchUser } from "../io/kernel/credentials.ts";
+import { DESCRIPTORS } from "./descriptors.ts";
 
 /** The owner of this directory is the user of the package's nodes. */
 const PACKAGED_HOME = "/var/lib/kvd";
+/** Opens a name without touching the device or pipe behind it. Node lacks the constant. */
+const O_PATH = 0o10000000;
 
 /**
  * The users for whom root acts: the owner of any directory, or only the package's user. Snapshots and keys use `packaged`, so
@@ -39,17 +41,31 @@ interface Owner {
   readonly top: string;
   /** The whole path, or its part up to the first name that is missing or a link of this user. */
   readonly place: string;
+  /** Whether the path leads through a directory of the package's user, who can redirect it. */
+  readonly isExposed: boolean;
+  /** The files that were found at `top` and `place`. */
+  readonly atTop?: Stats;
+  readonly atPlace?: Stats;
 }
 
-/** Only Windows lacks these functions, and it has no root. */
-const system = process as Required<typeof process>;
 let isActing = false;
+/** The directories behind descriptors' paths. Few commands need any, so they stay open. */
+const pinned = new Map<string, string>();
 
-/** Runs `work` for the owner of a directory, or of its nearest parent. The whole process has that identity meanwhile. */
-export async function asOwner<T>(directory: string, work: () => Promise<T>, owners?: Owners): Promise<T> {
-  const end = actAsOwner(directory, owners);
+/**
+ * Runs `work` for the owner of a directory, or of its nearest parent. The whole process has that identity meanwhile, and must
+ * use the path that `work` gets.
+ */
+export async function asOwner<T>(
+  directory: string,
+  work: (path: string) => Promise<T>,
+  owners?: Owners,
+): Promise<T> {
+  const { path, end } = actAsOwner(directory, owners);
   try {
-    return await work();
+    // Parts of the program load on demand.
+    demandReachable(fileURLToPath(import.meta.url));
+    return await work(path);
   } finally {
     end();
   }
@@ -59,139 +75,190 @@ export async function asOwner<T>(directory: string, work: () => Promise<T>, owne
  * Opens a new file, which belongs to the package's user if its directory does. No other work of the process runs under
  * that identity.
  */
-export async function createFile(path: string, mode: number): Promise<FileHandle> {
-  if (process.geteuid?.() !== 0 || settleOwner(resolve(dirname(path)), "packaged") === undefined)
-    return open(path, "wx", mode);
-  const end = actAsOwner(dirname(path), "packaged");
+export async function createFile(file: string, mode: number): Promise<FileHandle> {
+  if (!isExposed(dirname(file))) return open(file, "wx", mode);
+  const { path, end } = actAsOwner(dirname(file), "packaged");
   let made: number;
   try {
-    made = openSync(path, "wx", mode);
+    made = openSync(join(path, basename(file)), "wx", mode);
   } finally {
     end();
   }
-  return open(`/proc/self/fd/${made}`, "w").finally(() => closeSync(made));
+  return open(`${DESCRIPTORS}/${made}`, "w").finally(() => closeSync(made));
 }
 
 /** Like `asOwner`, for the rest of the process, and for its children. */
 export function becomeOwner(directory: string): void {
-  const end = actAsOwner(directory);
+  const { path } = actAsOwner(directory);
   if (!isActing) return;
-  const uid = system.geteuid();
-  if (uid === 0) return void process.once("exit", end);
-  system.seteuid(0);
-  system.setgid(system.getegid());
-  system.setuid(uid);
+  for (const needed of [process.execPath, fileURLToPath(import.meta.url)]) demandReachable(needed);
+  // Child processes do not inherit the descriptor.
+  if (path !== directory) demandReachable(directory);
+  dropRoot();
 }
 
-/** Begins what `asOwner` does, and returns the function that ends it. Does nothing unless this process is root's. */
-export function actAsOwner(directory: string, owners: Owners = "anybody"): () => void {
-  const owner =
-    process.geteuid?.() === 0 && isMainThread && !isActing
-      ? settleOwner(resolve(directory), owners)
-      : undefined;
-  const resume = owner && takeIdentity(owner);
-  if (owner === undefined || resume === undefined) return () => undefined;
-  const needed = [owner.top, process.execPath, fileURLToPath(import.meta.url)];
-  const canAct =
-    needed.every((path) => statsOf(path) !== undefined) && (isPackaged(owner) || !hasRootsFiles(owner.place));
-  if (!canAct) resume();
-  const end = canAct ? resume : handOverLater(owner);
-  isActing = true;
-  return () => {
-    isActing = false;
-    end();
-  };
+/** Begins what `asOwner` does. Does nothing unless this process is root's. */
+export function actAsOwner(
+  directory: string,
+  owners: Owners = "anybody",
+): { readonly path: string; end(): void } {
+  const unchanged = { path: directory, end: () => undefined };
+  if (!isRoot() || !isMainThread) return unchanged;
+  const owner = ownerOf(resolve(directory), owners);
+  if (owner.uid === 0 && owner.isExposed) return { ...unchanged, path: pinnedPath(owner, directory) };
+  if (!isAmong(owner, owners) || !outranks(owner.uid) || isUsedByRoot(owner)) return unchanged;
+  const end = takeIdentity(owner);
+  if (statsOf(owner.top) !== undefined) return { path: directory, end };
+  end();
+  return { path: pinnedPath(owner, directory), end: takeIdentity(owner) };
+}
+
+/** Replaces the descriptors' paths in a text with the names that the user knows. */
+export function withRealPaths(text: string): string {
+  return text.replaceAll(/\/proc\/self\/fd\/\d+/g, (path) => pinned.get(path) ?? path);
+}
+
+/**
+ * Calls `read`, which must open its path before it returns. In a user's directory, root reads only regular files, and follows
+ * a link only to a file of that user.
+ */
+export function readOwned<T>(file: string, read: (path: string) => T): T {
+  const owner = isRoot() ? ownerOf(resolve(file)) : undefined;
+  if (owner === undefined || (owner.uid === 0 && !owner.isExposed)) return read(file);
+  const descriptor = openSync(file, O_PATH);
+  const path = `${DESCRIPTORS}/${descriptor}`;
+  try {
+    const stats = fstatSync(descriptor);
+    const isUsers = owner.uid !== 0 && stats.uid === owner.uid;
+    if (stats.isFile() && (isUsers || isSameFile(stats, owner.atPlace))) return read(path);
+    throw localError(
+      "file",
+      `'${file}' is not a regular file of its directory's owner, so root does not read it`,
+    );
+  } catch (error) {
+    if (error instanceof Error) error.message = error.message.replaceAll(path, file);
+    throw error;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Whether this is root, and the package's user can redirect the path. */
+export function isExposed(directory: string): boolean {
+  return isRoot() && ownerOf(resolve(directory)).isExposed;
 }
 
 /** Whether root acts for a user now, and this file is not that user's. */
 export function isForeignWhileActing({ uid }: Stats): boolean {
-  return isActing && ![0, uid].includes(system.geteuid());
+  return isActing && uid !== process.geteuid?.();
 }
 
 /**
- * Finds the user for whom root acts at `path`, and gives that user a new disk which is mounted there. It walks by descriptors,
+ * Finds the user who controls `path`. A user among `heirs` also gets a new disk that is mounted there. It walks by descriptors,
  * so that a name which is swapped meanwhile cannot make the user's directory look like root's.
  */
-function settleOwner(path: string, owners: Owners): Owner | undefined {
-  let owner: Owner = { uid: 0, gid: 0, top: "/", place: "/" };
-  const counts = (): boolean => owner.uid !== 0 && (owners === "anybody" || isPackaged(owner));
-  const meet = ({ uid, gid }: Stats): void => {
-    if (uid !== owner.uid) owner = { ...owner, uid, gid, top: owner.place };
+function ownerOf(path: string, heirs?: Owners): Owner {
+  let owner: Owner = { uid: 0, gid: 0, top: "/", place: "/", isExposed: false };
+  const meet = (stats: Stats): void => {
+    const { uid, gid } = stats;
+    if (uid !== owner.uid) owner = { ...owner, uid, gid, top: owner.place, atTop: stats };
+    if (isAmong(owner, "packaged")) owner = { ...owner, isExposed: true };
   };
   let at = openSync("/", "r");
   try {
     for (const name of path.split("/").slice(1)) {
       owner = { ...owner, place: join(owner.place, name) };
-      const entry = `/proc/self/fd/${at}/${name}`;
+      const entry = `${DESCRIPTORS}/${at}/${name}`;
       const stats = lstatSync(entry);
+      owner = { ...owner, atPlace: stats };
       if (stats.uid !== 0) meet(stats);
-      const isRootsLink = stats.isSymbolicLink() && stats.uid === 0;
+      // The package's user could replace even root's link, so that user stays in control of what lies behind it.
+      const isRootsLink = stats.isSymbolicLink() && stats.uid === 0 && !isAmong(owner, "packaged");
       const next = openSync(entry, constants.O_DIRECTORY | (isRootsLink ? 0 : constants.O_NOFOLLOW));
       closeSync(at);
       at = next;
-      if (counts() && owner.place === path && isNewDisk(at, owner)) fchownSync(at, owner.uid, owner.gid);
+      if (heirs && isAmong(owner, heirs) && owner.place === path && isNewDisk(at, owner))
+        fchownSync(at, owner.uid, owner.gid);
       meet(fstatSync(at));
     }
   } catch {
-    // The rest of the path is missing, or lies behind the user's link.
+    // The rest of the path is missing, is a file, or lies behind the user's link.
   } finally {
     closeSync(at);
   }
-  return counts() ? owner : undefined;
+  return owner;
 }
 
 /** A disk that was just mounted in the user's directory is empty, and belongs to root. */
 function isNewDisk(descriptor: number, { uid }: Owner): boolean {
-  const path = `/proc/self/fd/${descriptor}`;
+  const path = `${DESCRIPTORS}/${descriptor}`;
   return fstatSync(descriptor).uid === 0 && namesIn(path).length === 0 && statSync(`${path}/..`).uid === uid;
 }
 
-/** Returns the way back. Undefined if the system forbids the change, as some containers do. */
-function takeIdentity({ uid, gid }: Owner): (() => void) | undefined {
-  const [ownGid, ownGroups] = [system.getegid(), system.getgroups()];
-  try {
-    system.setgroups(ownGroups);
-    system.seteuid(uid);
-  } catch {
-    return undefined;
+/** A path to `directory` that does not depend on the directories above the owner's. */
+function pinnedPath({ top, atTop }: Owner, directory: string): string {
+  const descriptor = openSync(top, O_PATH);
+  const path = `${DESCRIPTORS}/${descriptor}`;
+  if (!isSameFile(fstatSync(descriptor), atTop)) {
+    closeSync(descriptor);
+    throw foreignLink(top);
   }
-  const account = ownAccount();
-  system.seteuid(0);
-  // Node's types leave out this function.
-  const { initgroups } = process as unknown as { initgroups(user: string, group: number): void };
-  if (account === undefined) system.setgroups([gid]);
-  else initgroups(account.username, account.gid);
-  system.setegid(account?.gid ?? gid);
-  system.seteuid(uid);
-  return () => {
-    system.seteuid(0);
-    system.setegid(ownGid);
-    system.setgroups(ownGroups);
-  };
+  pinned.set(path, top);
+  return join(path, relative(top, directory));
 }
 
-function handOverLater({ uid, gid, place }: Owner): () => void {
-  const before = new Map(entriesBelow(place));
-  for (const [path, stats] of before)
-    if (stats.isSymbolicLink() && stats.uid !== 0)
-      throw localError(
-        "file",
-        `root does not follow another user's link '${path}': run the command as that user`,
-      );
-  return () => {
-    for (const [path, stats] of entriesBelow(place)) {
-      const isNew = before.get(path)?.uid !== 0 && (stats.isDirectory() || stats.nlink === 1);
-      if (isNew && stats.uid === 0) lchownSync(path, uid, gid);
-    }
-  };
+function isSameFile(one: Stats, other: Stats | undefined): boolean {
+  return one.dev === other?.dev && one.ino === other.ino;
 }
 
-function isPackaged({ uid }: Owner): boolean {
-  return statsOf(PACKAGED_HOME)?.uid === uid;
+/** Returns the function that makes the process root again. */
+function takeIdentity({ uid, gid, top }: Owner): () => void {
+  try {
+    const undo = switchUser(uid, gid);
+    isActing = true;
+    return () => {
+      isActing = false;
+      undo();
+    };
+  } catch (cause) {
+    const message = `root cannot act as user ${uid}, who owns '${top}': ${(cause as Error).message}; run the command as that user`;
+    throw localError("file", message, cause);
+  }
 }
 
-function hasRootsFiles(directory: string): boolean {
-  return namesIn(directory).some((name) => statsOf(join(directory, name))?.uid === 0);
+function demandReachable(path: string): void {
+  if (!isActing || statsOf(path) !== undefined) return;
+  const message = `root acts as the directory's owner, user ${process.geteuid?.()}, who cannot reach '${path}': move it, or open its parent directories with chmod a+x`;
+  throw localError("file", message);
+}
+
+/**
+ * Whether root keeps a node or backup of its own in a user's directory, as a container does in a volume of its host. The user
+ * could not open it. Never true for the package's user. Throws if the user has put a link there.
+ */
+function isUsedByRoot({ place, isExposed }: Owner): boolean {
+  const isRoots = (name: string): boolean =>
+    statsOf(join(place, name))?.uid === 0 && namesIn(join(place, name)).length > 0;
+  if (isExposed || !namesIn(place).some(isRoots)) return false;
+  for (const [path, stats] of entriesBelow(place))
+    if (stats.isSymbolicLink() && stats.uid !== 0) throw foreignLink(path);
+  return true;
+}
+
+function foreignLink(path: string): Error {
+  return localError(
+    "file",
+    `root does not follow another user's link '${path}': run the command as that user`,
+  );
+}
+
+function isRoot(): boolean {
+  return process.geteuid?.() === 0;
+}
+
+function isAmong({ uid }: Owner, owners: Owners): boolean {
+  // The slash leads through a link to another disk.
+  return uid !== 0 && (owners === "anybody" || statsOf(`${PACKAGED_HOME}/`)?.uid === uid);
 }
 
 /** Everything that this process can see below a path, and then the path itself. Follows no link. */
@@ -200,11 +267,6 @@ export function* entriesBelow(path: string): Iterable<readonly [string, Stats]> 
   if (stats === undefined) return;
   for (const name of stats.isDirectory() ? namesIn(path) : []) yield* entriesBelow(join(path, name));
   yield [path, stats];
-}
-
-/** Undefined for a user that has only a number. */
-export function ownAccount(): { readonly username: string; readonly gid: number } | undefined {
-  return unlessRefused(() => userInfo());
 }
 
 /** Undefined if the path is missing, or out of this user's reach. */

@@ -52,10 +52,7 @@ export class WholeFile {
       await this.#part.close();
     });
     if (!this.#mayReplace) refuseExisting(this.#path);
-    await local(this.#path, async () => {
-      await rename(this.#partPath, this.#path);
-      await syncDirectory(dirname(this.#path));
-    });
+    await local(this.#path, () => renameDurably(this.#partPath, this.#path));
   }
 
   /** Safe to call after `finish`, whose result it keeps. */
@@ -63,6 +60,31 @@ export class WholeFile {
     await this.#part.close();
     await rm(this.#partPath, { force: true });
   }
+}
+
+/** Writes a new private file, whose content and name are on disk when this resolves. Rejects with the system's error. */
+export async function createDurably(path: string, text: string): Promise<void> {
+  const file = await createFile(path, MODE);
+  try {
+    await file.writeFile(text);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await syncParent(path);
+}
+
+/** The new name survives a power failure once this resolves. */
+export async function renameDurably(from: string, to: string): Promise<void> {
+  await rename(from, to);
+  await syncParent(to);
+}
+
+/** A write-only directory cannot be synced, nor can any on Windows and some network file systems. */
+async function syncParent(path: string): Promise<void> {
+  await syncDirectory(dirname(path)).catch((error: NodeJS.ErrnoException) => {
+    if (!["EACCES", "EPERM", "EINVAL"].includes(error.code ?? "")) throw error;
+  });
 }
 
 export async function syncDirectory(path: string): Promise<void> {

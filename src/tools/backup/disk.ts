@@ -1,9 +1,10 @@
-import { constants, createReadStream, readFileSync, statSync } from "node:fs";
+import { constants, createReadStream, readFileSync, statSync, writeFileSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { SYSTEM_FILES } from "../../node/storage/directory/files.ts";
 import { KernelLock } from "../../node/storage/directory/kernel-lock.ts";
 import type { Files } from "../../node/storage/disk.ts";
+import { removeTree } from "../../system/files/descriptors.ts";
 
 /** A week has thousands of files below this size, for which a stream costs more than the reading. */
 const SMALL_BYTES = 2 ** 20;
@@ -20,11 +21,28 @@ export interface BackupDisk extends Files {
 
 export const SYSTEM_BACKUP_DISK: BackupDisk = {
   ...SYSTEM_FILES,
+  read(path) {
+    regularSize(path);
+    return readFileSync(path);
+  },
+  // Only a new file is known not to be a link.
+  overwrite: (path, blocks) => writeFileSync(path, Buffer.concat([...blocks]), { flag: "wx", mode: 0o600 }),
+  removeInBackground: (path) => removeTree(path),
   size: (path) => statSync(path).size,
   async *pieces(path) {
-    if (statSync(path).size > SMALL_BYTES) yield* createReadStream(path, { highWaterMark: SMALL_BYTES });
+    if (regularSize(path) > SMALL_BYTES) yield* createReadStream(path, { highWaterMark: SMALL_BYTES });
     else yield await setImmediate(readFileSync(path));
   },
-  append: (path, bytes) => appendFile(path, bytes, { flag: constants.O_WRONLY | constants.O_APPEND }),
+  append: (path, bytes) =>
+    appendFile(path, bytes, { flag: constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW }),
   tryLock: (directory) => KernelLock.take(directory),
 };
+
+/** Throws for a pipe or a device, whose content might never end. */
+function regularSize(path: string): number {
+  const stats = statSync(path);
+  if (stats.isFile()) return stats.size;
+  throw Object.assign(new Error(`'${path}' is not a regular file`), {
+    code: stats.isDirectory() ? "EISDIR" : "EINVAL",
+  });
+}

@@ -1,5 +1,5 @@
 import { execFile, spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, constants, openSync } from "node:fs";
 import { join } from "node:path";
 import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
 import type { ProcessIdentity } from "../../system/processes/process-identity.ts";
@@ -34,7 +34,8 @@ export function startDaemon(
   program: "kvd" | "kvadm" = "kvd",
   user: { readonly uid?: number; readonly gid?: number } = {},
 ): ProcessIdentity {
-  const descriptor = openSync(log, "a");
+  const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
+  const descriptor = openSync(log, O_WRONLY | O_CREAT | O_APPEND | (user.uid === undefined ? 0 : O_NOFOLLOW));
   try {
     const child = spawn(process.execPath, [join(BIN, program), ...args], {
       ...user,

@@ -6,6 +6,7 @@ import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { FAULT_FILES } from "../../node/daemon/fault-file.ts";
 import type { Capture } from "../../node/recorder/capture.ts";
 import { encodeCapture, readCapture } from "../../node/recorder/capture-file.ts";
+import { readOwned } from "../../system/files/owner.ts";
 import { formatTable } from "../../system/text/table.ts";
 import { type ClusterProbe, probeCluster } from "../monitor/cluster-probe.ts";
 import { type Answered, answeredOf, doctorText } from "../monitor/findings.ts";
@@ -14,7 +15,7 @@ import { jsonMember } from "../monitor/member-json.ts";
 import { statusTable } from "../monitor/status-table.ts";
 import { gatherCapture } from "./gather-capture.ts";
 import { hostFacts, journalTail } from "./host-facts.ts";
-import { withoutSecretSettings, withoutSecrets } from "./redaction.ts";
+import { withoutKeyPrefixes, withoutSecretSettings, withoutSecrets } from "./redaction.ts";
 
 const SLOTS = 200;
 /** Only this much of the end of a file is included. */
@@ -53,7 +54,7 @@ export async function gatherBundle(options: BundleOptions): Promise<Bundle> {
   const add: Add = async (name, make) => {
     try {
       const content = await make();
-      files.set(name, typeof content === "string" ? withoutSecrets(content) : content);
+      files.set(name, typeof content === "string" ? withoutSecrets(withoutKeyPrefixes(content)) : content);
     } catch (error) {
       missing.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
     }
@@ -67,7 +68,7 @@ export async function gatherBundle(options: BundleOptions): Promise<Bundle> {
   for (const path of options.logs)
     await add(`log/${nameFor(path)}`, () => withoutSecretSettings(tailOf(path)));
   for (const path of faultFiles(options.directory))
-    await add(`faults/${nameFor(path)}`, async () => shareable(await readCapture(path)));
+    await add(`faults/${nameFor(path)}`, async () => shareable(await faultIn(path)));
   return { files, missing };
 }
 
@@ -176,12 +177,23 @@ function nameFor(path: string): string {
   return safe.slice(-60) || "file";
 }
 
+function openOwned(path: string): number {
+  return readOwned(path, (file) => openSync(file, "r"));
+}
+
+async function faultIn(path: string): Promise<Capture> {
+  const file = openOwned(path);
+  return readCapture(`/dev/fd/${file}`).finally(() => closeSync(file));
+}
+
 function tailOf(path: string): string {
-  const file = openSync(path, "r");
+  const file = openOwned(path);
   try {
     const bytes = fstatSync(file).size;
     const tail = Buffer.alloc(Math.min(bytes, TAIL_BYTES));
-    return tail.toString("utf8", 0, readSync(file, tail, 0, tail.length, bytes - tail.length));
+    const text = tail.toString("utf8", 0, readSync(file, tail, 0, tail.length, bytes - tail.length));
+    // Redaction would not recognize a line whose start is cut off.
+    return bytes > tail.length ? text.replace(/.*\n?/, "") : text;
   } finally {
     closeSync(file);
   }

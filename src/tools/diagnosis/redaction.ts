@@ -41,3 +41,8 @@ export function withoutSecretSettings(text: string): string {
   }
   return kept.join("\n");
 }
+
+/** A node logs why it refused a request, which may name the principal's key prefix. A prefix can contain any delimiter. */
+export function withoutKeyPrefixes(text: string): string {
+  return text.replaceAll(/(keys that start with ).*/g, `$1${REDACTED}`);
+}

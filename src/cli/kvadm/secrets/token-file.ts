@@ -1,13 +1,10 @@
 import { lstatSync, rmSync, statSync } from "node:fs";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
-import { asOwner } from "../../../system/files/owner.ts";
+import { createDurably, renameDurably } from "../../../system/files/whole-file.ts";
 import { readKeyFileAgain } from "../../../system/io/key-file.ts";
 import type { Token } from "../../../system/io/principal-token.ts";
-
-/** Only its owner may read it. */
-const MODE = 0o600;
 
 /** A file with one token or client certificate, written before the cluster learns of the token. */
 export interface TokenFile {
@@ -37,7 +34,7 @@ export function waitingToken(path: string, id: string): Token | undefined {
   if (found === undefined) return undefined;
   if (found.size === 0) return void rmSync(fresh);
   // In a shared directory, a stranger could otherwise choose the secret.
-  const isTrusted = [process.geteuid?.(), statSync(dirname(path)).uid].includes(found.uid);
+  const isTrusted = found.isFile() && [process.geteuid?.(), statSync(dirname(path)).uid].includes(found.uid);
   const token = isTrusted ? readKeyFileAgain(fresh) : undefined;
   if (token?.id === id) return token;
   throw localError(
@@ -51,18 +48,15 @@ export function waitingFile(path: string): TokenFile {
   const fresh = `${path}.new`;
   return {
     path: fresh,
-    keep: () => rename(fresh, path).catch((error: unknown) => Promise.reject(cannotWrite(path, error))),
+    keep: () =>
+      renameDurably(fresh, path).catch((error: unknown) => Promise.reject(cannotWrite(path, error))),
     discard: () => rm(fresh, { force: true }),
   };
 }
 
 async function write(path: string, token: string): Promise<void> {
   try {
-    await asOwner(
-      dirname(path),
-      () => writeFile(path, `${token}\n`, { flag: "wx", mode: MODE, flush: true }),
-      "packaged",
-    );
+    await createDurably(path, `${token}\n`);
   } catch (error) {
     throw cannotWrite(path, error);
   }

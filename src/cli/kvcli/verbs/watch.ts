@@ -1,5 +1,5 @@
 import type { Stats } from "node:fs";
-import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, realpath, rm, stat } from "node:fs/promises";
 import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { WatchEvent } from "../../../client/replies.ts";
@@ -9,7 +9,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
-import { local } from "../../../system/files/whole-file.ts";
+import { local, renameDurably } from "../../../system/files/whole-file.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { untilInterrupted } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
@@ -292,7 +292,7 @@ async function replaceFile(path: string, content: Uint8Array): Promise<void> {
       } finally {
         await file.close();
       }
-      await rename(part, target);
+      await renameDurably(part, target);
     } finally {
       await rm(part, { force: true });
     }

@@ -3,15 +3,26 @@ import { dirname, resolve } from "node:path";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
-import { asOwner, entriesBelow, type Owners, ownAccount, statsOf } from "../../../system/files/owner.ts";
+import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
+import { asOwner, entriesBelow, type Owners, statsOf, withRealPaths } from "../../../system/files/owner.ts";
+import { ownAccount } from "../../../system/io/kernel/credentials.ts";
 import { Interrupted, quoteWord } from "../program/error-report.ts";
 import { hintedMessage } from "../program/hints.ts";
 
 /** Runs `work` as the owner of a node's directory. Its failure names a file that this user may not use, and the remedy. */
-export function inNodeDirectory<T>(directory: string, work: () => Promise<T>, owners?: Owners): Promise<T> {
+export function inNodeDirectory<T>(
+  directory: string,
+  work: (path: string) => Promise<T>,
+  owners?: Owners,
+): Promise<T> {
   return asOwner(
     directory,
-    () => work().catch((error: unknown) => Promise.reject(withDeniedFile(error, directory))),
+    (path) =>
+      work(path).catch((error: unknown) => {
+        const problem = withDeniedFile(error, path);
+        if (problem instanceof ProgramError) problem.message = withRealPaths(problem.message);
+        throw problem;
+      }),
     owners,
   );
 }
@@ -49,7 +60,10 @@ function insideAdvice(directory: string): string | undefined {
   const entries = [...entriesBelow(`${directory}/`)];
   const [path, stats] = entries.find(([, one]) => !isUsable(one)) ?? [];
   if (path === undefined || stats === undefined) return undefined;
-  const [user, whole] = [userName(), quoteWord(realpathSync(directory))];
+  const [user, whole] = [
+    userName(),
+    quoteWord(directory.startsWith(DESCRIPTORS) ? directory : realpathSync(directory)),
+  ];
   const start = `the user ${user} may not use '${resolve(path)}'`;
   if (stats.uid === process.geteuid?.()) return `${start}; run: chmod -R u+rwX ${whole}`;
   const chown = `chown -R ${user}${ownAccount() ? ":" : ""} ${whole}`;

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
 import type { Files, SectorFile } from "../disk.ts";
 import { isOutOfSpace } from "./data-directory-error.ts";
 
@@ -29,7 +30,8 @@ export const SYSTEM_FILES: Files = {
   rename: (from, to) => fs.renameSync(from, to),
   remove: (path) => fs.rmSync(path, { recursive: true, force: true }),
   removeInBackground: (path) => rm(path, { recursive: true, force: true }),
-  sync: (path) => withFile(path, O_RDONLY, fs.fsyncSync),
+  // The apparent parent of a directory that is reached by its descriptor is on no disk.
+  sync: (path) => (path === DESCRIPTORS ? undefined : withFile(path, O_RDONLY, fs.fsyncSync)),
   syncInBackground,
   read: (path) => fs.readFileSync(path),
   overwrite: (path, blocks) =>

@@ -104,9 +104,9 @@ export class LmdbEnvironment implements Environment {
     this.options = options;
     mapSize ??= mapBytes();
     const ownMapSize = OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize;
-    this.#root = withRoomToOpen(options, ownMapSize, () =>
+    this.#root = withRoomToOpen(options, ownMapSize, (path) =>
       lmdb.open<Uint8Array, Uint8Array>({
-        path: options.path,
+        path,
         noSubdir: false,
         overlappingSync: false,
         ...START_AT_ONCE,

@@ -10,13 +10,18 @@ const DESCRIPTORS_NEEDED = 16;
 const LOCK_FILE = "lock.mdb";
 
 /** Calls lmdb's `open`. Even a reader creates and writes the lock file, so root reads a node's files as their owner. */
-export function withRoomToOpen<T>(options: EnvironmentOptions, mapBytes: number, open: () => T): T {
-  const end = options.mode === "read" ? actAsOwner(options.path) : undefined;
+export function withRoomToOpen<T>(
+  options: EnvironmentOptions,
+  mapBytes: number,
+  open: (path: string) => T,
+): T {
+  const acting = options.mode === "read" ? actAsOwner(options.path) : undefined;
+  const { path } = acting ?? options;
   try {
-    demandRoomToOpen(options, mapBytes);
-    return open();
+    demandRoomToOpen({ ...options, path }, mapBytes);
+    return open(path);
   } finally {
-    end?.();
+    acting?.end();
   }
 }
 

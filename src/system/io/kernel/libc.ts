@@ -20,6 +20,12 @@ export interface MessageHeader {
 /** Functions of the C library. Each returns a negative number when it fails, and `errno` then says why. */
 export interface Libc {
   flock(descriptor: number, operation: number): number;
+  setuid(id: number): number;
+  seteuid(id: number): number;
+  setgid(id: number): number;
+  setegid(id: number): number;
+  setgroups(count: number, groups: Uint32Array): number;
+  initgroups(user: string, group: number): number;
   socket(family: number, type: number, protocol: number): number;
   setsockopt(...args: [descriptor: number, level: number, name: number, value: Int32Array, bytes: 4]): number;
   sendmsg(descriptor: number, header: MessageHeader, flags: number): number;
@@ -76,6 +82,12 @@ function declare(koffi: typeof Koffi): Libc {
   });
   return {
     flock: library.func("int flock(int, int)"),
+    setuid: library.func("int setuid(uint32_t)"),
+    seteuid: library.func("int seteuid(uint32_t)"),
+    setgid: library.func("int setgid(uint32_t)"),
+    setegid: library.func("int setegid(uint32_t)"),
+    setgroups: library.func("int setgroups(size_t, void *)"),
+    initgroups: library.func("int initgroups(const char *, uint32_t)"),
     socket: library.func("int socket(int, int, int)"),
     setsockopt: library.func("int setsockopt(int, int, int, void *, uint32_t)"),
     sendmsg: library.func("sendmsg", "long", ["int", koffi.pointer(header), "int"]),

@@ -92,6 +92,11 @@ export class Verification {
   async #verifyFile(record: BackupRecord): Promise<void> {
     const { directory, job } = this.#replaying;
     await directory.check(record, job.signal);
+    if (record.index > 0 && this.#last && this.#last.recipients.join() !== record.recipients.join())
+      throw new BackupDamage(
+        directory.pathOf(record),
+        "has other recipients than the file before it, so a record was edited",
+      );
     this.#files++;
     if (this.#last !== undefined && !continues(this.#last, record)) {
       if (record.index > 0) throw directory.brokenChain(record);

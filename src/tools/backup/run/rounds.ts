@@ -385,8 +385,9 @@ export class Rounds {
     const times = new RoundTimes(last, facts, this.#changesMs, () => clock.nowMs() - this.#polledMs);
     await passTime(client, facts.until_ms, job.signal);
     const { target, keys } = await this.#target(leader);
-    const { folder, recipients } = last;
-    const file = { folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
+    // Never the record's recipients: anyone who can write to the directory can edit those.
+    const recipients = [...this.#context.settings.recipients];
+    const file = { folder: last.folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
     return writer.addChanges(file, async (write) => {
       const feed = {
         client,
@@ -483,9 +484,9 @@ async function chainIn(
   if (folder === undefined) return { cause: "first" };
   try {
     const full = directory.record(folder.name, 0);
-    if (recipients.join() !== full.recipients.join()) return { cause: "recipients" };
     let last = full;
     for (last of directory.records(folder)) {
+      if (recipients.join() !== last.recipients.join()) return { cause: "recipients" };
       job.onProgress(last.index / folder.count, `${last.index} of ${folder.count} files checked`);
       await directory.check(last, job.signal);
     }

@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { chmod, mkdir, rename, rm, rmdir } from "node:fs/promises";
+import { chmod, mkdir, rm, rmdir } from "node:fs/promises";
 import { hostname, networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -13,8 +13,10 @@ import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
 import { type Config, loadConfig } from "../../../node/settings/config.ts";
 import { readInherited } from "../../../node/settings/inherited.ts";
 import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
+import { removeTree } from "../../../system/files/descriptors.ts";
+import { asOwner, isExposed } from "../../../system/files/owner.ts";
 import { textIn } from "../../../system/files/text-file.ts";
-import { local, WholeFile } from "../../../system/files/whole-file.ts";
+import { local, renameDurably, WholeFile } from "../../../system/files/whole-file.ts";
 import { readYaml } from "../../../system/files/yaml-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { unfence } from "./fence.ts";
@@ -162,15 +164,17 @@ export class Machine {
     await local(path, () => mkdir(dirname(path), { recursive: true, mode: 0o700 }));
     await WholeFile.save(path, Buffer.from(content), true);
     const group = this.services.owner?.replace(/.*:/, "");
-    if (group === undefined) return;
+    // A dry run's directory belongs to the node's user, who could replace the file with a link.
+    if (group === undefined || !this.services.isConfined) return;
     await execute("chgrp", [group, path], "install kvd's package");
     await chmod(path, 0o640);
   }
 
-  /** Gives a directory that root has made to the node. */
+  /** Gives the node a directory on a new disk, where everything still belongs to root. */
   async handOver(directory: string): Promise<void> {
     const { owner } = this.services;
-    if (owner !== undefined) await execute("chown", ["-R", owner, directory], "install kvd's package");
+    if (owner !== undefined && !isExposed(directory))
+      await execute("chown", ["-R", owner, directory], "install kvd's package");
   }
 
   /** Stops the node for good, brings back the settings, and lets etcd start. Returns where its data are now, if it has any. */
@@ -192,13 +196,13 @@ export async function inTemporary<Value>(
   directory: string,
   use: (made: string) => Promise<Value>,
 ): Promise<Value> {
-  await local(directory, () => rm(directory, { recursive: true, force: true }));
+  await local(directory, () => removeTree(directory));
   const made =
     (await local(directory, () => mkdir(directory, { recursive: true, mode: 0o700 }))) ?? directory;
   try {
     return await use(made);
   } finally {
-    await rm(directory, { recursive: true, force: true });
+    await removeTree(directory);
     // Another member's command may have put something there.
     for (let at = dirname(directory); at.startsWith(made); at = dirname(at))
       await rmdir(at).catch(() => undefined);
@@ -219,7 +223,7 @@ export async function setAside(directory: string, path: string): Promise<string 
   const names = namesIn(directory).filter((name) => !name.startsWith("before-"));
   if (names.length === 0) return undefined;
   return local(path, () =>
-    rename(directory, path).then(
+    renameDurably(directory, path).then(
       () => path,
       // A mount point cannot be renamed.
       (error: NodeJS.ErrnoException) =>
@@ -230,12 +234,13 @@ export async function setAside(directory: string, path: string): Promise<string 
 
 /** Moves these entries of a directory into a new folder within it, and returns that folder. */
 export function setAsideWithin(directory: string, names: readonly string[]): Promise<string> {
-  const folder = join(directory, `before-${timeStamp()}`);
-  return local(folder, async () => {
-    await mkdir(folder, { recursive: true });
-    for (const name of names) await rename(join(directory, name), join(folder, name));
-    return folder;
-  });
+  const aside = `before-${timeStamp()}`;
+  const move = async (path: string): Promise<string> => {
+    await mkdir(join(path, aside), { recursive: true });
+    for (const name of names) await renameDurably(join(path, name), join(path, aside, name));
+    return join(directory, aside);
+  };
+  return local(join(directory, aside), () => asOwner(directory, move, "packaged"));
 }
 
 /** The member that is `named`, or else the one with an address of this machine. Rejects with a usage error. */

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmdirSync, rmSync, statfsSync, statSync } from "node:fs";
+import { existsSync, rmSync, statfsSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
@@ -16,7 +16,7 @@ import { dataDirectoryProblem } from "../../../node/storage/directory/data-direc
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
 import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
-import { actAsOwner } from "../../../system/files/owner.ts";
+import { asOwner } from "../../../system/files/owner.ts";
 import { nearestDirectory } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
@@ -226,17 +226,20 @@ async function writeNode(
   const directory = machine.dataDirectory();
   const clusterId = restoredClusterId(crypto, prepared.node.clusterId, store);
   const founding = stateFromEtcd(store, genesis, crypto, keys?.founder?.id);
-  // Only an earlier attempt can have left these, and its node has never run.
-  empty(directory);
   // The node must also own the parents that are made for it, or it could not enter them.
   let topmost = directory;
   while (!existsSync(dirname(topmost))) topmost = dirname(topmost);
-  await initDataDirectory(
-    directory,
-    { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
-    crypto,
-    { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
-  ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
+  const create = async (path: string): Promise<void> => {
+    // Only an earlier attempt can have left these, and its node has never run.
+    for (const name of namesIn(path)) rmSync(join(path, name), { recursive: true });
+    await initDataDirectory(
+      path,
+      { genesis, node, clusterId, incarnation: new SystemRandom().bytes(INCARNATION_BYTES) },
+      crypto,
+      { founding, secrets: keys && formatNodeKeys(keys), tls: prepared.tls.pem },
+    ).catch((error: unknown) => Promise.reject(dataDirectoryProblem(error)));
+  };
+  await asOwner(directory, create, "packaged");
   await machine.handOver(topmost);
   const { copies, pem } = prepared.tls;
   for (const [path, { content }] of copies) await machine.write(path, content);
@@ -283,17 +286,4 @@ export async function naming<Value>(file: string, read: () => Promise<Value>): P
       cause: error,
     });
   }
-}
-
-/** The move acts as the node's user only for a moment, because the timer that watches etcd's file needs root's rights. */
-function empty(directory: string): void {
-  const names = namesIn(directory);
-  const end = actAsOwner(directory, "packaged");
-  try {
-    // This fails if the node's user has made the directory a link to a place where it may not write.
-    if (existsSync(directory)) rmdirSync(mkdtempSync(join(directory, "probe-")));
-  } finally {
-    end();
-  }
-  for (const name of names) rmSync(join(directory, name), { recursive: true });
 }

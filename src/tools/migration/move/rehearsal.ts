@@ -1,5 +1,4 @@
 import { createReadStream } from "node:fs";
-import { rm } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { present } from "../../../core/base/assert.ts";
@@ -8,6 +7,7 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Config } from "../../../node/settings/config.ts";
+import { removeTree } from "../../../system/files/descriptors.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { showDuration } from "../../../system/text/duration.ts";
@@ -111,7 +111,7 @@ const rehearsalDirectory = (machine: Machine): string => `${machine.dataDirector
 export async function endRehearsal(machine: Machine): Promise<void> {
   const directory = rehearsalDirectory(machine);
   await directoryServices(directory).stopNode();
-  await rm(directory, { recursive: true, force: true });
+  await removeTree(directory);
 }
 
 /** The same move with a machine and a plan of its own, both in `directory`. */

@@ -1,7 +1,10 @@
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { hinted, localError } from "../../../core/base/program-error.ts";
+import { replaceFile } from "../../../node/storage/directory/text-files.ts";
+import { withPinned } from "../../../system/files/descriptors.ts";
+import { readOwned, statsOf } from "../../../system/files/owner.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { type ProcessIdentity, signalProcess, stateOf } from "../../../system/processes/process-identity.ts";
 import { startDaemon } from "../../dev/programs.ts";
@@ -130,14 +133,22 @@ export function packagedServices(): Services {
 export function directoryServices(given: string, owner?: string): Services {
   const directory = resolve(given);
   const at = (name: string): string => join(directory, name);
-  const processOf = (name: string): ProcessIdentity | undefined =>
-    existsSync(at(`${name}.pid`)) ? JSON.parse(readFileSync(at(`${name}.pid`), "utf8")) : undefined;
+  const processOf = (name: string): ProcessIdentity | undefined => processIn(at(`${name}.pid`));
   const start = async (name: string, program: "kvd" | "kvadm", words: readonly string[]): Promise<void> => {
     if (stateOf(processOf(name)) !== "stopped") return;
-    // The directory has been handed over to the owner.
-    const { uid, gid } = statSync(directory);
-    const started = startDaemon(words, at(`${name}.log`), program, owner === undefined ? {} : { uid, gid });
-    writeFileSync(at(`${name}.pid`), JSON.stringify(started));
+    // The directory has been handed over to the owner, who can put links there.
+    await withPinned(owner === undefined ? realpathSync(directory) : directory, (path) => {
+      const { uid, gid } = statSync(path);
+      if (owner !== undefined && uid === 0)
+        throw localError("file", `'${directory}' was replaced: repeat the command`);
+      const started = startDaemon(
+        words,
+        join(path, `${name}.log`),
+        program,
+        owner === undefined ? {} : { uid, gid },
+      );
+      replaceFile(path, `${name}.pid`, JSON.stringify(started));
+    });
   };
   const stop = async (name: string): Promise<void> => {
     const running = processOf(name);
@@ -159,7 +170,10 @@ export function directoryServices(given: string, owner?: string): Services {
     lastWords() {
       const started = processOf("kvd");
       if (started === undefined || stateOf(started) !== "stopped") return undefined;
-      return readFileSync(at("kvd.log"), "utf8").trim().split("\n").at(-1);
+      return readOwned(at("kvd.log"), (path) => readFileSync(path, "utf8"))
+        .trim()
+        .split("\n")
+        .at(-1);
     },
     restartNode: () => stop("kvd").then(startNode),
     startBackup: (endpoint, keyFile) =>
@@ -170,4 +184,14 @@ export function directoryServices(given: string, owner?: string): Services {
     stopBackup: () => stop("backup"),
     stopNode: () => stop("kvd"),
   };
+}
+
+/** The process that a pid file names. Another user's file can name only that user's processes. */
+export function processIn(file: string): ProcessIdentity | undefined {
+  if (!existsSync(file)) return undefined;
+  return readOwned(file, (path) => {
+    const named: ProcessIdentity = JSON.parse(readFileSync(path, "utf8"));
+    const authors = [process.geteuid?.(), statsOf(`/proc/${Number(named.pid)}`)?.uid];
+    return authors.includes(statSync(path).uid) ? named : undefined;
+  });
 }

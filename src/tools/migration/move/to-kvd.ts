@@ -120,7 +120,9 @@ async function rehearseUntilStop(
   const { job, say } = move;
   const stop = new AbortController();
   const signal = AbortSignal.any([job.signal, stop.signal]);
-  const looking = setInterval(() => isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
+  // While root acts as the node's user, it cannot open etcd's file.
+  const isItself = (): boolean => process.geteuid?.() === process.getuid?.();
+  const looking = setInterval(() => isItself() && isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
   try {
     const rehearsed = await recordedRehearsal({ ...move, job: { ...job, signal } }, own, prepared, call);
     call.isReady = true;

@@ -1,6 +1,5 @@
 import type { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
-import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
@@ -11,7 +10,7 @@ import {
   AUTHORITY_KEY_FILE,
   Authority,
 } from "../../../../system/certificates/authority.ts";
-import { WholeFile } from "../../../../system/files/whole-file.ts";
+import { renameDurably, WholeFile } from "../../../../system/files/whole-file.ts";
 import {
   certificatesIn,
   expiryDayOf,
@@ -232,7 +231,7 @@ async function createAuthority(run: Run): Promise<Result> {
   const waiting = `${certFile}.new`;
   if (run.args.flag("if-missing") && existsSync(keyFile)) {
     const isUnfinished = !existsSync(certFile) && existsSync(waiting);
-    if (isUnfinished) await rename(waiting, certFile);
+    if (isUnfinished) await renameDurably(waiting, certFile);
     return authorityResult(directory, Authority.read(directory), next, isUnfinished);
   }
   const authority = await Authority.create(validMsOf(run));
@@ -245,7 +244,7 @@ async function createAuthority(run: Run): Promise<Result> {
   else {
     await WholeFile.save(waiting, Buffer.from(authority.trusted.join("")), true);
     await WholeFile.save(keyFile, Buffer.from(authority.files.get(AUTHORITY_KEY_FILE) ?? ""), false);
-    await rename(waiting, certFile);
+    await renameDurably(waiting, certFile);
   }
   return authorityResult(directory, authority, next);
 }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, statSync } from "node:fs";
+import { existsSync, lstatSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
@@ -12,11 +12,11 @@ import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
 import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
-import { SYSTEM_BACKUP_DISK } from "../../../../tools/backup/disk.ts";
 import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
 import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
+import { confinedDisk } from "../../../../tools/backup/run/confined-disk.ts";
 import { DiskRoom, NoRoom, type RoomGauge } from "../../../../tools/backup/run/disk-room.ts";
 import {
   type BackupContext,
@@ -87,18 +87,26 @@ async function backUp(run: Run): Promise<Result> {
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
   // Root's key is read outside of this, because the directory's owner may have no right to it.
-  const owners = existsSync(path) && statSync(path).uid !== 0 ? "anybody" : "packaged";
-  const inDirectory = <T>(work: () => Promise<T>): Promise<T> => inNodeDirectory(path, work, owners);
-  const writer = await inDirectory(() => BackupWriter.open(path, SYSTEM_BACKUP_DISK));
+  const owners =
+    existsSync(path) && [statSync(path), lstatSync(resolve(path))].some(({ uid }) => uid !== 0)
+      ? "anybody"
+      : "packaged";
+  const inDirectory = <T>(work: (reachable: string) => Promise<T>): Promise<T> =>
+    inNodeDirectory(path, work, owners);
+  const writer = await inDirectory((reachable) => BackupWriter.open(path, confinedDisk(path, reachable)));
   try {
     rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "what was saved before is whole", (job) =>
       withSource(run, (source) =>
-        inDirectory(() => {
+        inDirectory((reachable) => {
           // A line of progress would stay between the results of a run that follows.
           const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
-          const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(path) };
-          const room = new DiskRoom(base, { diskId: diskIdOf(path), space: () => diskSpace(path), limit });
+          const base = { ...source, job: shown, clock: new SystemClock(), writer, backupId: idOf(reachable) };
+          const room = new DiskRoom(base, {
+            diskId: diskIdOf(reachable),
+            space: () => diskSpace(reachable),
+            limit,
+          });
           return saveRounds(run, everyMs, { ...base, settings, room });
         }),
       ),

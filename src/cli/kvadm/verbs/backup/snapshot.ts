@@ -166,10 +166,10 @@ async function createNode(
   const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
   const restored = { ...identity, clusterId };
   const changed = !node.ifMissing || isMissing(directory);
-  await inNodeDirectory(directory, async () => {
+  await inNodeDirectory(directory, async (path) => {
     const secrets = keys && formatNodeKeys(keys);
-    if (changed) await initDataDirectory(directory, restored, crypto, { founding, secrets, tls });
-    else await ownLog({ ...node, identity: restored });
+    if (changed) await initDataDirectory(path, restored, crypto, { founding, secrets, tls });
+    else await ownLog({ ...node, directory: path, identity: restored });
   });
   const { keyCount, revision, mustSkip } = founding.mark.machine;
   const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(

@@ -808,13 +808,13 @@ t.test("a cluster that was made anew under the same id gets a full copy", async 
 });
 
 t.test(
-  "root continues its own backup in another user's directory, and gives that user the new files",
+  "root continues its own backup in another user's directory, and gives no file to that user",
   { skip: process.getuid?.() !== 0 && "needs root" },
   async (t) => {
     t.match(await backup("run --to @/owned"), { status: 0, stderr: /^$/ });
     fs.chownSync(join(root, "owned"), 1234, 1234);
     t.match(await backup("run --to @/owned --full-every 1ms"), { status: 0, stderr: /^$/ });
     const names = fs.readdirSync(join(root, "owned"), { recursive: true, encoding: "utf8" });
-    t.same(new Set(names.map((name) => fs.statSync(join(root, "owned", name)).uid)), new Set([0, 1234]));
+    t.same(new Set(names.map((name) => fs.statSync(join(root, "owned", name)).uid)), new Set([0]));
   },
 );

@@ -6,6 +6,9 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import type { Program } from "../../../../../src/cli/shared/program/program.ts";
+import { present } from "../../../../../src/core/base/assert.ts";
+import { keyAccess } from "../../../../../src/core/kv/access/key-access.ts";
+import { keyRefusal } from "../../../../../src/core/kv/access/rights.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 
@@ -24,7 +27,12 @@ t.test("a bundle has what helps, and nothing that users keep or that opens a doo
   const config = join(dir, "n1.yaml");
   writeFileSync(config, `data_dir: /data\nhttp:\n  token: hunter2\n# ${token.trim()}\n`);
   const log = join(dir, "n1.log");
-  writeFileSync(log, `${"x".repeat(2_000_000)}\nstarted node=n1\nrefused token=${token.trim()}\n`);
+  const rights = { id: "web", role: "read-only", prefix: Buffer.from("it's users-own-key") } as const;
+  const refusal = present(keyRefusal(rights, keyAccess("read", Buffer.from("other"))), "it is refused");
+  writeFileSync(
+    log,
+    `${"x".repeat(2_000_000)} users-own-key\nrequest_forbidden ${refusal}\nstarted node=n1\nrefused token=${token.trim()}\n`,
+  );
   const file = join(dir, "b.tar.gz");
   const made = await run(KVADM, "bundle", file, "--config", config, "--log", log, "--log", join(dir, "none"));
   t.match(made, { status: 0, stdout: /b.tar.gz: \d+ files/, stderr: /not included: log\/.*none: ENOENT/ });
