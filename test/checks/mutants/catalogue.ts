@@ -3,6 +3,7 @@ import { AUDIT_MUTANTS } from "./audit-mutants.ts";
 import { BACKUP_MUTANTS } from "./backup-mutants.ts";
 import { CREDENTIAL_MUTANTS } from "./credential-mutants.ts";
 import { DOOR_MUTANTS } from "./door-mutants.ts";
+import { FILE_TRUST_MUTANTS } from "./file-trust-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...JOURNAL_MUTANTS,
   ...STORAGE_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...FILE_TRUST_MUTANTS,
   ...AUDIT_MUTANTS,
   ...ANSWER_MUTANTS,
   ...DOOR_MUTANTS,
