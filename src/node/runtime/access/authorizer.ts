@@ -24,10 +24,11 @@ import type { Group } from "../group.ts";
 import { HOME_IS_AWAY } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
+import type { Origin } from "../replies.ts";
 import type { OperatorRequest } from "../requests/operator/operator-requests.ts";
 import { type EncodedCommand, encodedCommand } from "../requests/writes/encoded-command.ts";
 import { demotedBy, LastAdmin } from "./last-admin.ts";
-import { isFrontLink } from "./link-rights.ts";
+import { isFrontLink, OUTDATED } from "./link-rights.ts";
 
 const CONFIRMATIONS_MAX = 1_024;
 /** A client retries after this, so a request never runs long after its sender has given up. */
@@ -92,9 +93,17 @@ export class Authorizer {
   }
 
   /** The first check of every request, against this node's own table. */
-  refusal(link: LinkId, request: Request, rights: Rights | undefined): Failure | undefined {
+  refusal({ link, call }: Origin, request: Request, rights: Rights | undefined): Failure | undefined {
     const known = this.#context.rights;
     if (request.kind === "mutate" && request.forwarded && !known.isMember(link)) return NOT_A_MEMBER;
+    if (call !== undefined && rights?.role !== undefined && request.kind === "mutate") {
+      // The gateway has checked the secret only once, and this node retries the write until its timeout.
+      call.fingerprint ??= known.fingerprintOf(rights);
+      if (call.fingerprint !== known.fingerprintOf(rights)) {
+        call.isFinal = true;
+        return OUTDATED;
+      }
+    }
     return known.refusalWith(rights, request);
   }
 

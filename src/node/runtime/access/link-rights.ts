@@ -32,10 +32,10 @@ export function isFrontLink(link: LinkId): boolean {
 /** The fingerprint of a name that is neither a principal's nor that of a member's root. */
 const NO_CREDENTIALS = 1;
 
-const OUTDATED = failure(
+export const OUTDATED = failure(
   "unavailable",
   "not_applied",
-  "the principal has changed, and not all nodes know that yet; try again, or try another node",
+  "the principal's key or role has just changed; try again, or try another node",
 );
 
 interface Context {

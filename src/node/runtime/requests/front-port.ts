@@ -125,6 +125,8 @@ export class FrontCall {
   readonly deadlineMs: number;
   /** Set when the next refusal is the last word, whatever its reason. */
   isFinal = false;
+  /** That of a write's principal at the first attempt. */
+  fingerprint: number | undefined;
   readonly #port: FrontPort;
   #attempts = 1;
   #isDoubtful = false;

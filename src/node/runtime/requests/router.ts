@@ -117,7 +117,7 @@ export class Router {
     const principal = this.#principalOf(arrival, request);
     const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), call);
     const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
-    const forbidden = this.#authorizer.refusal(origin.link, request, rights);
+    const forbidden = this.#authorizer.refusal(origin, request, rights);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     const command = typeof decoded === "string" ? undefined : decoded;
@@ -206,7 +206,7 @@ export class Router {
   /** Goes on with a request that has waited. It may have lost its rights meanwhile, and it has less time left. */
   #resume({ origin, request, command, deadlineMs }: RequestJob): void {
     const rights = this.#context.rights.ofRequest(origin.link, request);
-    const forbidden = this.#authorizer.refusal(origin.link, request, rights);
+    const forbidden = this.#authorizer.refusal(origin, request, rights);
     if (forbidden !== undefined) return this.#relay.refuse(origin, request, forbidden);
     if (request.kind !== "mutate") return this.#route(origin, request, rights);
     // The leader to which a write is forwarded must not keep it for longer than its client waits.

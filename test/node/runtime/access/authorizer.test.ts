@@ -1,4 +1,5 @@
 import t from "tap";
+import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
 import { rootVerifierOf } from "../../../../src/core/transport/handshake/member-root.ts";
 import { MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
 import { failureOf, SlowCluster } from "../../../../src/lab/overload/cluster.ts";
@@ -111,5 +112,22 @@ t.test("the watch of a member's root ends with the member's removal", async (t) 
     });
     await admin.put("secret", "later");
     t.match(await first, { code: "forbidden" });
+  });
+});
+
+t.test("a gateway's write that waits for a leader does not outlive a rotation of its key", async (t) => {
+  const { cluster, admin, node, play } = await startCluster();
+  await play(async () => {
+    cluster.cutOff(node);
+    await cluster.host.sleep(2_000);
+    await admin.rotatePrincipal("former", { verifier: credentialsOf("new", crypto).secret, graceMs: 0 });
+    const { client } = cluster.front(node);
+    const puts = ["former", FOUNDER].map((id) => {
+      const rights = rightsOf(id, node.groups[0]!.state.machine.principals.get(id));
+      return outcomeOf(client.onBehalfOf({ rights, source: "" }).put(id, "1", { timeoutMs: 20_000 }));
+    });
+    await cluster.host.sleep(500);
+    cluster.network.heal();
+    t.match(await Promise.all(puts), [/key or role has just changed/, "done"]);
   });
 });
