@@ -56,7 +56,7 @@ export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "
 
 export function removalAdvice(name: string, commands: readonly string[]): string {
   return (
-    `kvadm: if others may read the disk of ${name}, run: kvadm cluster rotate-key\n` +
+    `kvadm: ${name} has lost its access. To keep whoever has its disk from deceiving a partitioned node, run: kvadm cluster rotate-key\n` +
     `kvadm: if it ever held the admin's key and the authority, as a first machine does in ${ADMIN_DIRECTORY}, both still work. ` +
     "These commands end them; clients of TLS then need fresh/ca.crt and new certificates:\n" +
     commands.map((command) => `  ${command}\n`).join("")

@@ -68,6 +68,7 @@ interface Asker {
   askLeader(request: Request, onAnswer: AnswerObserver): void;
 }
 
+/** The one place that allows or refuses a request. */
 export class Authorizer {
   readonly #context: Pick<NodeContext, "name" | "rights" | "sources" | "keyring">;
   readonly #home: Group;

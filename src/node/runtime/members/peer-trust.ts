@@ -29,6 +29,7 @@ const PROBE_MS = 250;
 
 type Context = Pick<NodeContext, "self" | "roster" | "transport" | "log">;
 
+/** Keeps the pinned keys current, and holds the links to strangers. */
 export class PeerTrust {
   readonly #context: Context;
   readonly #consensus: Pick<Consensus, "view">;
