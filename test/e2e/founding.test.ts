@@ -33,7 +33,12 @@ t.test(
     await withDirectory(async (directory) => {
       const cluster = await DevCluster.up({ dir: join(directory, "old"), nodes: 3 });
       const client = await openClient({ endpoints: cluster.addresses() });
-      const statusOf = (index: number) => client.status(cluster.addresses()[index] as never, LONG_TIMEOUT);
+      // The running client stays away from the wiped members.
+      const statusOf = async (index: number) => {
+        const address = cluster.addresses()[index] as never;
+        const asker = await openClient({ endpoints: [address] });
+        return asker.status(address, LONG_TIMEOUT).finally(() => asker.close());
+      };
       try {
         await client.put("precious", "value", LONG_TIMEOUT);
         const { applied } = await statusOf(0);

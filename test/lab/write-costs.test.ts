@@ -49,7 +49,7 @@ async function openCluster(role: "leader" | "follower") {
   const cluster = new KeyedCluster();
   await cluster.ended(cluster.admin.put("first", VALUE));
   // Members that have just met measure their paths.
-  await cluster.runFor(1000);
+  await cluster.runFor(2000);
   const index = cluster.nodes.findIndex((node) => node.status().role === role);
   const { client } = cluster.front(index);
   await cluster.ended(client.put("second", VALUE));

@@ -10,6 +10,7 @@ import { inheritedFiles } from "../../node/settings/inherited.ts";
 import { formatMoved } from "../../node/settings/moved-text.ts";
 import { isForExisting } from "../../node/settings/node-file.ts";
 import { formatNodeKeys } from "../../node/settings/node-keys-text.ts";
+import { isRetired, RETIRED_MARK } from "../../node/settings/retired-file.ts";
 import { initDataDirectory } from "../../node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
 import {
@@ -27,6 +28,7 @@ import type { Result } from "../shared/program/result.ts";
 import { inNodeDirectory } from "../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../shared/settings/existing-node.ts";
 import {
+  type FileCheck,
   locationOf,
   type NewNode,
   NODE_OPTIONS,
@@ -70,7 +72,7 @@ async function init(run: Run): Promise<Result> {
   const [file, ...more] = ["file", "join", "node-file"].flatMap((name) => args.optionalText(name) ?? []);
   if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
   if (args.flag("add-keys")) return addKeys(run, file);
-  const node = file === undefined ? await newNodeOf(run) : await plannedNew(run, file);
+  const node = file === undefined ? await newNodeOf(run, retirementCheck(run)) : await plannedNew(run, file);
   return inNodeDirectory(node.directory, (directory) => ensure(run, { ...node, directory }));
 }
 
@@ -149,8 +151,18 @@ function resultOf(
   };
 }
 
+function retirementCheck(run: Run): FileCheck {
+  return async (path, text) => {
+    if (!isRetired(text) || !isMissing((await locationOf(run)).directory)) return;
+    const message =
+      `'${path}' was retired when its cluster grew, and would bootstrap a second, empty cluster: mount this node's volume, ` +
+      `or run kvadm member replace if that is lost. If the whole cluster is gone, restore a backup, or delete the line '${RETIRED_MARK}' to start empty`;
+    throw new ProgramError(message, { reason: "unsafe", code: "retired_file" });
+  };
+}
+
 async function plannedNew(run: Run, file: string): Promise<NewNode> {
-  const plan = await plannedNodeOf(run, file);
+  const plan = await plannedNodeOf(run, file, retirementCheck(run));
   if (isForExisting(plan))
     throw usageError(`'${file}' holds keys for an existing node: name its --data-dir, and --add-keys`);
   return nodeOf(plan, (await locationOf(run)).directory);

@@ -1,9 +1,14 @@
+import { statSync } from "node:fs";
+import type { Figure } from "../../core/base/figures.ts";
 import { runNode } from "../../node/daemon/run-node.ts";
+import { isRetired } from "../../node/settings/retired-file.ts";
 import { becomeOwner } from "../../system/files/owner.ts";
+import { readSavedText } from "../../system/io/private-file.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
 import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
 import { withDeniedFile } from "../shared/settings/denied-file.ts";
+import { earlierPlanIn } from "../shared/settings/new-node.ts";
 import { initMissing } from "./init.ts";
 
 /** `kvd start`: runs one node until a signal stops it. */
@@ -36,9 +41,28 @@ async function makeAndStart(run: Run): Promise<ExitCode> {
   try {
     const { config } = await configOf(run);
     directory = config.data_dir;
+    const figures = initFileFigures(run.args.optionalText("init"));
     becomeOwner(directory);
-    return await runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]));
+    return await runNode(config, run.terminal, (reason) => process.exit(EXIT_CODES[reason]), figures);
   } catch (error) {
     throw withDeniedFile(error, directory);
   }
+}
+
+/** Reports a file that would bootstrap a cluster if the volume were lost. It may be retired while the node runs. */
+function initFileFigures(path: string | undefined): () => readonly Figure[] {
+  const plan = path === undefined ? undefined : earlierPlanIn(path);
+  if (path === undefined || plan === undefined || plan.joined !== undefined) return () => [];
+  let isLive = true;
+  const figures = (): readonly Figure[] => {
+    try {
+      isLive =
+        statSync(path, { throwIfNoEntry: false })?.isFile() === true && !isRetired(readSavedText(path).text);
+    } catch {
+      // A node that has dropped root's privileges may be unable to read the file again.
+    }
+    return isLive ? [["init_file_founders", plan.genesis.members.length]] : [];
+  };
+  figures();
+  return figures;
 }

@@ -42,6 +42,8 @@ const OTHER_CLUSTER =
   "belongs to another cluster than the one that this client has used; to use it, start the client again";
 const RESTORED_CLUSTER =
   "belongs to a restored cluster, which this client uses once it has a leader and the old one is gone";
+/** These replies do not suggest that the cluster has been bootstrapped. */
+const BEFORE_BOOTSTRAP: ReadonlySet<Reply["body"]["kind"]> = new Set(["failure", "pong", "status"]);
 /** No attempt has this id. */
 const PROBE_ID = 0;
 const PROBE = encodeRequest({ kind: "ping", id: PROBE_ID });
@@ -104,6 +106,8 @@ export class Links implements LinkHandler {
   readonly #names: HostNames;
   /** Nodes that may be older than 0.3.0. They authenticate a client by its verifier alone, without a key pair. */
   readonly #mayBeOlder = new Set<KnownNode>();
+  /** Links that came up before the bootstrap, so that their welcome has named no history. */
+  readonly #early = new Set<LinkId>();
   readonly #connectFromMs: number;
   readonly #cluster = new OwnCluster();
   #credentials: Credentials | undefined;
@@ -303,6 +307,13 @@ export class Links implements LinkHandler {
       return this.#reject(node, link, "is not a kvd node");
     const standing = this.#cluster.onWelcome(reply, node, [...this.#directory.nodes()]);
     if (standing === "candidate") return this.#reject(node, link, RESTORED_CLUSTER);
+    if (standing === "unproven") {
+      this.#noteRefusal(
+        node,
+        `may belong to another cluster: ${reply.pending ?? "its membership is outdated"}`,
+      );
+      return this.#close(node, link, nowMs + REOPEN_MS);
+    }
     if (standing === "foreign") {
       node.refusals++;
       this.refusalCode = "foreign_cluster";
@@ -321,7 +332,9 @@ export class Links implements LinkHandler {
     node.obstacle = undefined;
     this.#mayBeOlder.delete(node);
     node.quietSinceMs = nowMs;
+    if (reply.pending !== undefined) this.#early.add(link);
     this.#learn(reply, node, nowMs);
+    if (reply.pending === undefined && reply.epoch !== undefined) this.#reopenEarly();
     this.#handler.onOpen();
   }
 
@@ -338,6 +351,7 @@ export class Links implements LinkHandler {
     if (body.kind === "failure" && body.failure.code === "forbidden" && this.#takeNewKey()) return;
     if (body.kind === "pong" && reply.id === PROBE_ID) this.#onPong(body, node, link);
     this.#handler.onReply(reply, node, payload.length);
+    if (this.#early.has(link) && !BEFORE_BOOTSTRAP.has(body.kind)) this.#reopenEarly();
   }
 
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {
@@ -373,6 +387,16 @@ export class Links implements LinkHandler {
   onSilence(link: LinkId, cause: Silence): void {
     const node = this.#byLink.get(link);
     if (node !== undefined) node.obstacle = { kind: "network", text: silenceText(cause) };
+  }
+
+  /** The new welcomes tell which history has begun. */
+  #reopenEarly(): void {
+    for (const link of this.#early) {
+      const node = this.#byLink.get(link);
+      if (node === undefined) continue;
+      this.#close(node, link, 0);
+      if (node.phase.kind === "closed") this.open(node);
+    }
   }
 
   #reject(node: KnownNode, link: LinkId, text: string): void {
@@ -507,6 +531,7 @@ export class Links implements LinkHandler {
 
   #forget(node: KnownNode, link: LinkId, notBeforeMs: number): void {
     this.#byLink.delete(link);
+    this.#early.delete(link);
     node.phase = { kind: "closed", notBeforeMs };
     this.#directory.depose(node);
     this.#handler.onLost(node);

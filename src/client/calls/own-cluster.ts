@@ -1,42 +1,70 @@
-import { EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { copyBytes, EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { hasOrigin } from "../../core/base/incarnation.ts";
 import { shareLineage } from "../../core/base/lineage.ts";
 import type { HelloReply } from "../../core/wire/members/hello-messages.ts";
 import type { KnownNode } from "./directory.ts";
 
 export type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
-/** `successor`: the client has just changed to this cluster. `candidate`: it may do so later. */
-type Standing = "own" | "successor" | "candidate" | "foreign";
+/**
+ * `successor`: the client has just changed to this cluster. `candidate`: it may do so later. `unproven`: the node cannot
+ * show yet which history it belongs to.
+ */
+type Standing = "own" | "successor" | "candidate" | "unproven" | "foreign";
 
 /**
  * A client uses the first cluster that welcomes it, and no other, except for a restored cluster that has replaced its
  * own. A restored cluster can also be a copy beside the living one. So the client changes only once its own cluster has
- * failed to answer, and it never changes back.
+ * failed to answer, and it never changes back. Clusters from the same files differ in their bootstrap ids.
  */
 export class OwnCluster {
   /** Empty until the first welcome. */
   id: Uint8Array = EMPTY_BYTES;
-  /** The ids of the clusters that the client has left, in hex. */
+  #bootstrapId: Uint8Array | undefined;
+  /** The highest epoch that a bootstrapped node has reported. */
+  #epoch = 0;
+  /** The cluster ids and bootstrap ids that the client has left, in hex. */
   readonly #left = new Set<string>();
   /** The nodes at which a restored cluster has answered since the client lost its last link. */
   readonly #candidates = new Set<KnownNode>();
 
   /** `nodes` are all that the client knows. */
-  onWelcome({ clusterId, leader }: Welcome, node: KnownNode, nodes: readonly KnownNode[]): Standing {
-    if (this.id.length === 0 || equalBytes(this.id, clusterId)) return this.#take(clusterId, "own");
-    if (!shareLineage(this.id, clusterId) || this.#left.has(toHex(clusterId))) return "foreign";
+  onWelcome(welcome: Welcome, node: KnownNode, nodes: readonly KnownNode[]): Standing {
+    const standing = this.#standingOf(welcome);
+    if (standing === "own") return this.#take(welcome, standing);
+    if (standing !== "candidate") return standing;
     // A leftover node of a lost cluster has no leader.
-    if (leader === undefined || nodes.some(({ phase }) => phase.kind === "up")) return "candidate";
+    if (welcome.leader === undefined || nodes.some(({ phase }) => phase.kind === "up")) return "candidate";
     // Before it greets a node again, a client greets all others.
     const isSecondTime = this.#candidates.has(node);
     this.#candidates.add(node);
     if (!isSecondTime && this.#candidates.size < nodes.length) return "candidate";
     this.#left.add(toHex(this.id));
-    return this.#take(clusterId, "successor");
+    if (this.#bootstrapId !== undefined) this.#left.add(toHex(this.#bootstrapId));
+    this.#bootstrapId = undefined;
+    this.#epoch = 0;
+    return this.#take(welcome, "successor");
   }
 
-  #take(id: Uint8Array, standing: Standing): Standing {
-    this.id = id;
+  #standingOf({ clusterId, bootstrapId, pending, epoch = 0 }: Welcome): Standing {
+    if (this.id.length === 0) return "own";
+    if (!equalBytes(this.id, clusterId)) {
+      // The files of a lost cluster have its lineage, but bootstrap an empty store.
+      const isRestored = shareLineage(this.id, clusterId) && !hasOrigin(bootstrapId, "init");
+      if (!isRestored || this.#left.has(toHex(clusterId))) return "foreign";
+      return pending === undefined ? "candidate" : "unproven";
+    }
+    if (bootstrapId === undefined) return pending !== undefined && this.#epoch > 0 ? "unproven" : "own";
+    // A cluster that replaced all its early members before 0.9.0 has no bootstrap id, but a higher epoch than a new one.
+    if (this.#bootstrapId === undefined) return epoch < this.#epoch ? "unproven" : "own";
+    if (equalBytes(this.#bootstrapId, bootstrapId)) return "own";
+    return hasOrigin(bootstrapId, "restore") && !this.#left.has(toHex(bootstrapId)) ? "candidate" : "foreign";
+  }
+
+  #take({ clusterId, bootstrapId, pending, epoch = 0 }: Welcome, standing: Standing): Standing {
+    this.id = clusterId;
+    this.#bootstrapId ??= bootstrapId && copyBytes(bootstrapId);
+    if (pending === undefined) this.#epoch = Math.max(this.#epoch, epoch);
     this.#candidates.clear();
     return standing;
   }

@@ -8,6 +8,10 @@ const FIGURES = {
   // The node and its cluster.
   uptime_ms: "ms",
   founded: "flag",
+  /** The first bytes of the bootstrap id, which tells apart clusters that were created from the same files. */
+  bootstrap_id: "code",
+  /** Present while the file of `kvd start --init` could bootstrap a cluster: the number of members in it. */
+  init_file_founders: "count",
   /** The leaders of the last ten minutes. */
   leaders_lately: "count",
   /** How many of them the operator has asked for, with a failover or as preferred leaders. */

@@ -1,6 +1,6 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
-import type { Figures } from "../../core/base/figures.ts";
+import type { Figure, Figures } from "../../core/base/figures.ts";
 import { HOME_GROUP } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
@@ -94,7 +94,12 @@ interface Surroundings {
 type Exit = (reason: "removed" | "unhealthy") => never;
 
 /** Assembles a node and runs it until a signal ends the process. Rejects with a ProgramError if it cannot start. */
-export async function runNode(config: Config, terminal: Surroundings, exit: Exit): Promise<never> {
+export async function runNode(
+  config: Config,
+  terminal: Surroundings,
+  exit: Exit,
+  ofStart: () => Iterable<Figure>,
+): Promise<never> {
   const clock = new SystemClock();
   const timers = new SystemTimers();
   const loop = new LoopDelays(timers, clock);
@@ -126,7 +131,7 @@ export async function runNode(config: Config, terminal: Surroundings, exit: Exit
     { storage, network, log },
   );
   const machine = machineFigures(network, loop);
-  const figures = () => new Map([...machine(), ...doorPorts(etcd), ...(front?.figures ?? [])]);
+  const figures = () => new Map([...machine(), ...ofStart(), ...doorPorts(etcd), ...(front?.figures ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings, doorUrl: etcd && doorUrlOf(etcd, member.address) },

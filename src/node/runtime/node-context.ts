@@ -57,6 +57,7 @@ export interface MembersView {
     | { readonly newcomers: readonly NodeId[]; readonly strangers: ReadonlyMap<NodeId, LinkId> }
     | undefined;
   readonly disks: {
+    readonly bootstrap: { readonly id: Uint8Array | undefined };
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;
     incarnationOf(node: NodeId): Uint8Array | undefined;

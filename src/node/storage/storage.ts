@@ -14,7 +14,7 @@ export interface Identity {
   /** 32 bytes: the hash of the genesis record. */
   readonly clusterId: Uint8Array;
   readonly node: NodeId;
-  /** 16 random bytes made by `init`. */
+  /** 16 unique bytes made by `init`. */
   readonly incarnation: Uint8Array;
   /** 1 at the first start. Each start raises it on disk before it sends a packet. */
   readonly startCount: number;

@@ -1,3 +1,4 @@
+import { OwnCluster } from "../../../src/client/calls/own-cluster.ts";
 import { Followers } from "../../../src/core/paxos/leader/followers.ts";
 import { MembershipChange } from "../../../src/core/paxos/leader/membership-change.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
@@ -5,6 +6,7 @@ import { Configuration } from "../../../src/core/paxos/membership/configuration.
 import * as founding from "../../../src/core/paxos/membership/founding.ts";
 import * as membershipStep from "../../../src/core/paxos/membership/membership-step.ts";
 import type { QuorumSystem } from "../../../src/core/paxos/membership/quorum.ts";
+import { Bootstrap } from "../../../src/node/runtime/members/bootstrap.ts";
 import { PeerDisks } from "../../../src/node/runtime/members/peer-disks.ts";
 import { RECORD_TYPE } from "../../../src/node/storage/format/record.ts";
 import * as journalRecovery from "../../../src/node/storage/log/journal-recovery.ts";
@@ -14,6 +16,27 @@ import { during, override, overrideGetter, silence } from "./override.ts";
 
 /** Rules of founding a cluster and of changing its members. */
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
+  {
+    name: "members-mix-histories",
+    breaks: "members of different bootstraps refuse each other: only the cluster id counts",
+    invariants: [],
+    detectors: [testFile("node/runtime/members/bootstrap")],
+    apply: () => override(Bootstrap.prototype, "conflictWith", () => () => undefined),
+  },
+  {
+    name: "client-mixes-histories",
+    breaks: "a client keeps to one history: it ignores the bootstrap id",
+    invariants: [],
+    detectors: [testFile("client/calls/own-cluster")],
+    apply: () =>
+      override(
+        OwnCluster.prototype,
+        "onWelcome",
+        (onWelcome) =>
+          ({ bootstrapId: _, ...welcome }, node, nodes) =>
+            onWelcome(welcome, node, nodes),
+      ),
+  },
   {
     name: "proposed-above-an-open-membership-entry",
     breaks: "a leader goes on proposing before its membership entry is chosen",

@@ -1,5 +1,6 @@
 import type { Options } from "yargs";
 import { equalBytes } from "../../../core/base/bytes.ts";
+import { newIncarnation } from "../../../core/base/incarnation.ts";
 import { localError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
@@ -29,7 +30,8 @@ import { checkedPath } from "../../../system/text/path-text.ts";
 import type { Run } from "../program/command.ts";
 import { configOf } from "./config-options.ts";
 
-const INCARNATION_BYTES = 16;
+/** Sees the text of a node file or cluster file before it is parsed, and throws to refuse it. */
+export type FileCheck = (path: string, text: string) => Promise<void>;
 
 /** Options that select the node to create and its directory. */
 export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
@@ -66,9 +68,9 @@ export interface NewNode {
 }
 
 /** The node that NODE_OPTIONS describe, with a fresh incarnation. */
-export async function newNodeOf(run: Run): Promise<NewNode> {
+export async function newNodeOf(run: Run, check?: FileCheck): Promise<NewNode> {
   if (run.args.has("node-file")) {
-    const planned = await plannedNodeOf(run, run.args.text("node-file"));
+    const planned = await plannedNodeOf(run, run.args.text("node-file"), check);
     return nodeOf(planned, (await locationOf(run)).directory);
   }
   const { args } = run;
@@ -87,7 +89,7 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
   }
   const plan = isSingle
     ? planSingle(listen, random.bytes(32), crypto)
-    : await readPlan(args.text("cluster"), (text) => parseClusterFile(text, crypto));
+    : await readPlan(args.text("cluster"), crypto, check);
   const name = isSingle ? "n1" : args.text("node");
   const member = plan.genesis.members.find((candidate) => candidate.name === name);
   if (member === undefined) {
@@ -95,14 +97,19 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
     throw usageError(`--node: the cluster has no member '${name}'; the members are ${names}`);
   }
   const { clusterId, genesis } = plan;
-  const identity = { clusterId, genesis, node: member.id, incarnation: random.bytes(INCARNATION_BYTES) };
+  const identity = {
+    clusterId,
+    genesis,
+    node: member.id,
+    incarnation: newIncarnation("init", Date.now(), random),
+  };
   return { directory, name, identity, keys: undefined };
 }
 
 /** The node that a plan describes, with a fresh incarnation. */
 export function nodeOf(plan: NodePlan, directory: string): NewNode {
   const { keys, tls, inherited, ...identity } = plan;
-  const incarnation = new SystemRandom().bytes(INCARNATION_BYTES);
+  const incarnation = newIncarnation("init", Date.now(), new SystemRandom());
   return {
     directory,
     name: plannedMember(plan).name,
@@ -121,7 +128,7 @@ const PLAN: InputKind = {
 };
 
 /** Reads a node file and adds the key pair from `--node-key`. */
-export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
+export async function plannedNodeOf(run: Run, path: string, check?: FileCheck): Promise<NodePlan> {
   const { args } = run;
   const needless = ["cluster", "node", "single", "listen"].find((option) => args.has(option));
   if (needless !== undefined)
@@ -130,6 +137,7 @@ export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
     path === "-"
       ? { text: await readTextOrInput(run.terminal, path, PLAN), isPublic: false }
       : nodeFileText(path);
+  await check?.(path, text);
   const plan = parsed(path, text, (content) => parseNodeFile(content, new SystemCrypto()));
   if (plan.keys !== undefined && isPublic) throw publicSecret(path);
   return withOwnPair(plan, args.optionalText("node-key"));
@@ -189,8 +197,10 @@ export async function locationOf(run: Run): Promise<NodeLocation> {
   return { directory, listen: args.optionalText("listen") ?? configured ?? `127.0.0.1:${DEFAULT_PORT}` };
 }
 
-async function readPlan(path: string, parse: (text: string) => ClusterPlan): Promise<ClusterPlan> {
-  return parsed(path, await readText(path, PLAN), parse);
+async function readPlan(path: string, crypto: Crypto, check?: FileCheck): Promise<ClusterPlan> {
+  const text = await readText(path, PLAN);
+  await check?.(path, text);
+  return parsed(path, text, (content) => parseClusterFile(content, crypto));
 }
 
 function parsed<Plan>(path: string, text: string, parse: (text: string) => Plan): Plan {

@@ -10,7 +10,7 @@ export interface Member {
   readonly name: string;
   readonly address: Address;
   readonly role: MemberRole;
-  /** 16 random bytes that `init` makes. They differ when a disk was wiped, or belongs to another node. */
+  /** 16 unique bytes that `init` makes. They differ when a disk was wiped, or belongs to another node. */
   readonly incarnation: Uint8Array;
   /** Its X25519 public key, 32 bytes. Absent in a cluster whose links are plain. */
   readonly key?: Uint8Array;

@@ -36,6 +36,7 @@ const REFUSAL_CODES = Object.keys({
 } satisfies Record<RefusalCode, true>) as readonly RefusalCode[];
 
 const CLUSTER_ID = sized("cluster id", CLUSTER_ID_BYTES);
+const BOOTSTRAP_ID = optional(sized("bootstrap id", INCARNATION_BYTES));
 const DOOR_URL = text("URL", MESSAGE_CHARACTERS_MAX);
 
 const WITNESS = declaredMessage<kvd.Witness.$Properties, Witness>({
@@ -53,6 +54,7 @@ const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeti
   peer: declaredPayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
     kind: () => "peer",
     clusterId: CLUSTER_ID,
+    bootstrapId: BOOTSTRAP_ID,
     node: nodeId("node"),
     incarnation: sized("incarnation", INCARNATION_BYTES),
     startCount: positive("start count"),
@@ -73,6 +75,9 @@ const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeti
   welcome: declaredPayload(MESSAGE_TYPE.welcome, kvd.Welcome, {
     kind: () => "welcome",
     clusterId: CLUSTER_ID,
+    bootstrapId: BOOTSTRAP_ID,
+    pending: optional(text("reason", MESSAGE_CHARACTERS_MAX)),
+    epoch: optional(positive("epoch")),
     node: text("name"),
     timeMs: amount("cluster time"),
     leader: leaderHintField,

@@ -16,6 +16,8 @@ export interface Witness {
 export interface PeerHello {
   readonly kind: "peer";
   readonly clusterId: Uint8Array;
+  /** Identifies the history. Absent before 0.9.0, and until the sender has learned it. */
+  readonly bootstrapId?: Uint8Array;
   readonly node: NodeId;
   readonly incarnation: Uint8Array;
   readonly startCount: number;
@@ -56,6 +58,12 @@ export type HelloReply =
   | {
       readonly kind: "welcome";
       readonly clusterId: Uint8Array;
+      /** As in `PeerHello`. */
+      readonly bootstrapId?: Uint8Array;
+      /** What the bootstrap still waits for. The node belongs to no history yet. */
+      readonly pending?: string;
+      /** The epoch of the node's membership. Absent before 0.9.0. */
+      readonly epoch?: number;
       readonly node: string;
       /** The current cluster time, from which the client computes deadlines. */
       readonly timeMs: number;

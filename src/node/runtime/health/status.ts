@@ -132,6 +132,9 @@ export class Status {
     const { usage } = space;
     const host = roster.members.find(({ id }) => id === self)?.address.host;
     const own = knownFigures({
+      bootstrap_id: this.#context.disks.bootstrap.id
+        ?.subarray(0, 6)
+        .reduce((code, byte) => code * 256 + byte, 0),
       audit_limit: audit.limit,
       audit_dropped: audit.dropped,
       change_time_ms: Math.max(...all.map(({ state }) => state.machine.wallMs)),

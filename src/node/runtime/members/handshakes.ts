@@ -13,6 +13,8 @@ import { isFinalRefusal, type PeerDisks, type PeerRefusal } from "./peer-disks.t
 import type { PeerLinks } from "./peer-links.ts";
 import type { PeerTrust } from "./peer-trust.ts";
 
+const PENDING_CHARACTERS_MAX = 256;
+
 type Context = Pick<
   NodeContext,
   | "name"
@@ -25,7 +27,11 @@ type Context = Pick<
   | "retire"
   | "transport"
   | "keyring"
-> & { readonly trust: PeerTrust | undefined; readonly disks: Pick<PeerDisks, "helloTo"> };
+  | "founding"
+> & {
+  readonly trust: PeerTrust | undefined;
+  readonly disks: Pick<PeerDisks, "helloTo"> & Pick<NodeContext["disks"], "bootstrap">;
+};
 
 /** Decides who may open a link to this node, and tells clients what they need to know of the cluster. */
 export class Handshakes {
@@ -107,9 +113,12 @@ export class Handshakes {
     if (clusterId.length > 0 && !equalBytes(clusterId, this.#context.identity.clusterId)) {
       return refuse({ kind: "refused", code: "foreign", message: "this node belongs to another cluster" });
     }
+    const [bootstrapId, waitsFor] = [this.#context.disks.bootstrap.id, this.#context.founding.reason];
     const reply = encodeWelcome({
       kind: "welcome",
       clusterId: this.#context.identity.clusterId,
+      ...(bootstrapId ? { bootstrapId } : waitsFor && { pending: waitsFor.slice(0, PENDING_CHARACTERS_MAX) }),
+      epoch: this.#context.roster.membership.epoch,
       node: this.#context.name,
       timeMs: this.#home.time.offeredMs,
       leader: this.#home.head.leader,
@@ -175,7 +184,13 @@ export class Handshakes {
     const reply = decodeHelloReply(detail);
     if (typeof reply === "string" || reply.kind !== "refused") return;
     const text = `${this.#context.roster.nameOf(node)} refused this node: ${reply.message}`;
-    if (isFinalRefusal(reply)) this.#context.retire(reply.code === "removed" ? "removed" : "forgotten", text);
+    const { roster, identity } = this.#context;
+    const named = roster.diskOf(identity.node);
+    // If the log names this very disk, a peer that expects another one belongs to another history.
+    const isMistaken =
+      reply.code === "amnesia" && named !== undefined && equalBytes(named, identity.incarnation);
+    if (isFinalRefusal(reply) && !isMistaken)
+      this.#context.retire(reply.code === "removed" ? "removed" : "forgotten", text);
     this.#onDialFailed(node, text);
   }
 

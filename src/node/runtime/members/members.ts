@@ -35,7 +35,11 @@ export class Members {
     this.vouching = new Vouching(context, this.disks);
     this.founding = new Founding(context, home.consensus, this.peers, this.disks);
     this.upkeep = new MembershipUpkeep({ clock, roster: context.roster, peers: this.peers }, home.consensus);
-    this.handshakes = new Handshakes({ ...context, trust: this.trust, disks: this.disks }, this.peers, home);
+    this.handshakes = new Handshakes(
+      { ...context, trust: this.trust, disks: this.disks, founding: this.founding },
+      this.peers,
+      home,
+    );
     this.alarms = new ClusterAlarms(context, this.peers);
   }
 

@@ -23,6 +23,7 @@ import type { Received } from "../../../core/wire/members/received.ts";
 import type { PeerRecord } from "../../storage/storage.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
+import { Bootstrap } from "./bootstrap.ts";
 
 const REMOVED_ADVICE =
   "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
@@ -71,6 +72,7 @@ export type PeerRefusal =
  * what it promised, and is not let in. Members also tell each other what they saw of the other's disk.
  */
 export class PeerDisks {
+  readonly bootstrap: Bootstrap;
   readonly #context: Context;
   readonly #clusterVersion: () => ClusterVersion;
   /** Absent when links are plain: then members prove nothing. */
@@ -89,6 +91,7 @@ export class PeerDisks {
   #savedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context, clusterVersion: () => ClusterVersion, pins: PinnedKeys | undefined) {
+    this.bootstrap = new Bootstrap(context);
     this.#context = context;
     this.#clusterVersion = clusterVersion;
     this.#pins = pins;
@@ -158,8 +161,10 @@ export class PeerDisks {
     }
     if (hello.node === identity.node)
       return refused("unknown_node", "both ends of the link claim the same node id");
-    if (this.#context.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
     const stranger = this.#strangerReason(hello.node, remote);
+    const conflict = this.bootstrap.conflictWith(hello, stranger === undefined);
+    if (conflict !== undefined) return conflict;
+    if (this.#context.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
     if (stranger !== undefined) return stranger;
     if ((hello.version ?? CLUSTER_0_2) < this.clusterVersion)
       return refused(
@@ -258,6 +263,7 @@ export class PeerDisks {
     return {
       kind: "peer",
       clusterId: identity.clusterId,
+      ...(this.bootstrap.id && { bootstrapId: this.bootstrap.id }),
       node: identity.node,
       incarnation: identity.incarnation,
       startCount: identity.startCount,

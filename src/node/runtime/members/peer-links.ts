@@ -182,6 +182,7 @@ export class PeerLinks {
     }
     assert(peer.incoming !== peer.outgoing, "only one side has opened a link");
     disks.onUp(hello);
+    disks.bootstrap.learn(hello);
     peer.nonce = hello.nonce;
     this.#byLink.set(link, peer);
     this.#closeSurplus(peer);

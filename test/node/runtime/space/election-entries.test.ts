@@ -4,7 +4,7 @@ import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test("reads go on through elections although every disk is exhausted", async (t) => {
-  const { cluster, client, ended, leader } = virtualCluster(3);
+  const { cluster, client, ended, leader } = virtualCluster(3, 3);
   await ended(client.put("a", "b"));
   for (const { storage } of cluster.members) storage.fill(10e6);
   await cluster.runFor(3000);

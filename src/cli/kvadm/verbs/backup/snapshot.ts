@@ -1,5 +1,6 @@
 import { tmpdir } from "node:os";
 import { toHex } from "../../../../core/base/bytes.ts";
+import { newIncarnation } from "../../../../core/base/incarnation.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { shownPrincipals } from "../../../../core/kv/state.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../../../node/storage/state/founding-state.ts";
 import { nearestDirectory } from "../../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import { shardCommands } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
 import { formatFields, formatLine } from "../../../../tools/diagnosis/state-lines.ts";
@@ -164,7 +166,11 @@ async function createNode(
   const { directory, name, identity, keys, tls } = node;
   const crypto = new SystemCrypto();
   const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
-  const restored = { ...identity, clusterId };
+  const restored = {
+    ...identity,
+    clusterId,
+    incarnation: newIncarnation("restore", Date.now(), new SystemRandom()),
+  };
   const changed = !node.ifMissing || isMissing(directory);
   await inNodeDirectory(directory, async (path) => {
     const secrets = keys && formatNodeKeys(keys);

@@ -14,6 +14,7 @@ import { print, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
+import { outdatedInitFiles } from "../../members/init-files.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { secretsOnNodes } from "../../secrets/secrets-on-nodes.ts";
 
@@ -113,6 +114,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
       return [
         ...here,
         ...findings,
+        ...outdatedInitFiles(members),
         ...(await secretsOnNodes(run, members)),
         ...(members.length > 1 ? await apiServerFindings() : []),
         ...(serves ? await kubeadmFindings(client, timeoutOf(run)) : []),

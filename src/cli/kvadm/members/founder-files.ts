@@ -1,0 +1,97 @@
+import { appendFileSync, closeSync, constants, fsyncSync, openSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { Client } from "../../../client/client.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { hasFigure } from "../../../core/base/figures.ts";
+import { shareLineage } from "../../../core/base/lineage.ts";
+import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
+import type { MembersView } from "../../../core/wire/member-messages.ts";
+import { encodeMembership } from "../../../core/wire/members/membership-codec.ts";
+import { parseClusterFile } from "../../../node/settings/cluster-file.ts";
+import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
+import { type NodePlan, parseNodeFile } from "../../../node/settings/node-file.ts";
+import { isRetired, RETIRED_LINE, RETIRED_MARK } from "../../../node/settings/retired-file.ts";
+import { isRegularFile, readSavedText } from "../../../system/io/private-file.ts";
+import { SystemCrypto } from "../../../system/io/system-crypto.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { print } from "../../shared/program/output.ts";
+import { accessOf } from "../../shared/session/cluster-access.ts";
+
+const CLUSTER_FILE = "cluster.yaml";
+/** A founder that is down must not delay its replacement. `kvadm doctor` asks it later. */
+const STATUS_MS = 1_000;
+
+/**
+ * Retires the files that bootstrapped the cluster, as far as this machine has them. For a founder that still starts from
+ * another copy, it writes a replacement into `out`.
+ */
+export async function retireFounderFiles(
+  run: Run,
+  client: Client,
+  view: MembersView,
+  out: string,
+): Promise<void> {
+  const { keyFile } = await accessOf(run);
+  const directories = [out, ".", run.args.optionalPath("ca") ?? ".", dirname(keyFile?.[1] ?? ".")];
+  const names = [CLUSTER_FILE, ...view.genesis.members.map(nodeFileName)];
+  for (const path of new Set(
+    directories.flatMap((directory) => names.map((name) => resolve(directory, name))),
+  ))
+    if (bootstraps(path, view)) print(run, { note: `kvadm: ${retire(path)}\n` });
+  // Only an encrypted bootstrap has node files.
+  const founders = view.membership.members.filter(({ id }) => memberOf(view.genesis, id)?.key !== undefined);
+  const statuses = await Promise.all(
+    founders.map(({ address }) => client.status(address, { timeoutMs: STATUS_MS }).catch(() => [])),
+  );
+  for (const { name, measures } of statuses.flat())
+    if (hasFigure(measures, "init_file_founders"))
+      print(run, {
+        note: `kvadm: ${name} starts with --init from a file that can bootstrap a second cluster if its volume is lost: ${replacementFor(name, out)}\n`,
+      });
+}
+
+/** Whether the file bootstrapped this cluster, and is not retired yet. */
+function bootstraps(path: string, { genesis, clusterId }: MembersView): boolean {
+  try {
+    if (!isRegularFile(path)) return false;
+    const { text } = readSavedText(path);
+    const parse = path.endsWith(CLUSTER_FILE) ? parseClusterFile : parseNodeFile;
+    const plan: Omit<NodePlan, "node"> = parse(text, new SystemCrypto());
+    if (isRetired(text) || plan.joined !== undefined) return false;
+    // A restored cluster has another id than its files, but the public keys in its genesis are just as unique.
+    const isRelated = plan.keys !== undefined || shareLineage(plan.clusterId, clusterId);
+    return isRelated && equalBytes(encodeMembership(plan.genesis), encodeMembership(genesis));
+  } catch {
+    return false;
+  }
+}
+
+/** Appending keeps the file's owner, and reaches a container that has mounted this one file. */
+function retire(path: string): string {
+  let file: number | undefined;
+  try {
+    file = openSync(
+      path,
+      constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW | constants.O_NONBLOCK,
+    );
+    appendFileSync(file, `\n${RETIRED_LINE}`);
+    fsyncSync(file);
+    return `retired ${path}, so that it cannot bootstrap a second cluster; replace or delete any copies`;
+  } catch (error) {
+    return `${path} can bootstrap a second cluster, and is not writable (${(error as NodeJS.ErrnoException).code}): add the line '${RETIRED_MARK}' to it`;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
+
+/** A node that has its data needs nothing from the file, so the replacement holds no secret. */
+function replacementFor(name: string, directory: string): string {
+  const path = join(directory, `${nodeFileName({ name })}.retired`);
+  try {
+    if (!isRegularFile(path) || !isRetired(readSavedText(path).text))
+      writeFileSync(path, RETIRED_LINE, { flag: "wx" });
+    return `replace that file with ${path}`;
+  } catch {
+    return `add the line '${RETIRED_MARK}' to that file`;
+  }
+}

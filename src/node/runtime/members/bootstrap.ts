@@ -1,0 +1,78 @@
+import { copyBytes, equalBytes } from "../../../core/base/bytes.ts";
+import { nodeId } from "../../../core/base/ids.ts";
+import { createdMsOf, hasOrigin } from "../../../core/base/incarnation.ts";
+import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
+import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
+import type { NodeContext } from "../node-context.ts";
+
+const FIRST = nodeId(1);
+/** The epoch of a cluster whose membership has not changed since its first entry. */
+const BOOTSTRAPPED_EPOCH = 2;
+/** The start count in the record of a disk that this node has only heard of. */
+const NEVER_MET = 0;
+
+type Context = Pick<NodeContext, "identity" | "roster" | "storage" | "commits">;
+
+type Conflict =
+  | { readonly kind: "refused"; readonly code: "foreign"; readonly message: string }
+  | { readonly kind: "amnesia"; readonly message: string };
+
+/**
+ * Tells apart histories that were bootstrapped from the same files, and so have the same cluster id. A disk takes part
+ * in one bootstrap only, so the incarnation of the first founder serves as the *bootstrap id*. It outlives that member
+ * in the peer records, and later members learn it from a hello.
+ */
+export class Bootstrap {
+  readonly #context: Context;
+  #id: Uint8Array | undefined;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Undefined until this node has learned it. It never changes afterwards. */
+  get id(): Uint8Array | undefined {
+    this.#id ??= this.#context.roster.diskOf(FIRST) ?? this.#storedId();
+    return this.#id;
+  }
+
+  /** Call with the hello of a peer that was admitted. */
+  learn({ node, bootstrapId }: PeerHello): void {
+    if (this.id !== undefined || bootstrapId === undefined) return;
+    const { roster, commits } = this.#context;
+    if (memberOf(roster.membership, FIRST) || !memberOf(roster.membership, node)) return;
+    this.#id = copyBytes(bootstrapId);
+    commits.addPeer({ node: FIRST, incarnation: this.#id, startCount: NEVER_MET });
+  }
+
+  /** Undefined unless the peer belongs to another history. Only a trusted peer can make this node retire. */
+  conflictWith(hello: PeerHello, isTrusted: boolean): Conflict | undefined {
+    const [own, other] = [this.id, hello.bootstrapId];
+    if (own === undefined || other === undefined || equalBytes(own, other)) return undefined;
+    const { roster, identity } = this.#context;
+    const [name, peer] = [roster.nameOf(identity.node), roster.nameOf(hello.node)];
+    const { epoch, nextNodeId } = roster.membership;
+    // An older cluster has grown, and has worked with this member on another disk.
+    const isOutgrown = epoch === BOOTSTRAPPED_EPOCH && hello.node >= nextNodeId && hello.witnessPromised > 0;
+    if (isTrusted && isOutgrown && hasOrigin(own, "init") && createdMsOf(own) > createdMsOf(other))
+      return {
+        kind: "amnesia",
+        message:
+          `${name} has bootstrapped a second cluster from an outdated file, and ${peer} belongs to the original one: ` +
+          `run kvadm member replace ${name} NEW HOST:PORT there; kvadm recover can save what was written here`,
+      };
+    const message = `${name} and ${peer} belong to different clusters that were bootstrapped from the same files: stop the one that lacks your data`;
+    return { kind: "refused", code: "foreign", message };
+  }
+
+  #storedId(): Uint8Array | undefined {
+    const { identity, roster, storage } = this.#context;
+    if (roster.membership.epoch < BOOTSTRAPPED_EPOCH) return undefined;
+    if (identity.node === FIRST) return identity.incarnation;
+    const first = memberOf(identity.joined ?? identity.genesis, FIRST);
+    if (first !== undefined && first.incarnation.length > 0) return first.incarnation;
+    const record = storage.peers.find(({ node }) => node === FIRST);
+    // A node that joined after the first member had left may have met a recreated one.
+    return first !== undefined || record?.startCount === NEVER_MET ? record?.incarnation : undefined;
+  }
+}
