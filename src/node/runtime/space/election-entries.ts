@@ -32,9 +32,12 @@ export class ElectionEntries {
     this.#hasLackedSpace = true;
   }
 
-  /** A leader sends a heartbeat before its first Accept, and repeats both. */
-  includes({ ballot, slot }: Pick<AcceptMessage, "ballot" | "slot">): boolean {
-    return ballot === this.#ballot && (this.#end === undefined || slot < this.#end);
+  /**
+   * A leader sends a heartbeat before its first Accept, and repeats both. An Accept with a later watermark than the last
+   * heartbeat may be from after the election. If only some members stored it, the others could no longer serve reads.
+   */
+  includes({ ballot, slot, chosen }: Pick<AcceptMessage, "ballot" | "slot" | "chosen">): boolean {
+    return ballot === this.#ballot && (this.#end === undefined ? chosen <= this.#chosen : slot < this.#end);
   }
 
   /** Whether this member has to fetch a few entries, to serve reads under the new leader or to stand itself. */
