@@ -47,7 +47,9 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly load: Load;
   readonly sources: LinkSources;
   readonly auditNotes: AuditNotes;
-  readonly homeState: { readonly machine: Pick<Machine, "sideLog" | "compacted" | "leaderPolicy"> };
+  readonly homeState: {
+    readonly machine: Pick<Machine, "sideLog" | "compacted" | "leaderPolicy" | "principals">;
+  };
 }
 
 /** What the other parts use of `Members`. Its classes are not named here, since they take the context themselves. */

@@ -8,10 +8,12 @@ import type { NodeContext } from "../node-context.ts";
 const FIRST = nodeId(1);
 /** The epoch of a cluster whose membership has not changed since its first entry. */
 const BOOTSTRAPPED_EPOCH = 2;
+/** The revision of the principals once the first admin is created. */
+const BOOTSTRAPPED_ACCESS_REVISION = 2;
 /** The start count in the record of a disk that this node has only heard of. */
 const NEVER_MET = 0;
 
-type Context = Pick<NodeContext, "identity" | "roster" | "storage" | "commits">;
+type Context = Pick<NodeContext, "identity" | "roster" | "storage" | "commits" | "homeState" | "keyring">;
 
 type Conflict =
   | { readonly kind: "refused"; readonly code: "foreign"; readonly message: string }
@@ -45,15 +47,19 @@ export class Bootstrap {
     commits.addPeer({ node: FIRST, incarnation: this.#id, startCount: NEVER_MET });
   }
 
-  /** Undefined unless the peer belongs to another history. Only a trusted peer can make this node retire. */
-  conflictWith(hello: PeerHello, isTrusted: boolean): Conflict | undefined {
+  /** Undefined unless the peer belongs to another history. `hasClusterKey` is false for a peer that has not proven it. */
+  conflictWith(hello: PeerHello, hasClusterKey: boolean): Conflict | undefined {
     const [own, other] = [this.id, hello.bootstrapId];
     if (own === undefined || other === undefined || equalBytes(own, other)) return undefined;
-    const { roster, identity } = this.#context;
+    const { roster, identity, homeState } = this.#context;
     const [name, peer] = [roster.nameOf(identity.node), roster.nameOf(hello.node)];
     const { epoch, nextNodeId } = roster.membership;
     // An older cluster has grown, and has worked with this member on another disk.
     const isOutgrown = epoch === BOOTSTRAPPED_EPOCH && hello.node >= nextNodeId && hello.witnessPromised > 0;
+    // The peer is a stranger. But while neither members nor principals have changed, only those who have a right to the cluster key have it.
+    const isTrusted =
+      this.#context.keyring === undefined ||
+      (hasClusterKey && homeState.machine.principals.revision === BOOTSTRAPPED_ACCESS_REVISION);
     if (isTrusted && isOutgrown && hasOrigin(own, "init") && createdMsOf(own) > createdMsOf(other))
       return {
         kind: "amnesia",

@@ -53,7 +53,10 @@ interface PeerDisk {
   met: { readonly isCopy: boolean; readonly version: ClusterVersion } | undefined;
 }
 
-type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" | "marks" | "random"> & {
+type Context = Pick<
+  NodeContext,
+  "identity" | "roster" | "commits" | "storage" | "marks" | "random" | "homeState" | "keyring"
+> & {
   readonly options: Pick<NodeContext["options"], "doorUrl">;
 };
 
@@ -161,10 +164,10 @@ export class PeerDisks {
     }
     if (hello.node === identity.node)
       return refused("unknown_node", "both ends of the link claim the same node id");
-    const stranger = this.#strangerReason(hello.node, remote);
-    const conflict = this.bootstrap.conflictWith(hello, stranger === undefined);
+    const conflict = this.bootstrap.conflictWith(hello, remote?.kind === "node");
     if (conflict !== undefined) return conflict;
     if (this.#context.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
+    const stranger = this.#strangerReason(hello.node, remote);
     if (stranger !== undefined) return stranger;
     if ((hello.version ?? CLUSTER_0_2) < this.clusterVersion)
       return refused(

@@ -7,6 +7,7 @@ import { withLearner, without } from "../../../../src/core/paxos/membership/memb
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { encodeHelloReply } from "../../../../src/core/wire/members/hello-codec.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import { Bootstrap } from "../../../../src/node/runtime/members/bootstrap.ts";
 import { Handshakes } from "../../../../src/node/runtime/members/handshakes.ts";
 import { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
@@ -69,7 +70,16 @@ t.test("an accidental bootstrap ends when the grown cluster finds it", async (t)
   const restored = bootstrapped(newIncarnation("restore", 1_900_000_000_000, random));
   t.equal(nodeOf(1, SECOND).disks.judge(hello)?.kind, "amnesia");
   t.equal(nodeOf(1, SECOND).disks.judge({ ...hello, witnessPromised: 0 })?.kind, "refused");
-  t.equal(nodeOf(1, SECOND).disks.bootstrap.conflictWith(hello, false)?.kind, "refused");
+  const encrypted = (revision: number, hasClusterKey: boolean) => {
+    const parts = { keyring: {}, homeState: { machine: { principals: { revision } } } };
+    return new Bootstrap(fakeContext({ ...nodeOf(1, SECOND).context, ...parts })).conflictWith(
+      hello,
+      hasClusterKey,
+    )?.kind;
+  };
+  t.equal(encrypted(2, true), "amnesia");
+  t.equal(encrypted(2, false), "refused", "a principal cannot stop a node");
+  t.equal(encrypted(3, true), "refused", "a former admin may have the cluster key");
   t.equal(nodeOf(1, restored).disks.judge(hello)?.kind, "refused");
 });
 
