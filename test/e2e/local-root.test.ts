@@ -67,6 +67,13 @@ t.test(
           "the removed keys are refused",
           async () => (await on("copy", "kvcli", "get a")).status === 5,
         );
+        await cluster.kill("n2");
+        const renew = `cert renew n1 --timeout 3s --ca ${join(directory, "secrets")}`;
+        await until(
+          "n1 has stepped down",
+          async () => (await on("n1", "kvadm", "member ls --timeout 1s")).status !== 0,
+        );
+        t.match(await on("n1", "kvadm", renew), { status: 0 }, "root needs no quorum to repair its own node");
       } finally {
         await cluster.down();
       }

@@ -39,7 +39,7 @@ const FULL_MS = 10;
 /** A new client does without connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
 const UNCONNECTED_MS = 100;
 const OTHER_CLUSTER =
-  "belongs to another cluster than the one that this client has used; to use it, start the client again";
+  "belongs to another cluster than the one that this client has used; if that cluster has replaced yours on purpose, restart the client";
 const RESTORED_CLUSTER =
   "belongs to a restored cluster, which this client uses once it has a leader and the old one is gone";
 /** These replies do not suggest that the cluster has been bootstrapped. */

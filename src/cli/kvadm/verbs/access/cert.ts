@@ -18,13 +18,13 @@ import {
   hostsOf,
   isSignedBy,
 } from "../../../../system/io/certificates.ts";
+import { memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
-import { memberNamed } from "../../../shared/syntax/named-member.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
 import {
   authorityDirectoryOf,
@@ -103,6 +103,8 @@ export const certCommand: Command = {
 /** A node's own certificate and then its authority's, or why the node does not tell them. */
 type CertificateChain = readonly X509Certificate[] | string;
 
+type Target = Pick<Member, "name" | "address">;
+
 function list(run: Run): Promise<Result> {
   return forMembers(run, "certificates", async (client, { address }) =>
     certificatesIn(await client.operator.certificates(address)),
@@ -144,13 +146,12 @@ function serves(certificate: X509Certificate, authority: Authority, hosts: reado
 function forMembers(
   run: Run,
   kind: string,
-  act: (client: Client, member: Member) => Promise<CertificateChain>,
+  act: (client: Client, member: Target) => Promise<CertificateChain>,
 ): Promise<Result & { readonly json: Json }> {
   return withClient(run, async (client) => {
-    const { membership } = await client.operator.members();
     const names = [...new Set(run.args.texts("nodes"))];
-    const members =
-      names.length === 0 ? membership.members : names.map((one) => memberNamed(membership, one));
+    const all = await membersOf(client, names.length === 1);
+    const members = names.length === 0 ? all : names.map((one) => memberNamed(all, one));
     const nodes = await Promise.all(
       members.map(async (member) => ({ name: member.name, held: await act(client, member).catch(reasonOf) })),
     );
@@ -170,10 +171,21 @@ function forMembers(
   });
 }
 
+/** Root can repair its own node without a leader. The members are then those that the nodes report. */
+async function membersOf(client: Client, isRepair: boolean): Promise<readonly Target[]> {
+  try {
+    return (await client.operator.members()).membership.members;
+  } catch (error) {
+    if (!(isRepair && error instanceof KvdError && error.failure.retryable) || client.members.length === 0)
+      throw error;
+    return client.members.map(({ name, host, port }) => ({ name, address: { host, port } }));
+  }
+}
+
 function reasonOf(error: unknown): string {
   if (!(error instanceof KvdError)) throw error;
-  const { message, retryable, outcome } = error.failure;
-  const isSilent = retryable || outcome === "unknown";
+  const { code, message, retryable, outcome } = error.failure;
+  const isSilent = code !== "no_leader" && (retryable || outcome === "unknown");
   return isSilent ? `${message}; repeat the command once it runs, with 0.3.0 or later` : message;
 }
 
