@@ -566,9 +566,9 @@ export class Client {
     this.close();
   }
 
-  /** Abandons outstanding requests, and closes the socket. Locks and leases that are still held are lost. Idempotent. */
+  /** Abandons outstanding requests, and closes the socket. Locks and leases that are still held are left to expire. Idempotent. */
   close(): void {
-    this.#leases.loseAll();
+    this.#leases.close();
     this.#watches.failAll();
     if (this.#view === undefined) this.#calls.close();
   }

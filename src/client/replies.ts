@@ -215,17 +215,20 @@ export interface Holder {
   readonly key: Uint8Array;
   /** The fencing token: greater than that of every holder before. */
   readonly token: number;
+  /** Makes a write conditional on this lock still being held. */
+  readonly fence: Pick<Holder, "key" | "token">;
   readonly leaseId: number;
   readonly value: Uint8Array;
 }
 
 /** A lock held through a lease that the caller keeps alive. */
 export interface Claim {
-  /** Together with `token`, this is a fence. */
   readonly key: Uint8Array;
   /** Greater than the token of every earlier holder. */
   readonly token: number;
   readonly leaseId: number;
+  /** Makes a write conditional on this lock still being held. */
+  readonly fence: Pick<Holder, "key" | "token">;
   /** A revision at which the lock was held. */
   readonly revision: number;
 }

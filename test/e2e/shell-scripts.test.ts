@@ -62,6 +62,16 @@ script(
 );
 
 script(
+  "recipe: a script with a background lock works only once it holds the lock",
+  `program first 'echo first >>seen; until kvcli lock job --show | grep -q waiters=1; do :; done; echo done >>seen'
+  kvcli lock job -- ./first &
+  await first seen
+  { ${/```bash\n(exec 3<.*?)```/s.exec(manual)?.[1]} } >>seen
+  kvcli lock job -- tr -d 0-9 <seen`,
+  "first\ndone\nworking with token \n",
+);
+
+script(
   "recipe: the registry lists its instances",
   `program healthy true
   for ADDRESS in a:80 b:80; do

@@ -71,6 +71,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: [
       "hash-wasm",
       "node:events",
+      "node:vm",
       "node:worker_threads",
       "node:stream",
       "node:dgram",

@@ -1,14 +1,36 @@
+import { failure, KvdError } from "../../core/base/errors.ts";
 import type { Fenced } from "../../core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../core/kv/command.ts";
-import type { FencedOptions } from "../options.ts";
+import type { Fence, FencedOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, wholeNumber } from "./misuse.ts";
 
+/** A holder gives its lock up before the cluster does, and long before it if an outage has stopped cluster time. */
+const LOSSES = new WeakMap<Fence, AbortSignal>();
+
+/** Makes the library itself refuse the fence once `lost` has fired. */
+export function fenceUntil(fence: Fence, lost: AbortSignal): Fence {
+  LOSSES.set(fence, lost);
+  return fence;
+}
+
 /** Adds the fence of the options to a change, if they have one. */
-export function fenced<Write extends Operation & Fenced>(write: Write, { fence }: FencedOptions): Write {
+export function fenced<Write extends Operation & Fenced>(
+  write: Write,
+  { fence, requestId, identity }: FencedOptions,
+): Write {
   if (fence === undefined) return write;
   objectOf(fence, "a fence");
   const token = wholeNumber(fence.token, "the fence's token");
   if (token === 0) throw misuse("a fence's token must not be 0");
+  // Only the cluster knows whether an earlier attempt of a repeated request was applied.
+  if (LOSSES.get(fence)?.aborted && (requestId ?? identity) === undefined)
+    throw new KvdError(
+      failure(
+        "fenced",
+        "not_applied",
+        `the lock with token ${token} is not held any more; nothing was changed`,
+      ),
+    );
   return { ...write, fence: { key: bytesOf(fence.key), token } };
 }

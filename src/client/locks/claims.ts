@@ -73,7 +73,8 @@ export async function claimPlace(
       .wait({ name, key, token, lease, leave }, deadline, over.signal)
       .finally(() => timer.cancel());
     if (standing.kind === "lost") throw lostPlace(leaseId);
-    return standing.kind === "mine" ? { key, token, leaseId, revision: standing.revision } : undefined;
+    if (standing.kind !== "mine") return undefined;
+    return { key, token, leaseId, fence: { key, token }, revision: standing.revision };
   } finally {
     ended.abort();
     deadline.end();

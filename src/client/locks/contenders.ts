@@ -1,12 +1,10 @@
 import { concatBytes } from "../../core/base/bytes.ts";
+import { LEASE_DIGITS, leaseInKey } from "../../core/kv/lock-key.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Bytes } from "../options.ts";
 import type { Holder } from "../replies.ts";
-
-const LEASE_DIGITS = 16;
-const decoder = new TextDecoder();
 
 /**
  * A holder of or waiter for a lock: a key NAME/LEASE attached to that lease. Its token is the key's creation
@@ -35,16 +33,14 @@ export function contenderInterval(name: Uint8Array): {
 
 /** Reads a key as a contender. Undefined for unrelated keys and for other locks below the same name. */
 export function contenderOf(name: Uint8Array, { key, record }: RangeItem): Contender | undefined {
-  const digits = decoder.decode(key.subarray(name.length + 1));
-  if (digits.length !== LEASE_DIGITS || !/^[0-9a-f]+$/.test(digits)) return undefined;
-  const { leaseId, createRevision, value } = record;
-  if (leaseId === 0 || Number.parseInt(digits, 16) !== leaseId) return undefined;
-  return { key, leaseId, token: createRevision, value };
+  if (key.length !== name.length + 1 + LEASE_DIGITS || !isContending({ key, record })) return undefined;
+  const { leaseId, createRevision: token, value } = record;
+  return { key, leaseId, token, value, fence: { key, token } };
 }
 
 /** Whether a contender's key is still attached to the lease in its name. A put without that lease takes it out of the queue. */
-export function isContending(item: RangeItem): boolean {
-  return contenderOf(item.key.subarray(0, -LEASE_DIGITS - 1), item) !== undefined;
+export function isContending({ key, record }: RangeItem): boolean {
+  return leaseInKey(key) === record.leaseId;
 }
 
 /** Sorts contenders in queue order, the holder first. */

@@ -37,7 +37,7 @@ export class HeldLease {
   #reliableUntilMs: number;
   #renewal: Timer | undefined;
   #deadline: Timer;
-  #isStopped = false;
+  #phase: "renewing" | "abandoned" | "stopped" = "renewing";
 
   /** `sentMs` is when the last confirmed keep-alive was sent. */
   constructor(lease: LeaseRenewal, sentMs: number) {
@@ -45,7 +45,7 @@ export class HeldLease {
     // The lease runs out while this machine is suspended, too.
     this.#lease = { ...lease, clock: new SuspensionClock(lease.clock) };
     this.#reliableUntilMs = sentMs + lease.ttlMs * RELIABLE_SHARE;
-    this.#renewAfter(lease.ttlMs / KEEP_ALIVES_PER_TTL);
+    this.#renewAfter(Math.max(0, sentMs + lease.ttlMs / KEEP_ALIVES_PER_TTL - lease.clock.nowMs()));
     this.#deadline = this.#awaitDeadline();
   }
 
@@ -56,11 +56,8 @@ export class HeldLease {
 
   /** Whether the lease is certain to be valid right now. */
   get isHeld(): boolean {
-    if (this.#isStopped) return false;
     // After a pause of the process, this may run before the timers fire.
-    if (this.#lease.clock.nowMs() >= this.#reliableUntilMs)
-      this.lose("was not renewed in time; it may have ended");
-    return !this.#lost.signal.aborted;
+    return this.#checkDeadline() && this.#phase === "renewing";
   }
 
   /** How long the lease is certain to last without another keep-alive, in ms; 0 once it is lost. */
@@ -70,9 +67,20 @@ export class HeldLease {
 
   /** Stops the keep-alives and lets the lease expire. Idempotent. */
   stop(): void {
-    this.#isStopped = true;
+    this.#phase = "stopped";
     this.#renewal?.cancel();
     this.#deadline.cancel();
+  }
+
+  /**
+   * Stops the keep-alives because the client is closing. `lost` fires just before the lease can expire, but keeps no process
+   * alive: an application that is shutting down sees no event, and one that keeps running is told in time.
+   */
+  abandon(): void {
+    if (this.#phase !== "renewing") return;
+    this.#phase = "abandoned";
+    this.#renewal?.cancel();
+    this.#deadline.unref?.();
   }
 
   /** Counts the lease as lost. `how` continues the words "lease 7". */
@@ -92,9 +100,23 @@ export class HeldLease {
 
   #awaitDeadline(): Timer {
     const leftMs = Math.max(1, this.#reliableUntilMs - this.#lease.clock.nowMs());
-    return this.#lease.timers.after(Math.min(leftMs, CHECK_MS), () => {
-      if (this.isHeld) this.#deadline = this.#awaitDeadline();
+    const timer = this.#lease.timers.after(Math.min(leftMs, CHECK_MS), () => {
+      if (this.#checkDeadline()) this.#deadline = this.#awaitDeadline();
     });
+    if (this.#phase === "abandoned") timer.unref?.();
+    return timer;
+  }
+
+  /** Loses the lease if it may have expired. Returns whether it can still be lost later. */
+  #checkDeadline(): boolean {
+    if (this.#phase === "stopped") return false;
+    if (this.#lease.clock.nowMs() >= this.#reliableUntilMs)
+      this.lose(
+        this.#phase === "abandoned"
+          ? "is no longer renewed, because its client was closed"
+          : "was not renewed in time; it may have ended",
+      );
+    return !this.#lost.signal.aborted;
   }
 
   #renew(): void {
@@ -118,7 +140,7 @@ export class HeldLease {
   }
 
   #lose(reason: KvdError): void {
-    if (this.#isStopped || this.#lost.signal.aborted) return;
+    if (this.#phase === "stopped" || this.#lost.signal.aborted) return;
     this.#renewal?.cancel();
     this.#deadline.cancel();
     this.#lost.abort(reason);

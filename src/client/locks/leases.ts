@@ -17,6 +17,7 @@ export class Leases {
   /** Undefined for an unrestricted client. */
   readonly #rights: Rights | undefined;
   #held: HeldLease[] = [];
+  #isClosed = false;
 
   constructor(caller: Caller, restoreListeners: Set<() => void>, rights: Rights | undefined) {
     this.#caller = caller;
@@ -55,9 +56,14 @@ export class Leases {
     for (const held of this.#held) held.renewNow();
   };
 
-  /** Stops all keep-alives, and tells the holders. */
-  loseAll(): void {
-    for (const held of this.#held) held.lose("is no longer renewed, because its client was closed");
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Stops all keep-alives, and lets the leases expire. */
+  close(): void {
+    this.#isClosed = true;
+    for (const held of this.#held) held.abandon();
     this.#held = [];
     this.#restoreListeners.delete(this.#onRestored);
   }

@@ -1,4 +1,5 @@
-import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { hasCode } from "../../core/base/errors.ts";
+import { throughOutages } from "../../core/calls/outages.ts";
 import type { TxnRequest } from "../arguments/txn.ts";
 import type { Caller } from "../calls/caller.ts";
 import type {
@@ -63,7 +64,15 @@ export function lockRequests(
     leave: (key, revision, options) => client.delete(key, { ...options, ifRevision: revision }),
     enqueueIfFree: (name, entry, options) => enqueueIfFree(client, name, entry, options),
     contenders: (name, options) => contendersOf(client, name, options),
-    whenDeleted: (key, from, signal) => whenDeleted(client, { key, from, signal }),
+    whenDeleted: (key, from, signal) =>
+      throughOutages(
+        () => whenDeleted(client, { key, from, signal }),
+        timers,
+        signal,
+        (error) => {
+          if (leases.isClosed) throw error;
+        },
+      ).catch((error: unknown) => (signal.aborted ? false : Promise.reject(error))),
     revoke: (leaseId, options) => client.revokeLease(leaseId, options),
     watch: (options) => client.watch(options),
   };
@@ -156,13 +165,8 @@ async function whenDeleted(
     } catch (error) {
       if (!hasCode(error, "compacted")) throw error;
     }
-    try {
-      const { record, revision } = await client.get(key, { signal });
-      if (record === undefined || record.createRevision >= from || !isContending({ key, record }))
-        return true;
-      next = revision + 1;
-    } catch (error) {
-      if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-    }
+    const { record, revision } = await client.get(key, { signal });
+    if (record === undefined || record.createRevision >= from || !isContending({ key, record })) return true;
+    next = revision + 1;
   }
 }

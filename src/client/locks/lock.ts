@@ -1,4 +1,5 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { fenceUntil } from "../arguments/fence.ts";
 import type { Bytes, Fence } from "../options.ts";
 import type { HeldLease } from "./held-lease.ts";
 
@@ -59,7 +60,7 @@ export class Lock {
 
   /** Makes a write conditional on holding this lock. */
   get fence(): Fence {
-    return { key: this.key, token: this.token };
+    return fenceUntil({ key: this.key, token: this.token }, this.lost);
   }
 
   /**
@@ -89,7 +90,9 @@ export class Lock {
       if (!(await this.#acquired.whenDeleted(this.#stop.signal))) return;
     } catch (error) {
       // As after a change of rights. The key could now go unnoticed, while the keep-alives still succeed.
-      return this.#lose(error);
+      // If the client was closed instead, the lease reports the loss when it is due.
+      if (this.#acquired.held.isHeld) this.#lose(error);
+      return;
     }
     const message = `the key of the lock with token ${this.token} is gone: its lease expired or was revoked, or the key was deleted or overwritten`;
     this.#lose(new KvdError(failure("lease_not_found", "not_applied", message)));

@@ -2,6 +2,7 @@ import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { TTL_MS_MIN, TXN_OPERATIONS_MAX } from "../../core/base/limits.ts";
 import { keyAccess } from "../../core/kv/access/key-access.ts";
+import { isOverwrittenLock, leaseInKey } from "../../core/kv/lock-key.ts";
 import { locateTogether } from "../../core/kv/shards/location.ts";
 import { ownerOf } from "../../core/kv/shards/map.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
@@ -138,7 +139,7 @@ export class Restore {
     }
   }
 
-  #reasonToLeave({ before, after, author, timeLeftMs }: Difference): LeaveReason | undefined {
+  #reasonToLeave({ key, before, after, author, timeLeftMs }: Difference): LeaveReason | undefined {
     const { ifAbsent, keepNew, only } = this.#options;
     if (after === undefined) {
       // The history does not know the key's TTL, so the key would come back for ever.
@@ -146,6 +147,8 @@ export class Restore {
       return author?.kind === "expiry" && !hasTimeLeft ? "expired" : undefined;
     }
     if (ifAbsent || (keepNew && before === undefined)) return "kept";
+    // A lost lock stays lost, because it may have a new holder.
+    if (isOverwrittenLock(key, after) && before?.leaseId === leaseInKey(key)) return "lease_ended";
     // It may be a lock that is held now, unless the caller has named the very change that gave it the lease.
     const isLeased = after.leaseId !== 0 && after.leaseId !== before?.leaseId;
     return isLeased && only === undefined ? "leased" : undefined;

@@ -79,6 +79,8 @@ const RULES = {
   surveys: CLUSTER_0_8,
   /** An etcd login token carries its credential. Earlier tokens, which a node's files suffice to compute, are refused. */
   "sealed-logins": CLUSTER_0_9,
+  /** Overwriting a lock key without its lease invalidates its fencing token, and the key cannot get that lease back. */
+  "overwritten-locks": CLUSTER_0_9,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule holds under this version. A state or status that names no version has the oldest. */

@@ -8,6 +8,8 @@ export interface Clock {
 /** A running timer; `cancel` may be called more than once. */
 export interface Timer {
   cancel(): void;
+  /** Lets the process exit before the timer fires. Absent where timers keep no process alive. */
+  unref?(): void;
 }
 
 export interface Timers {

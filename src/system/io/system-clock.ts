@@ -1,6 +1,13 @@
 // The tests of an application may fake the global one.
 import { performance } from "node:perf_hooks";
+import { runInThisContext } from "node:vm";
 import type { Clock } from "../../core/base/seams.ts";
+
+/**
+ * A jump of a faked `Date` would look like a suspension of the machine, and lose every lease. So the function is captured at
+ * import, and from outside Jest's sandbox, which may have faked it even earlier.
+ */
+const realNow: () => number = runInThisContext("Date.now");
 
 /** The machine's clocks. */
 export class SystemClock implements Clock {
@@ -9,7 +16,7 @@ export class SystemClock implements Clock {
   }
 
   wallMs(): number {
-    return Date.now();
+    return realNow();
   }
 }
 

@@ -10,14 +10,22 @@ const DELAY_MS_MAX = 2 ** 31 - 1;
 export class SystemTimers implements Timers {
   after(delayMs: number, action: () => void): Timer {
     let timeout: NodeJS.Timeout;
+    let isUnref = false;
     const wait = (leftMs: number): void => {
       timeout =
         leftMs <= DELAY_MS_MAX
           ? setTimeout(action, leftMs)
           : setTimeout(() => wait(leftMs - DELAY_MS_MAX), DELAY_MS_MAX);
+      if (isUnref) timeout.unref();
     };
     wait(delayMs);
-    return { cancel: () => clearTimeout(timeout) };
+    return {
+      cancel: () => clearTimeout(timeout),
+      unref: () => {
+        isUnref = true;
+        timeout.unref();
+      },
+    };
   }
 
   every(periodMs: number, action: () => void): Timer {

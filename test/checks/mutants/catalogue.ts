@@ -7,6 +7,7 @@ import { FILE_TRUST_MUTANTS } from "./file-trust-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
+import { LOCK_MUTANTS } from "./lock-mutants.ts";
 import { LOG_MUTANTS } from "./log-mutants.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ANSWER_MUTANTS,
   ...DOOR_MUTANTS,
   ...CREDENTIAL_MUTANTS,
+  ...LOCK_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,
   ...TRANSPORT_SECURITY_MUTANTS,

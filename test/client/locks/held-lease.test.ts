@@ -1,6 +1,7 @@
 import t from "tap";
 import { HeldLease } from "../../../src/client/locks/held-lease.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
+import { SystemTimers } from "../../../src/system/io/system-timers.ts";
 
 /** A lease, timers that run when told, and answers that are given when told. */
 function world(ttlMs = 300) {
@@ -108,4 +109,26 @@ t.test("a lease that is no longer held is not reported as lost", async (t) => {
   await runTo(1000);
   t.equal(held.isHeld, false);
   t.equal(held.lost.aborted, false);
+});
+
+t.test("the lease of a closed client keeps no process alive", async (t) => {
+  const timerCount = () => process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
+  const system = new SystemTimers();
+  const timers = new SystemTimers();
+  let checkDeadline = (): void => undefined;
+  timers.after = (delayMs, action) => {
+    checkDeadline = action;
+    return system.after(delayMs, () => undefined);
+  };
+  const clock = { nowMs: () => 0, wallMs: () => 0 };
+  const before = timerCount();
+  const held = new HeldLease(
+    { leaseId: 1, ttlMs: 9000, keepAlive: async () => ({ ttlMs: 9000 }), clock, timers },
+    0,
+  );
+  const open = timerCount();
+  held.abandon();
+  checkDeadline();
+  t.same([open, timerCount()], [before + 2, before]);
+  held.stop();
 });

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import type { Leadership } from "../../../src/client/locks/leadership.ts";
+import type { WatchOptions } from "../../../src/client/options.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
@@ -10,6 +11,8 @@ function oneNode() {
   made.cluster.ledger.onChosen = () => undefined;
   return made;
 }
+
+const FENCED = { message: /not held any more/, failure: { code: "fenced" } };
 
 const ENDS: Record<string, (client: Client, held: Leadership) => Promise<unknown>> = {
   "its key is deleted": (client, { key }) => client.delete(key),
@@ -23,6 +26,7 @@ for (const [name, end] of Object.entries(ENDS))
   t.test(`a leader and its successor learn that ${name}`, async (t) => {
     const { cluster, client, ended } = oneNode();
     const held = await ended(client.campaign("office", "a", { ttlMs: 60_000 }));
+    await ended(client.operator.finishUpgrade());
     const next = client.lock("office", { timeoutMs: 3000 });
     await ended(held.proclaim("b"));
     await cluster.runFor(500);
@@ -30,14 +34,26 @@ for (const [name, end] of Object.entries(ENDS))
     await ended(end(client, held));
     t.ok((await ended(next)).isHeld);
     t.same([held.lost.aborted, held.isHeld], [true, false]);
+    // The library does not recognize a copy, so this is the cluster's answer.
+    await t.rejects(ended(client.put("state", "", { fence: { ...held.fence } })), FENCED);
   });
 
-t.test("closing a client loses what it still holds, but not what was released", async (t) => {
-  const { client, ended } = oneNode();
+t.test("a closed client holds nothing, and reports each loss only when the lease runs out", async (t) => {
+  const { cluster, client, ended } = oneNode();
   const [kept, released] = await ended(Promise.all([client.lock("a"), client.lock("b")]));
   await ended(released[Symbol.asyncDispose]());
   t.equal((await ended(client.lockHolder("b"))).holder, undefined);
+  const { leaseId } = await ended(client.grantLease({ ttlMs: 15_000 }));
+  const lease = await ended(client.holdLease(leaseId));
+  const waiters: Promise<unknown>[] = [client.lock("a"), client.claimLock("a", leaseId, { waitMs: 50_000 })];
+  await cluster.runFor(500);
   client.close();
+  t.same([kept.isHeld, lease.isHeld, kept.heldForMs], [false, false, 0]);
+  await ended(Promise.all(waiters.map((waiter) => t.rejects(waiter, /closed/))));
+  await cluster.runFor(5000);
+  t.same([kept.lost.aborted, lease.lost.aborted], [false, false]);
+  await cluster.runFor(10_000);
+  t.ok(lease.lost.aborted);
   t.match(kept.lost.reason, { message: /client was closed/ });
   t.notOk(released.lost.aborted);
   await t.resolves(ended(kept[Symbol.asyncDispose]()));
@@ -98,4 +114,71 @@ t.test("of many tries one wins also where a range cannot be compared", async (t)
   const tries = await ended(Promise.all([1, 2, 3].map(() => client.tryLock("job"))));
   t.equal(tries.filter(Boolean).length, 1);
   t.equal((await ended(client.range())).items.length, 1, "the others have left the queue");
+});
+
+t.test("a claim and a reported holder have a fence, which ends with the lock", async (t) => {
+  const { client, ended } = oneNode();
+  const { leaseId } = await ended(client.grantLease({ ttlMs: 60_000 }));
+  const holders = [
+    await ended(client.claimLock("job", leaseId)),
+    (await ended(client.lockHolder("job"))).holder,
+  ];
+  const writes = holders.map(
+    (holder) => () => ended(client.put("state", "", holder && { fence: holder.fence })),
+  );
+  for (const write of writes) await t.resolves(write());
+  await ended(client.revokeLease(leaseId));
+  for (const write of writes) await t.rejects(write(), FENCED);
+});
+
+t.test("an outage as a watch begins ends neither a lock nor the wait for it", async (t) => {
+  const { cluster, client, ended, node } = oneNode();
+  const watch = client.watch.bind(client);
+  const failing = t.capture(client, "watch", (options: WatchOptions) => {
+    node(1).host.pause();
+    cluster.scheduler.after(20_000, () => node(1).host.resume());
+    return watch(options);
+  });
+  const held = await ended(client.lock("job", { ttlMs: 120_000 }));
+  failing.restore();
+  await cluster.runFor(25_000);
+  t.ok(held.isHeld);
+  const timingOut = t.capture(client, "watch", () => {
+    throw new KvdError(failure("unavailable", "not_applied", "no node answers"));
+  });
+  const next = client.lock("job");
+  await cluster.runFor(1000);
+  timingOut.restore();
+  await ended(client.delete(held.key));
+  t.ok((await ended(next)).isHeld);
+  t.ok(held.lost.aborted, "the key is watched again");
+});
+
+t.test("a fence fails once its holder has given up, although the lease outlives the outage", async (t) => {
+  const { cluster, client, ended, node } = oneNode();
+  const { fence, token } = await ended(client.lock("job", { ttlMs: 30_000 }));
+  node(1).keepDown();
+  await cluster.runFor(31_000);
+  node(1).release();
+  t.equal((await ended(client.lockHolder("job", { timeoutMs: 20_000 }))).holder?.token, token);
+  await t.rejects(ended(client.put("state", "", { fence })), FENCED);
+});
+
+t.test("a restore leaves an overwritten lock lost, and restores the other keys", async (t) => {
+  const { client, ended } = oneNode();
+  const { key } = await ended(client.lock("job"));
+  const { revision } = await ended(client.put("job/state", "old"));
+  await ended(
+    client.putAll([
+      [key, "busy"],
+      ["job/state", "new"],
+    ]),
+  );
+  const actions: string[] = [];
+  const restore = async () => {
+    for await (const { action } of (await client.restore({ prefix: "job/", from: revision })).apply())
+      actions.push(action);
+  };
+  await ended(restore());
+  t.same(actions.sort(), ["leave", "put"]);
 });

@@ -64,3 +64,10 @@ t.test("a timer that is further away than Node's limit does not run at once", as
   process.off("warning", onWarning);
   t.strictSame(warnings, []);
 });
+
+t.test("the wall clock ignores a faked Date", async (t) => {
+  const faked = t.capture(Date, "now", () => 0);
+  const wallMs = new SystemClock().wallMs();
+  faked.restore();
+  t.not(wallMs, 0);
+});

@@ -214,7 +214,7 @@ async function observe(run: Run, name: string): Promise<ExitCode> {
   }
 }
 
-function resultOf(name: string, holder: Holder | undefined): Result {
+function resultOf(name: string, holder: Omit<Holder, "fence"> | undefined): Result {
   return {
     kind: "leader",
     json: { ...jsonBytes("name", bytesOf(name)), leader: jsonHolder(holder) },
@@ -244,7 +244,7 @@ function heldWordsOf(args: Arguments): readonly string[] {
 }
 
 /** Null if there is no holder. */
-function jsonHolder(holder: Holder | undefined): Json | null {
+function jsonHolder(holder: Omit<Holder, "fence"> | undefined): Json | null {
   if (holder === undefined) return null;
   const { key, token, leaseId, value } = holder;
   return { ...jsonBytes("key", key), token, lease: leaseId, ...jsonBytes("value", value) };

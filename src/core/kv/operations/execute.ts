@@ -1,7 +1,9 @@
+import { hasRule } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import type { Fence } from "../arguments/operation-parts.ts";
 import { declarationOf, fenceOf, invalidReason, keysOfOperation, type Operation } from "../command.ts";
 import type { Draft } from "../draft.ts";
+import { isOverwrittenLock, leaseInKey } from "../lock-key.ts";
 import type { CommandOutcome } from "../outcome.ts";
 import type { Pausable } from "../pausable.ts";
 import { clearingRefusal, removeNamed } from "./clear-range.ts";
@@ -27,9 +29,11 @@ export function* makeWay(operation: Operation, draft: Draft): Pausable<Failure |
   return refusal;
 }
 
-/** Fails unless the lock's key is still the one that was created at the token. */
+/** Fails unless the lock's key is still the one that was created at the token, and has not left the queue. */
 function fenceFailure({ key, token }: Fence, draft: Draft): Failure | undefined {
-  if (draft.head(key)?.createRevision === token) return undefined;
+  const isLockKey = hasRule(draft.clusterVersion, "overwritten-locks") && leaseInKey(key) !== undefined;
+  const isOverwritten = isLockKey && isOverwrittenLock(key, draft.get(key));
+  if (draft.head(key)?.createRevision === token && !isOverwritten) return undefined;
   const message = `the lock with token ${token} is not held any more; nothing was changed`;
   return failure("fenced", "not_applied", message);
 }

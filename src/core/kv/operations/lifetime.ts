@@ -8,6 +8,7 @@ import type { Lifetime } from "../arguments/operation-parts.ts";
 import type { Draft } from "../draft.ts";
 import type { KeyTest } from "../expiries.ts";
 import { keyText } from "../key-text.ts";
+import { isOverwrittenLock, leaseInKey } from "../lock-key.ts";
 import type { Expiry, Lease } from "../state.ts";
 
 /** Members before 0.5.0 refuse another user's lease if it has more keys. */
@@ -39,8 +40,9 @@ export function usableLease(leaseId: number, owner: string | undefined, draft: D
   return failure("forbidden", "not_applied", `lease ${leaseId}${whose} holds ${keys}`);
 }
 
-/** Why `owner` cannot put a key with this lifetime, or undefined when it can. */
+/** Why `owner` cannot put the key with this lifetime, or undefined when it can. */
 export function lifetimeFailure(
+  key: Uint8Array,
   lifetime: Lifetime | undefined,
   owner: string | undefined,
   draft: Draft,
@@ -49,6 +51,12 @@ export function lifetimeFailure(
   const { leaseId } = lifetime;
   const lease = usableLease(leaseId, owner, draft);
   if ("code" in lease) return lease;
+  // The key has kept its creation revision, so it would displace the current holder and revive its old token.
+  const joinsQueue = hasRule(draft.clusterVersion, "overwritten-locks") && leaseInKey(key) === leaseId;
+  if (joinsQueue && isOverwrittenLock(key, draft.get(key))) {
+    const message = `this lock key was overwritten without lease ${leaseId}, so its lock is lost; delete the key before you attach that lease`;
+    return failure("fenced", "not_applied", message);
+  }
   if (draft.expiries.keysHeld(leaseId) < LEASE_KEYS_MAX) return undefined;
   const message = `lease ${leaseId} holds ${LEASE_KEYS_MAX} keys, which is the limit; grant another one`;
   return failure("bad_value", "not_applied", message);

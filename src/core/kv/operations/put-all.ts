@@ -31,7 +31,7 @@ export const putAll = operation({
   *apply({ entries, owner }, draft) {
     draft.remember();
     for (const { key, value, lifetime } of entries) {
-      const failed = lifetimeFailure(lifetime, owner, draft);
+      const failed = lifetimeFailure(key, lifetime, owner, draft);
       if (failed !== undefined) {
         yield* draft.undo();
         return { kind: "failure", failure: failed };

@@ -25,7 +25,7 @@ export const put = operation({
   apply(operation, draft) {
     const { key, condition, lifetime, owner } = operation;
     const unmet = condition === undefined ? undefined : conditionFailure(condition, draft.get(key));
-    const failed = unmet ?? lifetimeFailure(lifetime, owner, draft);
+    const failed = unmet ?? lifetimeFailure(key, lifetime, owner, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
     const previous = operation.previous ? draft.get(key) : undefined;
     const record = draft.put(key, operation.value, expiryOf(lifetime, key, draft));

@@ -1,6 +1,6 @@
 import { AssertionError, unreachable } from "../../../core/base/assert.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_0_3 } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_3, CLUSTER_0_9 } from "../../../core/base/cluster-version.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type {
   Choice,
@@ -37,6 +37,7 @@ export interface Performed {
 export function perform(before: ReferenceStore, operation: Operation): Performed {
   const store = new ReferenceStore(before);
   try {
+    demandFence(store, operation);
     return { store, outcome: { kind: "result", result: resultOf(store, operation) } };
   } catch (thrown) {
     if (!(thrown instanceof Refused)) throw thrown;
@@ -387,7 +388,23 @@ function endOf(store: ReferenceStore, key: Uint8Array, lifetime: Lifetime | unde
   }
   if (lifetime.kind === "ttl") return { kind: "ttl", expiresMs: store.timeMs + lifetime.ttlMs };
   aliveLease(store, lifetime.leaseId);
+  if (detachedLease(store, key) === lifetime.leaseId) throw new Refused("fenced");
   return { kind: "lease", leaseId: lifetime.leaseId };
+}
+
+function demandFence(store: ReferenceStore, operation: Operation): void {
+  if (!("fence" in operation) || operation.fence === undefined) return;
+  const { key, token } = operation.fence;
+  if (store.get(key)?.createRevision !== token || detachedLease(store, key) !== undefined)
+    throw new Refused("fenced");
+}
+
+/** The lease that a lock key is named after, if the key was overwritten without it. */
+function detachedLease(store: ReferenceStore, key: Uint8Array): number | undefined {
+  const record = store.get(key);
+  if (store.clusterVersion < CLUSTER_0_9 || record === undefined || record.version === 1) return undefined;
+  const named = Number(`0x${/\/(00[01][\da-f]{13})$/.exec(keyText(key))?.[1] ?? 0}`);
+  return named === 0 || named === record.leaseId ? undefined : named;
 }
 
 function demandCondition(store: ReferenceStore, key: Uint8Array, condition: Condition | undefined): void {

@@ -67,3 +67,41 @@ t.test("a fence is checked before the condition, and an invalid one is refused",
     t.equal(code(asker.ask(under({ ...fence, token }, put("p", "1")))), "bad_request not_applied");
   t.equal(code(asker.ask(under({ ...fence, key: text("") }, put("p", "1")))), "bad_request not_applied");
 });
+
+const LOCK = "job/0000000000000007";
+const GRANT: Operation = { kind: "lease-grant", leaseId: 7, ttlMs: 60_000 };
+const leased = (key: string) =>
+  ({
+    kind: "put",
+    key: text(key),
+    value: text(""),
+    previous: false,
+    lifetime: { kind: "lease", leaseId: 7 },
+  }) as const;
+
+t.test("an overwritten lock stays lost, once the upgrade is finished", async (t) => {
+  for (const [ask, expected] of [
+    ["ask", "result"],
+    ["askUpgraded", "fenced not_applied"],
+  ] as const) {
+    const asker = new Asker();
+    const attach = leased(LOCK);
+    const fence = { key: attach.key, token: 1 };
+    for (const change of [GRANT, attach, attach, under(fence, put(LOCK, "busy"))])
+      t.equal(code(asker[ask](change)), "result");
+    const revivals: Operation[] = [attach, txn({ steps: [attach] }), { kind: "put-all", entries: [attach] }];
+    for (const change of [...changes(fence), ...revivals])
+      t.equal(code(asker[ask](change)), expected, change.kind);
+    for (const change of [del(LOCK), attach]) t.equal(code(asker[ask](change)), "result");
+  }
+});
+
+t.test("a key that is no lock key needs no lease to be a fence", async (t) => {
+  const others = ["lock", "job/7", "job0000000000000007", "job/0000000000000000", "job/694d7a1b2c3d4e5f"];
+  for (const key of [...others, LOCK]) {
+    const asker = new Asker();
+    const writes = key === LOCK ? [put(key, "")] : [leased(key), put(key, "")];
+    for (const change of [GRANT, ...writes, under({ key: text(key), token: 1 }, leased(key))])
+      t.equal(code(asker.askUpgraded(change)), "result", key);
+  }
+});

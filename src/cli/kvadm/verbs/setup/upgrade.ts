@@ -27,6 +27,7 @@ const RELEASE = releaseOf(CLUSTER_LATEST);
 /** What a cluster gains with the latest cluster version, as a user sees it. */
 const ENABLED = [
   "etcd login tokens that cannot be forged from a node's files; etcd clients must log in again",
+  "rejection of a fencing token whose lock key was overwritten",
   `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");

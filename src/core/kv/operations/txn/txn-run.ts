@@ -171,7 +171,7 @@ class TxnRun {
   #put(step: StepOf<"put" | "update">, value: Uint8Array): AnswerOf<"put"> {
     const draft = this.#draft;
     const { key, lifetime } = step;
-    const failed = lifetimeFailure(lifetime, this.#owner, draft);
+    const failed = lifetimeFailure(key, lifetime, this.#owner, draft);
     if (failed !== undefined) throw new Refused(failed);
     const previous = step.previous ? this.#shown(draft.get(key)) : undefined;
     const { createRevision, version } = draft.put(key, value, expiryOf(lifetime, key, draft));

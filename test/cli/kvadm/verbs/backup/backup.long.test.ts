@@ -18,6 +18,7 @@ import { FORMAT_VERSION } from "../../../../../src/node/storage/format/schema.ts
 import { decodeStoredRow } from "../../../../../src/node/storage/format/stored-row.ts";
 import { openSnapshotSource } from "../../../../../src/node/storage/snapshots/snapshot-source.ts";
 import { newToken, verifierOf } from "../../../../../src/system/io/principal-token.ts";
+import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
 import { SYSTEM_BACKUP_DISK } from "../../../../../src/tools/backup/disk.ts";
 import { BackupDirectory, recordName } from "../../../../../src/tools/backup/format/backup-directory.ts";
@@ -675,6 +676,7 @@ t.test("a time that the clock has shown twice is restored only with its folder",
 t.test("an age is refused if this machine's clock is not the cluster's", async (t) => {
   await backup("run --to @/age");
   const { now } = Date;
+  t.capture(SystemClock.prototype, "wallMs", () => Date.now());
   t.teardown(() => void Object.assign(Date, { now }));
   const refusal = { status: 2, stderr: /--at 1ms is \S+ by this machine's clock, but \S+ by/ };
   for (const byMs of [HOUR_MS, -HOUR_MS]) {

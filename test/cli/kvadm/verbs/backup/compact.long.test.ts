@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../../src/client/open.ts";
+import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 
@@ -140,6 +141,7 @@ t.test("an age is turned into the last revision that is surely so old", async (t
   const young = await kvadm("compact", "--history", "1ms", "--dry-run");
   t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be forgotten\n` });
   const { now } = Date;
+  t.capture(SystemClock.prototype, "wallMs", () => Date.now());
   const before = new Date(now() - 3_600_000).toISOString();
   Date.now = () => now() - 3_599_999;
   const behind = await kvadm("compact", "--history", before, "--dry-run").finally(() => (Date.now = now));

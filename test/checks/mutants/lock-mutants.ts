@@ -1,0 +1,22 @@
+import { HeldLease } from "../../../src/client/locks/held-lease.ts";
+import * as lockKeys from "../../../src/core/kv/lock-key.ts";
+import { type Mutant, testFile } from "./mutant.ts";
+import { override } from "./override.ts";
+
+const DETECTED = { invariants: [], detectors: [testFile("client/locks/exclusion")] };
+
+/** The rules that keep two holders of a lock apart. */
+export const LOCK_MUTANTS: readonly Mutant[] = [
+  {
+    name: "overwritten-lock-writes",
+    breaks: "a fencing token stays valid after its lock key was overwritten",
+    ...DETECTED,
+    apply: () => override(lockKeys, "isOverwrittenLock", () => () => false),
+  },
+  {
+    name: "closed-holder-not-told",
+    breaks: "the lock of a closed client passes on without firing `lost`",
+    ...DETECTED,
+    apply: () => override(HeldLease.prototype, "abandon", (_, lease) => () => lease.stop()),
+  },
+];
