@@ -3,7 +3,7 @@ import * as lockKeys from "../../../src/core/kv/lock-key.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 import { override } from "./override.ts";
 
-const DETECTED = { invariants: [], detectors: [testFile("client/locks/exclusion")] };
+const DETECTED = { invariants: [], detectors: [testFile("client/locks/exclusion.long")] };
 
 /** The rules that keep two holders of a lock apart. */
 export const LOCK_MUTANTS: readonly Mutant[] = [
