@@ -74,6 +74,7 @@ import type {
   Revisions,
   RevisionsOptions,
   RotatePrincipalOptions,
+  UpdateOptions,
   UsageOptions,
   WatchOptions,
   WriteOptions,
@@ -117,7 +118,8 @@ import type {
   UsageReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
-import { json, jsonTextOf, text } from "./text.ts";
+import { type JsonCheck, json, jsonTextOf, type Tagged, text } from "./text.ts";
+import { type Update, updateJson } from "./update-json.ts";
 import { changesPage } from "./watches/changes.ts";
 import type { CurrentWatch } from "./watches/current-watch.ts";
 import { historyOf } from "./watches/history.ts";
@@ -172,7 +174,7 @@ export class Client {
     this.#caller = caller;
     this.operator = new Operator(caller);
     this.shards = new Shards(caller, calls.directory);
-    this.#watches = new Watches(caller);
+    this.#watches = new Watches(caller, () => limits === undefined && calls.clusterId.length > 0);
     this.#leases = new Leases(caller, calls.restoreListeners, rights);
     this.#past = { caller, shards: this.shards, leases: this.#leases, scan: (range) => this.scan(range) };
     this.#lockRequests = lockRequests(this, caller, this.#leases);
@@ -236,9 +238,21 @@ export class Client {
     return this.#caller.change(() => fenced(putOperation(key, value, options), options), options);
   }
 
-  /** Like `put`, for a value that is stored as JSON. */
-  async putJson<Value>(key: Bytes, value: Value, options?: PutOptions): Promise<PutReply> {
+  /** Like `put`, for a value that is stored as JSON. The compiler rejects a Map, a Set or a promise. */
+  async putJson<Value, Tag = never>(
+    key: Bytes & JsonCheck<Tag>,
+    value: Value | Tagged<Tag>,
+    options?: PutOptions,
+  ): Promise<PutReply> {
     return this.put(key, jsonTextOf(value), options);
+  }
+
+  /**
+   * Replaces a JSON document with the result of `update`, and returns that result. `update` gets undefined for an absent
+   * key, and runs again after each conflicting write. The key keeps its TTL or lease.
+   */
+  async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {
+    return updateJson({ client: this, seams: this.#system }, bytesOf(key), update, options);
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
@@ -465,7 +479,7 @@ export class Client {
   watch(options: Partial<CurrentWatchOptions>): Watch | CurrentWatch {
     refuseUnfit("option", options, READ_NAMES.watch);
     const { now, ...others } = options;
-    return now ? this.#watches.beginNow(others, this) : this.#watches.begin(others);
+    return now ? this.#watches.beginNow(others) : this.#watches.begin(others);
   }
 
   /**

@@ -88,6 +88,9 @@ export type CampaignOptions = Omit<LockOptions, "value">;
 
 export interface PutOptions extends WriteOptions, LifetimeOptions {}
 
+/** `timeoutMs` limits all attempts together. Without it, each request has the client's timeout. */
+export type UpdateOptions = Pick<FencedOptions, "timeoutMs" | "signal" | "fence">;
+
 export interface GrantOptions extends ChangeOptions {
   /** Whole ms, at least 100. Each keep-alive restarts it. */
   readonly ttlMs: number;

@@ -127,13 +127,21 @@ export type WatchEvent =
   | (KeyChange & {
       /** The record that the change replaced or deleted, however old, if it was requested and the key existed. */
       readonly previous: KeyRecord | undefined;
-      /** Marks the last event of a revision. A watch that resumes at the next revision misses nothing. */
+      /**
+       * Marks the last event of a revision, or of a listing of a watch with `now`. A copy may be published here, and a watch
+       * that resumes at the next revision misses nothing.
+       */
       readonly endsRevision: boolean;
       /** Marks the keys with which a watch with `now` begins. */
       readonly initial?: true;
     })
   /** All changes up to and including `revision` have been reported. */
-  | { readonly kind: "progress"; readonly revision: number };
+  | {
+      readonly kind: "progress";
+      readonly revision: number;
+      /** Set once by a watch with `now`: all initial keys have been reported, even if there are none. */
+      readonly ready?: true;
+    };
 
 export interface ChangesPage {
   /** In order. The page may be empty although later pages have changes. */

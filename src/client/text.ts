@@ -47,10 +47,25 @@ export function json(source: MaybeWithValue): unknown {
   }
 }
 
+/** Infers the `Symbol.toStringTag` of a value or its parts. A conditional type on the value would reject generic callers. */
+export type Tagged<Tag> =
+  | { readonly [Symbol.toStringTag]: Tag }
+  | TaggedPart<TaggedPart<TaggedPart<never, Tag>, Tag>, Tag>;
+type TaggedPart<Deeper, Tag> =
+  | { readonly [name: string]: { readonly [Symbol.toStringTag]: Tag } | Deeper }
+  | readonly ({ readonly [Symbol.toStringTag]: Tag } | Deeper)[];
+
+/** The tag of a Map, a Set or a promise has the type `string`. */
+export type JsonCheck<Tag> = unknown extends Tag
+  ? unknown
+  : string extends Tag
+    ? { readonly error: "JSON cannot hold a Map, a Set or a promise; convert or await the value" }
+    : unknown;
+
 /** Throws `bad_request` for what JSON cannot hold. */
-export function jsonTextOf(value: unknown): string {
+export function jsonTextOf(value: unknown, replacer?: (name: string, part: unknown) => unknown): string {
   try {
-    const written: string | undefined = JSON.stringify(value);
+    const written: string | undefined = JSON.stringify(value, replacer);
     if (written !== undefined) return written;
   } catch (error) {
     throw misuse(`the value cannot be written as JSON: ${error}`);

@@ -8,6 +8,7 @@ import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Share } from "../calls/sections.ts";
 import type { DiffOptions, RecordSource, Revisions } from "../options.ts";
+import { mergeByKey } from "../ranges/merge-by-key.ts";
 import type { Difference } from "../replies.ts";
 import { watchedInterval } from "../watches/watches.ts";
 import {
@@ -86,7 +87,7 @@ export class Diff implements AsyncIterable<Difference> {
     for (const shares of this.#compared.layout) {
       const limit = Math.min(this.#options.limit ?? EVENTS_PAGE_MAX, EVENTS_PAGE_MAX);
       const size = { limit, bytesMax: Math.ceil(EVENTS_PAGE_BYTES_MAX / shares.length), keysOnly };
-      yield* merged(shares.map((share) => this.#changesOf(share, revisionIn(since, share.group), size)));
+      yield* mergeByKey(shares.map((share) => this.#changesOf(share, revisionIn(since, share.group), size)));
     }
   }
 
@@ -115,23 +116,6 @@ export class Diff implements AsyncIterable<Difference> {
       yield* events;
       if (nextKey !== undefined) this.#options.onProgress?.(nextKey);
     }
-  }
-}
-
-/** Merges streams that are ascending by key. */
-async function* merged(
-  streams: readonly AsyncGenerator<EventItem, void>[],
-): AsyncGenerator<EventItem, void, undefined> {
-  const heads = await Promise.all(
-    streams.map(async (stream) => ({ stream, item: (await stream.next()).value })),
-  );
-  for (;;) {
-    const lowest = heads.reduce((low, head) =>
-      head.item && (!low.item || compareBytes(head.item.key, low.item.key) < 0) ? head : low,
-    );
-    if (!lowest.item) return;
-    yield lowest.item;
-    lowest.item = (await lowest.stream.next()).value;
   }
 }
 

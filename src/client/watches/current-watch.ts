@@ -1,63 +1,62 @@
-// A watch with `now` keeps its reader's copy of a range true. It begins an ordinary watch, lists the keys as they were just
-// before that one's first revision, and then passes its events on. If the history has been compacted past it, it does the
-// same again, and reports only how the new list differs from what the reader knows. For that it remembers each key's revision.
+// A watch with `now` maintains a live copy. It starts an ordinary watch, lists the keys as of that watch's position, and then
+// forwards its events. After a compaction it starts over, and reports only how the new listing differs from the copy.
+//
+// The reader may publish its copy at `endsRevision` and at progress events, so both appear only where the copy is a state that
+// the store had. That is often known only afterwards, as at the end of a listing, so the latest change is held back until then.
 
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { Timers } from "../../core/base/seams.ts";
-import { pauseForOutage } from "../../core/calls/outages.ts";
+import { pauseForOutage, throughOutages } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import { bytesOf, withOwnKeys } from "../arguments/key-bytes.ts";
+import { withOwnKeys } from "../arguments/key-bytes.ts";
 import { misuse } from "../arguments/misuse.ts";
-import type { Bytes, GetOptions, RangeOptions, WatchOptions } from "../options.ts";
-import type { GetReply, RangePage, WatchEvent } from "../replies.ts";
-import type { Watch } from "./watch.ts";
+import type { WatchOptions } from "../options.ts";
+import type { WatchEvent } from "../replies.ts";
+import { KnownKeys } from "./known-keys.ts";
+import { Watch } from "./watch.ts";
 
-/** With more than this in keys, the watch forgets them, and throws `compacted` like any other. */
-const KNOWN_BYTES_MAX = 128 * 2 ** 20;
-const ENTRY_BYTES = 64;
 /** A list does not tell how a key has come to be. */
 const LISTED = {
   previousRevision: 0,
   time: undefined,
   author: undefined,
   previous: undefined,
-  endsRevision: true,
+  endsRevision: false,
 } as const;
 
-type Item = Pick<RangePage["items"][number], "key" | "record">;
+type Change = Exclude<WatchEvent, { kind: "progress" }>;
 type Events = AsyncGenerator<WatchEvent, void, undefined>;
 
-/** The methods of a client that such a watch uses. */
-export interface CurrentSource {
+interface CurrentSource {
+  readonly timers: Timers;
   watch(options: WatchOptions): Watch;
-  get(key: Bytes, options: GetOptions): Promise<GetReply>;
-  scan(options: RangeOptions): AsyncIterable<Item>;
+  /** Whether the iteration retries after `started` has rejected with this error. */
+  retriesStart(error: unknown): boolean;
 }
 
 /** A watch that begins with the current keys, and catches up by itself after a compaction. It can be iterated once. */
 export class CurrentWatch implements AsyncIterable<WatchEvent> {
-  /** Resolves to the first revision after the initial keys. Rejects with a KvdError if no node answers in time. */
+  /** As `Watch.started`. It resolves before the keys are listed, so it does not signal that the copy is ready. */
   readonly started: Promise<number>;
   readonly #source: CurrentSource;
   readonly #options: WatchOptions;
-  readonly #timers: Timers;
+  readonly #wantsProgress: boolean;
+  readonly #known = new KnownKeys();
   #watch: Watch;
-  /** The last reported revision of each key that exists. */
-  #known: Map<string, number> | undefined = new Map();
-  #knownBytes = 0;
-  #isListing = true;
+  #held: Change | undefined;
+  #cursor: string | undefined;
   #isInitial = true;
   readonly #stop = new AbortController();
   readonly #onEnd: () => void;
   #failure: KvdError | undefined;
 
   /** Throws a KvdError for invalid options. */
-  constructor(options: WatchOptions, source: CurrentSource, timers: Timers, onEnd: () => void) {
+  constructor(options: WatchOptions, source: CurrentSource, onEnd: () => void) {
     if ((options.from ?? options.at ?? options.cursor) !== undefined)
       throw misuse("now begins with the current keys, so it excludes from, at and cursor");
-    this.#options = { ...withOwnKeys(options), signal: this.#stop.signal };
+    this.#options = { ...withOwnKeys(options), progress: true, signal: this.#stop.signal };
     this.#source = source;
-    this.#timers = timers;
+    this.#wantsProgress = options.progress ?? false;
     this.#onEnd = onEnd;
     this.#watch = source.watch(this.#options);
     this.started = this.#watch.started;
@@ -65,7 +64,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
 
   /** As `Watch.cursor`. Undefined while keys are being listed. */
   get cursor(): string | undefined {
-    return this.#isListing ? undefined : this.#watch.cursor;
+    return this.#cursor;
   }
 
   /** Ends the iteration. Idempotent. */
@@ -91,7 +90,6 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
         try {
           for await (const event of this.#listAndFollow()) {
             if (signal.aborted) break;
-            this.#remember(event);
             yield event;
           }
         } catch (error) {
@@ -105,50 +103,70 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   }
 
   async #beginAgain(error: unknown): Promise<void> {
-    const isOutage =
-      this.#isListing && !this.#isInitial && error instanceof KvdError && error.failure.retryable;
-    if (this.#known === undefined || !(isOutage || hasCode(error, "compacted"))) throw error;
-    if (isOutage) this.#options.onOutage?.(error);
+    if (this.#known.revisions === undefined || !hasCode(error, "compacted")) throw error;
     this.#watch.close();
-    if (this.#isListing) await pauseForOutage(this.#timers, this.#stop.signal);
-    this.#isListing = true;
+    this.#cursor = undefined;
+    await pauseForOutage(this.#source.timers, this.#stop.signal);
     this.#watch = this.#source.watch(this.#options);
   }
 
+  /** Resolves to the first revision of the inner watch, which is replaced until it starts. */
+  #start(): Promise<number> {
+    let hasFailed = false;
+    const start = (): Promise<number> => {
+      if (hasFailed) this.#watch = this.#source.watch(this.#options);
+      return this.#watch.started;
+    };
+    return throughOutages(start, this.#source.timers, this.#stop.signal, (error, isFirst) => {
+      if (this.#watch.started === this.started && !this.#source.retriesStart(error)) throw error;
+      hasFailed = true;
+      this.#watch.close();
+      if (isFirst) this.#options.onOutage?.(error);
+    });
+  }
+
   async *#listAndFollow(): Events {
+    for await (const change of this.#differences((await this.#start()) - 1)) yield* this.#hold(change);
+    this.#known.markVerified();
     const watch = this.#watch;
+    // The first event is a progress event, which completes the listing.
+    for await (const event of watch) {
+      if (event.kind !== "progress") yield* this.#hold(event);
+      if (Watch.isMidRevision(watch)) continue;
+      if (await this.#known.awaitsDeletes(() => Watch.list(watch, event.revision, true))) continue;
+      this.#cursor = watch.cursor;
+      yield* this.#release(true);
+      if (event.kind === "progress" && this.#wantsProgress)
+        yield this.#isInitial ? { ...event, ready: true } : event;
+      this.#isInitial = false;
+    }
+  }
+
+  /** The changes that turn the copy into the state at which the inner watch starts. */
+  async *#differences(revision: number): AsyncIterable<Change> {
     const listed = { ...LISTED, ...(this.#isInitial && ({ initial: true } as const)) };
-    const missing = new Set(this.#known?.keys());
-    for await (const { key, record } of this.#list((await watch.started) - 1)) {
-      const [name, revision] = [keyText(key), record.modRevision];
+    const missing = new Set(this.#known.revisions?.keys());
+    for await (const { key, record } of Watch.list(this.#watch, revision, false)) {
+      const name = keyText(key);
       missing.delete(name);
-      // The watch itself reports a key that has changed since it began.
-      if (this.#known?.get(name) !== revision && revision < (await watch.firstRevisionOf(key)))
-        yield { kind: "put", key, record, revision, ...listed };
+      if (this.#known.revisions?.get(name) !== record.modRevision)
+        yield { kind: "put", key, record, revision: record.modRevision, ...listed };
     }
     for (const key of Array.from(missing, textBytes))
-      yield { kind: "delete", key, revision: (await watch.firstRevisionOf(key)) - 1, ...listed };
-    this.#isListing = false;
-    this.#isInitial = false;
-    yield* watch;
+      yield { kind: "delete", key, revision: (await this.#watch.firstRevisionOf(key)) - 1, ...listed };
   }
 
-  async *#list(revision: number): AsyncIterable<Item> {
-    const { key, previous, progress, onOutage, from, cursor, ...range } = this.#options;
-    // Groups have no common revision to read at.
-    const options = revision === 0 || this.#watch.cursor !== undefined ? range : { ...range, revision };
-    if (key === undefined) return yield* this.#source.scan(options);
-    const { record } = await this.#source.get(key, options);
-    if (record !== undefined) yield { key: bytesOf(key), record };
+  /** Holds a change back, and returns the one that was held before. */
+  #hold(change: Change): readonly Change[] {
+    const released = this.#release(false);
+    this.#known.apply(change);
+    this.#held = change;
+    return released;
   }
 
-  #remember(event: WatchEvent): void {
-    const known = this.#known;
-    if (known === undefined || event.kind === "progress") return;
-    const { size } = known;
-    if (event.kind === "put") known.set(keyText(event.key), event.revision);
-    else known.delete(keyText(event.key));
-    this.#knownBytes += (known.size - size) * (event.key.length + ENTRY_BYTES);
-    if (this.#knownBytes > KNOWN_BYTES_MAX) this.#known = undefined;
+  #release(endsRevision: boolean): readonly Change[] {
+    const held = this.#held;
+    this.#held = undefined;
+    return held === undefined ? [] : [Object.assign(held, { endsRevision })];
   }
 }

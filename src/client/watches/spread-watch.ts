@@ -66,6 +66,11 @@ export class SpreadWatch {
     return this.#needsCursor ? formatCursor(this.#position) : undefined;
   }
 
+  /** The position, divided among the groups that have the next changes. */
+  get marks(): readonly Lane[] {
+    return placedMarks(this.#source.map, this.#position);
+  }
+
   /** The first revision of a key that has not been reported. */
   nextRevisionOf(key: Uint8Array): number {
     return nextRevisionOf(this.#position, key);

@@ -1,3 +1,4 @@
+import type { KvdError } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { EventItem, ReplyBody } from "../../core/wire/reply-messages.ts";
@@ -29,6 +30,8 @@ export interface WatchPlan extends KeyInterval {
   readonly consistency: Consistency;
   /** The timeout of the first reply. After that, the watch retries indefinitely. */
   readonly timeoutMs: number;
+  /** Whether the iteration retries after `started` has rejected with this error. */
+  readonly retriesStart?: (error: unknown) => error is KvdError;
   readonly onOutage?: WatchOptions["onOutage"];
 }
 

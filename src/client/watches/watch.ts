@@ -1,7 +1,9 @@
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import { HOME_GROUP } from "../../core/base/ids.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { WatchEvent } from "../replies.ts";
+import { type Listing, listLanes } from "./listing.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, pollPage, WAIT_MS } from "./watch-poll.ts";
@@ -65,6 +67,18 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#spread?.nextRevisionOf(key) ?? this.started;
   }
 
+  /** For `CurrentWatch`: whether some revision has been reported only in part. */
+  static isMidRevision(watch: Watch): boolean {
+    return watch.#partial.size > 0;
+  }
+
+  /** For `CurrentWatch`: the keys as of the last reported revision. A sharded watch has its own for each group. */
+  static list(watch: Watch, revision: number, keysOnly: boolean): Listing {
+    const { start, end } = watch.#plan;
+    const lanes = watch.#spread?.marks ?? [{ start, end, from: revision + 1, group: HOME_GROUP }];
+    return listLanes(watch.#source, lanes, { ...watch.#plan, keysOnly, signal: watch.#stop.signal });
+  }
+
   /** Stops polling and ends the iteration. Idempotent. */
   close(): void {
     this.#end({ kind: "closed" });
@@ -82,13 +96,14 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
     try {
       for (
-        let page = await this.#unlessEnded(this.#first);
+        let page = await this.#unlessEnded(this.#first).catch((error: unknown) => this.#retryStart(error));
         page !== undefined;
         page = await this.#nextPage()
       ) {
         for (const event of page) {
           if (this.#hasEnded()) return;
           this.#spread?.pass(event);
+          if (event.kind === "progress") this.#endRevision(event.revision);
           if (event.kind === "progress" ? this.#plan.progress : this.#isNew(event)) yield event;
         }
       }
@@ -104,6 +119,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
       if (this.#hasEnded()) return undefined;
       throw error;
     }
+  }
+
+  #retryStart(error: unknown): Promise<Page> {
+    if (!this.#plan.retriesStart?.(error)) throw error;
+    this.#plan.onOutage?.(error);
+    return this.#nextPage();
   }
 
   #nextPage(): Promise<Page> {
@@ -142,11 +163,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const text = keyText(key);
     const isNew = this.#partial.get(text) !== revision;
     if (!endsRevision) this.#partial.set(text, revision);
-    else
-      for (const [other, at] of this.#partial)
-        if ((this.#spread?.nextRevisionOf(textBytes(other)) ?? revision + 1) > at)
-          this.#partial.delete(other);
+    else this.#endRevision(revision);
     return isNew;
+  }
+
+  #endRevision(revision: number): void {
+    for (const [key, at] of this.#partial)
+      if ((this.#spread?.nextRevisionOf(textBytes(key)) ?? revision + 1) > at) this.#partial.delete(key);
   }
 
   /** The requested revision, or else the one after the store's revision at the start. */

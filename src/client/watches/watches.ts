@@ -9,7 +9,7 @@ import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { WatchOptions } from "../options.ts";
-import { type CurrentSource, CurrentWatch } from "./current-watch.ts";
+import { CurrentWatch } from "./current-watch.ts";
 import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
 
@@ -17,8 +17,11 @@ import { parseCursor } from "./watch-cursor.ts";
 export class Watches {
   readonly #caller: Caller;
   readonly #open = new Set<Watch | CurrentWatch>();
+  readonly #hasConnected: () => boolean;
+  #isClosed = false;
 
-  constructor(caller: Caller) {
+  constructor(caller: Caller, hasConnected: () => boolean) {
+    this.#hasConnected = hasConnected;
     this.#caller = caller;
   }
 
@@ -39,16 +42,30 @@ export class Watches {
       timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs,
       consistency,
       onOutage: options.onOutage,
+      // Without a fixed position, a late start would silently skip changes.
+      ...((from ?? cursor) !== undefined && { retriesStart: this.#retriesStart(options) }),
     };
     return this.#keep(signal, (onEnd) => new Watch(plan, this.#caller, onEnd));
   }
 
   /** Like `begin`, for a watch that reports the current keys first. */
-  beginNow(options: WatchOptions, source: CurrentSource): CurrentWatch {
-    return this.#keep(
-      options.signal,
-      (onEnd) => new CurrentWatch(options, source, this.#caller.timers, onEnd),
-    );
+  beginNow(options: WatchOptions): CurrentWatch {
+    const source = {
+      watch: (inner: WatchOptions) => this.begin(inner),
+      retriesStart: this.#retriesStart(options),
+      timers: this.#caller.timers,
+    };
+    return this.#keep(options.signal, (onEnd) => new CurrentWatch(options, source, onEnd));
+  }
+
+  /** A client that has never connected may have wrong endpoints, so its watches fail fast. */
+  #retriesStart({ timeoutMs }: WatchOptions): (error: unknown) => error is KvdError {
+    return (error): error is KvdError =>
+      error instanceof KvdError &&
+      error.failure.retryable &&
+      timeoutMs === undefined &&
+      !this.#isClosed &&
+      this.#hasConnected();
   }
 
   #keep<Kept extends Watch | CurrentWatch>(
@@ -68,6 +85,7 @@ export class Watches {
 
   /** Makes every iteration throw, so that readers do not mistake this for a normal end. */
   failAll(): void {
+    this.#isClosed = true;
     const reason = failure("unavailable", "not_applied", "the client was closed");
     for (const watch of this.#open) watch.fail(reason);
   }

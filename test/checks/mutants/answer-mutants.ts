@@ -1,5 +1,6 @@
 import * as libraryCall from "../../../src/client/calls/call.ts";
 import { Round } from "../../../src/client/calls/quorum-reads.ts";
+import { Watch } from "../../../src/client/watches/watch.ts";
 import { slot } from "../../../src/core/base/ids.ts";
 import * as call from "../../../src/core/calls/call.ts";
 import * as bindings from "../../../src/core/kv/exactly-once/bindings.ts";
@@ -133,6 +134,15 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
         "passed",
         (passed) => (revision) => passed(revision + Number(isInstalling())),
       );
+    },
+  },
+  {
+    name: "live-copy-half-revision",
+    breaks: "a live copy is published in the middle of a transaction",
+    invariants: [],
+    detectors: [testFile("client/watches/live-copy")],
+    apply() {
+      override(Watch, "isMidRevision", () => () => false);
     },
   },
   {

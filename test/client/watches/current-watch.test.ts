@@ -33,3 +33,41 @@ for (const isSharded of [false, true])
       await t.rejects(ended(events.next()), /the client was closed/);
     },
   );
+
+t.test("an absent key yields only the readiness signal", async (t) => {
+  const { client, ended } = virtualCluster(1);
+  const events = client.watch({ key: "a", now: true, progress: true })[Symbol.asyncIterator]();
+  t.strictSame((await ended(events.next())).value, { kind: "progress", revision: 0, ready: true });
+  t.strictSame((await ended(events.next())).value, { kind: "progress", revision: 0 });
+});
+
+t.test(
+  "a watch waits out an outage at its start, unless it would skip changes or is told not to",
+  async (t) => {
+    const { cluster, client, ended, node } = virtualCluster(1);
+    const first = (watch: AsyncIterable<unknown>) => watch[Symbol.asyncIterator]().next();
+    const now = { key: "a", now: true };
+    const outage = { name: "KvdError", failure: { retryable: true } };
+    await cluster.runFor(1000);
+    node(1).host.pause();
+    await t.rejects(ended(first(client.watch(now))), outage, "the client has never connected");
+    node(1).host.resume();
+    await ended(client.put("a", "1"));
+    let outages = 0;
+    const listing = client.watch({ ...now, timeoutMs: 1000, onOutage: () => outages++ });
+    await ended(listing.started);
+    node(1).host.pause();
+    const waiting = [listing, client.watch(now), client.watch({ key: "a", from: 1 })].map(first);
+    const onOutage = (error: Error): never => {
+      throw error;
+    };
+    for (const options of [{ key: "a" }, { ...now, timeoutMs: 1000 }, { ...now, onOutage }])
+      await t.rejects(ended(first(client.watch(options))), outage);
+    await cluster.runFor(1000);
+    node(1).host.resume();
+    for (const event of waiting) t.match(await ended(event), { value: { kind: "put", endsRevision: true } });
+    t.equal(outages, 1);
+    client.close();
+    await t.rejects(ended(first(client.watch(now))), /closed/);
+  },
+);

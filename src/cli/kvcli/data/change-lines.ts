@@ -14,10 +14,10 @@ const VALUE_CHARACTERS_MIN = 20;
 /** One event of a watch, on a line of its own. */
 export function eventResult(run: Run, event: WatchEvent, cursor?: string): Result {
   if (event.kind !== "progress") return changeResult(run, event, event.previous, cursor);
-  const { revision } = event;
+  const { kind: _, ...json } = event;
   if (cursor !== undefined)
-    return { kind: "progress", json: { revision, cursor }, text: `progress  cursor=${cursor}\n`, value: "" };
-  return { kind: "progress", json: { revision }, text: `progress  rev=${revision}\n`, value: "" };
+    return { kind: "progress", json: { ...json, cursor }, text: `progress  cursor=${cursor}\n`, value: "" };
+  return { kind: "progress", json, text: `progress  rev=${event.revision}\n`, value: "" };
 }
 
 /** One change of a key, on a line of its own. In the `value` format a delete prints nothing. */

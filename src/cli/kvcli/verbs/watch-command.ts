@@ -87,6 +87,7 @@ function changeVariables(change: CommandInput): Readonly<Record<string, string |
   return {
     KVD_EVENT: change.kind,
     KVD_REVISION: `${change.revision}`,
+    KVD_ENDS_REVISION: change.endsRevision ? "1" : "0",
     KVD_KEY: key === undefined || key.includes("\0") ? undefined : key,
     KVD_KEY_B64: Buffer.from(change.key).toString("base64"),
     ...(change.kind === "put" ? putVariables(change) : { KVD_VERSION: undefined, KVD_LEASE: undefined }),

@@ -16,6 +16,7 @@ import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
 import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { bursts } from "../data/bursts.ts";
@@ -84,7 +85,7 @@ async function watch(run: Run): Promise<ExitCode> {
     withClient(run, async (client) => {
       await tellRevisionAt(run, client, options);
       void warnOfFutureStart(run, client, { options, signal });
-      await follow(run, client.watch({ ...options, signal, now: beginsNow(run.args) }), signal, quietMs);
+      await follow(run, client, { options, signal }, quietMs);
     });
   if (run.session !== undefined) {
     await until(run.session.interrupt);
@@ -121,7 +122,6 @@ function watchOptionsOf(run: Run): WatchOptions {
     previous: args.flag("prev") || args.flag("decode"),
     progress: true,
     timeoutMs: timeoutOf(run),
-    onOutage: (error) => warnOfOutage(run, error),
   };
 }
 
@@ -170,17 +170,40 @@ function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined)
 
 async function follow(
   run: Run,
-  watch: Watch | CurrentWatch,
-  signal: AbortSignal,
+  client: Client,
+  { options, signal }: Present,
   quietMs?: number,
 ): Promise<void> {
-  const reports = reportsOf(run, watch, signal);
+  const now = beginsNow(run.args);
+  let isListing = now;
+  const onOutage = (error: KvdError): void => {
+    // The timer of --timeout starts after the listing, so it cannot end this wait.
+    if (isListing && namedTimeoutOf(run) !== undefined) throw error;
+    warnOfOutage(run, error);
+  };
+  const watch = client.watch({ ...options, signal, now, onOutage });
+  const reports = reportsOf(run, watch, signal, () => {
+    isListing = false;
+  });
   try {
-    for await (const report of quietMs === undefined ? reports : bursts(reports, quietMs, merged))
+    for await (const report of quietMs === undefined
+      ? reports
+      : bursts(now ? wholeRevisions(reports) : reports, quietMs, merged))
       if (!signal.aborted) await reportChange(run, report, signal);
   } finally {
     watch.close();
     await reports.return(undefined);
+  }
+}
+
+/** Merges the reports of a revision or a listing, so that no burst ends inside one. */
+async function* wholeRevisions(reports: AsyncIterable<Report>): AsyncGenerator<Report> {
+  let whole: Report | undefined;
+  for await (const report of reports) {
+    whole = whole === undefined ? report : merged(whole, report);
+    if (report.event.kind !== "progress" && !report.event.endsRevision) continue;
+    yield whole;
+    whole = undefined;
   }
 }
 
@@ -196,6 +219,7 @@ async function* reportsOf(
   run: Run,
   watch: Watch | CurrentWatch,
   signal: AbortSignal,
+  onReady: () => void,
 ): AsyncGenerator<Report> {
   // With the current keys, the time begins after them, at the first event of progress.
   let timer = beginsNow(run.args) ? undefined : closeInTime(watch, namedTimeoutOf(run));
@@ -207,9 +231,10 @@ async function* reportsOf(
     for await (const event of watch) {
       const { cursor } = watch;
       const value = event.kind === "put" ? event.record.value : undefined;
+      if (event.kind === "progress" && event.ready) onReady();
       if (event.kind === "progress") timer ??= closeInTime(watch, namedTimeoutOf(run));
       if (event.kind !== "progress" || run.args.flag("progress"))
-        yield { event, value, from: event.revision, cursor, before };
+        yield { event, value, from: isListed(run, event) ? 0 : event.revision, cursor, before };
       before = cursor;
       if (event.kind !== "progress" && event.endsRevision && !event.initial && run.args.flag("once")) return;
     }
@@ -223,12 +248,17 @@ async function* reportsOf(
   });
 }
 
+/** Listed keys have no time. They come in key order, so a watch cannot resume from their revisions. */
+function isListed(run: Run, event: WatchEvent): boolean {
+  return event.kind !== "progress" && event.time === undefined && beginsNow(run.args);
+}
+
 /** An event, or the last one of a burst. */
 interface Report {
   readonly event: WatchEvent;
   /** The value of the last put, if there was one. */
   readonly value: Uint8Array | undefined;
-  /** The lowest revision that it covers. */
+  /** The lowest revision that it covers; 0 for a listing. */
   readonly from: number;
   /** The cursors after and before it, if the watch has any. */
   readonly cursor: string | undefined;
@@ -246,12 +276,23 @@ async function reportChange(run: Run, report: Report, signal: AbortSignal): Prom
   if (file !== undefined && value !== undefined) await replaceFile(file, value);
   const decoder = await decoderOf(run);
   if (decoder && event.kind !== "progress")
-    printResult(run, decoder.decodedChange(run, event, event.previous, cursor));
+    printEvent(run, event, decoder.decodedChange(run, event, event.previous, cursor));
   else if (command === undefined || event.kind === "progress")
-    printResult(run, eventResult(run, event, cursor));
+    printEvent(run, event, eventResult(run, event, cursor));
   else await execute(run, command, { ...report, signal, change: event });
   // A slow reader slows the watch down instead of filling memory.
   await run.terminal.flushed();
+}
+
+/** With the current keys, JSON output also marks where a copy may be published. */
+function printEvent(run: Run, event: WatchEvent, result: Result): void {
+  if (event.kind === "progress" || !beginsNow(run.args)) return printResult(run, result);
+  const { json } = result;
+  const marked = () => ({
+    ...(typeof json === "function" ? json() : json),
+    ends_revision: event.endsRevision,
+  });
+  printResult(run, { ...result, json: marked });
 }
 
 interface Reported extends Report {
@@ -263,7 +304,7 @@ async function execute(run: Run, command: string, { change, signal, from, before
   const end = await runForChange(command, change, run.terminal);
   // A command ended by Ctrl-C has not failed.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
-  const resume = before === undefined ? `--from ${from}` : `--cursor ${before}`;
+  const resume = from === 0 ? "--now" : before === undefined ? `--from ${from}` : `--cursor ${before}`;
   const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
   const details = { revision: change.revision };
   throw new ProgramError(message, { reason: "local", code: "command_failed", details });

@@ -109,6 +109,22 @@ t.test("a file is kept as a value is, from the beginning, and a delete leaves it
   t.same(readdirSync(dir).sort(), ["app.cfg", "link.cfg"], "and nothing is left beside it");
 });
 
+t.test("--now marks the end of the listing, and signals readiness", async (t) => {
+  await kvcli("mput", "live/a=1", "live/b=2");
+  const now = ["watch", "--prefix", "live/", "--now"];
+  t.match(await kvcli(...now, "--exec", "echo $KVD_ENDS_REVISION; [ $KVD_KEY = live/a ]"), {
+    stdout: /^0\n1\n$/,
+    stderr: /resume with --now/,
+  });
+  const debounced = await kvcli(...now, "--debounce", "1ms", "--exec", "echo $KVD_KEY; false");
+  t.equal(debounced.stdout, "live/b\n");
+  const { terminal, status } = start([...now, "--once", "--progress", "-o", "json"]);
+  while (!terminal.stdout.includes("progress")) await new Promise(setImmediate);
+  await kvcli("put", "live/a", "3");
+  await status;
+  t.match(terminal.stdout, /"ends_revision":false.*\n.*"ends_revision":true.*\n.*"ready":true/);
+});
+
 t.test("current values come first, then each change once", async (t) => {
   await kvcli("mput", "now/a=1", "now/b=2");
   const { terminal, status } = start(["watch", "--prefix", "now/", "--now", "--once", "-o", "value"]);

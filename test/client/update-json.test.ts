@@ -1,0 +1,55 @@
+import t from "tap";
+import { virtualCluster } from "../framework/simulation/virtual-cluster.ts";
+
+const { client, ended } = virtualCluster(1);
+const increment = (count = 0): number => count + 1;
+
+t.test("concurrent updates of an absent key each apply once", async (t) => {
+  const results = await ended(
+    Promise.all(Array.from({ length: 8 }, () => client.updateJson("n", increment))),
+  );
+  t.same(results.sort(), [1, 2, 3, 4, 5, 6, 7, 8]);
+  t.equal(await ended(client.getJson("n")), 8);
+});
+
+t.test("an update keeps the key's TTL", async (t) => {
+  await ended(client.putJson("expiring", 1, { ttlMs: 60_000 }));
+  await ended(client.updateJson("expiring", increment));
+  t.match(await ended(client.get("expiring")), { record: { version: 2 }, timeLeftMs: Number });
+});
+
+t.test("a failed update writes nothing", async (t) => {
+  await ended(client.putJson("k", 1));
+  for (const value of [undefined, [Number.NaN], { tags: new Set() }])
+    await t.rejects(ended(client.updateJson("k", () => value)), /cannot be written as JSON/);
+  const fence = { key: "lock", token: 1 };
+  await t.rejects(ended(client.updateJson("k", increment, { fence })), {
+    name: "KvdError",
+    failure: { code: "fenced" },
+  });
+  const failing = () => client.put("k", "2", { ifAbsent: true });
+  await t.rejects(ended(client.updateJson("k", failing)), {
+    name: "KvdError",
+    failure: { code: "condition_failed" },
+  });
+  const conflicting = () => client.putJson("k", 1);
+  await t.rejects(ended(client.updateJson("k", conflicting, { timeoutMs: 300 })), {
+    name: "KvdError",
+    failure: { retryable: true },
+  });
+  t.equal(await ended(client.getJson("k")), 1);
+});
+
+t.test("only the compiler rejects what putJson would store as {}", async (t) => {
+  const generic = <Value>(value: Value) => client.putJson("typed", value);
+  await ended(generic(1));
+  await ended(client.putJson("typed", JSON.parse("1")));
+  await ended(client.putJson("typed", { at: new Date(0), bytes: Buffer.of(1), list: ["a", null] }));
+  // @ts-expect-error
+  await ended(client.putJson("typed", { user: { tags: new Set([1]) }, id: 1 }));
+  // @ts-expect-error
+  await ended(client.putJson("typed", [Promise.resolve(1)]));
+  // @ts-expect-error
+  await ended(client.putJson("typed", new Map()));
+  t.equal(await ended(client.getText("typed")), "{}");
+});
