@@ -52,7 +52,15 @@ export type Hint = MomentHint | SourceHint | FileHint | ImportHint | MoveHint;
 type MomentHint = "moment" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "folder";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin";
 type FileHint = "identity" | "authority" | "replace";
-type ImportHint = "notJson" | "escapes" | "noFormat" | "base64" | "otherValue" | "otherLifetime";
+type ImportHint =
+  | "notJson"
+  | "escapes"
+  | "noFormat"
+  | "properties"
+  | "consul"
+  | "base64"
+  | "otherValue"
+  | "otherLifetime";
 type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
 
 export interface HintedError extends Error {

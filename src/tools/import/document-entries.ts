@@ -2,7 +2,7 @@ import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { ImportEntry } from "./entry.ts";
 import { entryOfFields, entryOfJson } from "./entry-lines.ts";
-import type { RecordSource } from "./foreign-fields.ts";
+import { originOfList, type RecordSource } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
@@ -22,14 +22,20 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
  * Reads a JSON document: an array of entries, an object around one, a single entry, or a map of keys to
  * values.
  */
-export function entriesOfDocument(text: string, source: RecordSource): readonly ImportEntry[] {
+export function entriesOfDocument(
+  text: string,
+  source: RecordSource,
+  isDetected = false,
+): readonly ImportEntry[] {
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
     throw usageError(
       `the text is not JSON: ${withLine(json, text)}; is it cut off? If it has several documents, convert them with jq -c .`,
     );
-  if (json.kind === "array")
-    return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, source));
+  if (json.kind === "array") {
+    const origin = source.origin ?? (isDetected ? originOfList(json.items, source.warn) : undefined);
+    return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
+  }
   if (json.kind === "scalar") throw usageError("the text is not a JSON object or array");
   const { members } = json;
   if (isFromEtcd(json)) return entriesOfEtcd(json, source);
@@ -44,8 +50,14 @@ export function entriesOfDocument(text: string, source: RecordSource): readonly 
   if ([...members.keys()].some((name) => /^key(?:_b64)?$/i.test(name)))
     return [entryOfJson(json, "the entry", source)];
   return [...members].map(([key, { value }]) => {
-    if (value.kind !== "scalar" || value.text === "null")
-      throw usageError(`${JSON.stringify(key)} has a value that is not text`);
+    if (value.kind !== "scalar")
+      throw usageError(
+        `${JSON.stringify(key)} has a value that is not text, but nested JSON: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
+      );
+    if (value.text === "null")
+      throw usageError(
+        `${JSON.stringify(key)} has a value that is not text, but null: remove it, or write ""`,
+      );
     const isString = value.text.startsWith('"');
     return entryOfFields({ key, value: isString ? JSON.parse(value.text) : value.text }, JSON.stringify(key));
   });

@@ -1,5 +1,5 @@
 import { unreachable } from "../../core/base/assert.ts";
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import { byteLines, utf8Pieces } from "../../system/files/byte-lines.ts";
 import { joinedUpTo, textIn } from "../../system/files/text-file.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
@@ -9,6 +9,8 @@ import { entryOfLine } from "./entry-lines.ts";
 import type { Warn } from "./foreign-fields.ts";
 import { formatOf, type Head, type ImportFormat, LINE_BYTES_MAX } from "./format.ts";
 import { entriesOfEnv, entriesOfRedis } from "./line-entries.ts";
+import { lookalikeOf } from "./lookalikes.ts";
+import { entriesOfProperties } from "./properties-entries.ts";
 
 /** The limits for formats that are read into memory whole: all except JSON lines. A field takes far more memory than text. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
@@ -40,11 +42,35 @@ export async function entriesIn(
 ): Promise<ImportSource> {
   const source = utf8Pieces(pieces);
   const taken: Uint8Array[] = [];
-  const found = format ?? formatOf(await headOf(source, taken));
-  const all = joined(taken, source);
-  if (found === "jsonl") return { format: found, entries: lineEntries(all, warn) };
-  const entries = await wholeEntries(found, await textOf(all), warn);
-  return { format: found, entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })) };
+  // The input so far, if its format is detected.
+  let guessed = "";
+  try {
+    const head = format ?? (await headOf(source, taken));
+    if (typeof head !== "string") guessed = head.text;
+    const found = typeof head === "string" ? head : formatOf(head);
+    const all = joined(taken, source);
+    if (found === "jsonl") return { format: found, entries: lineEntries(all, warn) };
+    const text = await textOf(all);
+    refuseManyFields(found, text);
+    if (format === undefined && found === "env") guessed = text;
+    // This warning comes first, because only the first few are shown.
+    const lookalike = lookalikeOf(guessed);
+    if (lookalike !== undefined) warn(lookalike.advice, lookalike.hint);
+    const entries = await wholeEntries(found, text, warn, format === undefined);
+    return {
+      format: found,
+      entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })),
+    };
+  } catch (error) {
+    throw withLookalike(error, guessed);
+  }
+}
+
+function withLookalike(error: unknown, text: string): unknown {
+  const lookalike = lookalikeOf(text);
+  if (lookalike === undefined || !(error instanceof ProgramError) || error.reason !== "usage") return error;
+  const named = usageError(`${error.message}; ${lookalike.advice}`);
+  return lookalike.hint === undefined ? named : hinted(lookalike.hint, named);
 }
 
 /** Moves pieces to `taken` until they hold a whole line that is not blank, and text after it. */
@@ -109,16 +135,20 @@ function fieldCount(text: string, separators: string): number {
   return count;
 }
 
+function refuseManyFields(format: ImportFormat, text: string): void {
+  if (fieldCount(text, ["csv", "env", "properties"].includes(format) ? ",;|\t\n" : ",") > DOCUMENT_FIELDS_MAX)
+    throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
+}
+
 async function wholeEntries(
   format: Exclude<ImportFormat, "jsonl">,
   text: string,
   warn: Warn,
+  isDetected: boolean,
 ): Promise<readonly ImportEntry[]> {
-  if (fieldCount(text, format === "csv" || format === "env" ? ",;|\t\n" : ",") > DOCUMENT_FIELDS_MAX)
-    throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
   switch (format) {
     case "json":
-      return entriesOfDocument(text, { origin: undefined, warn });
+      return entriesOfDocument(text, { origin: undefined, warn }, isDetected);
     case "consul":
     case "etcd":
       return entriesOfDocument(text, { origin: format, warn });
@@ -128,6 +158,8 @@ async function wholeEntries(
       return entriesOfRedis(text);
     case "env":
       return entriesOfEnv(text, warn);
+    case "properties":
+      return entriesOfProperties(text, warn);
     default:
       return unreachable(format);
   }

@@ -61,7 +61,7 @@ export function ownFields(
   const from = origin ?? originOf([...fields.keys()], where);
   // Consul always writes the flags directly before the value.
   if (from === "consul" && origin === undefined && !/flags value/i.test([...fields.keys()].join(" ")))
-    warn(`${where} has flags, so it is read as a record of Consul, whose value is base64`);
+    warn(`${where} has metadata of Consul, so it is read as a record of Consul, whose value is base64`);
   if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
   if (from === "etcd") return etcdFields(fields);
   if (!isWrittenByKvd(fields))
@@ -92,13 +92,43 @@ function isWrittenByKvd(fields: ReadonlyMap<string, Json>): boolean {
 
 /** Records of kvcli and etcdctl have the same fields, but etcdctl writes base64. Only the order tells them apart. */
 function originOf(names: readonly string[], where: string): Origin {
-  if (names.includes("flags") || names.includes("Flags")) return "consul";
+  if (names.some((name) => /^(?:[fF]lags|(?:Lock|Create|Modify)Index)$/.test(name))) return "consul";
   if (!names.includes("mod_revision") || names.includes("kind")) return "kvd";
   const order = names.join(" ");
   if (order.startsWith("key create_revision mod_revision")) return "etcd";
   if (/value(?:_b64)? create_revision mod_revision/.test(order)) return "kvd";
   const message = `${where} may be text from kvcli or base64 from etcdctl: import the output unchanged, remove mod_revision if it is text`;
   throw hinted("base64", usageError(message));
+}
+
+/**
+ * Recognizes a Consul list in which records lack `flags`. With nothing but `key` and `value`, it is also a valid list of
+ * kvd, whose values may be meant to stay base64. That case only gets a warning.
+ */
+export function originOfList(items: readonly Json[], warn: Warn): Origin | undefined {
+  const records = items.flatMap((item) => (item.kind === "object" ? item.members : []));
+  const bare = records.filter((fields) => /^(?:key,value|value,key)$/i.test([...fields.keys()].join()));
+  const values = bare.map((fields) => nativeOf((fields.get("value") ?? fields.get("Value"))?.value));
+  const texts = values.filter((value) => value !== null);
+  if (bare.length === 0 || !texts.every(isBase64)) return undefined;
+  if (records.some((fields) => fields.has("flags") || fields.has("Flags"))) return "consul";
+  if (!texts.some(looksEncoded)) return undefined;
+  if (values.includes(null) || bare.every((fields) => fields.has("Value"))) {
+    warn("the list is read as an export of Consul, whose values are base64");
+    return "consul";
+  }
+  warn("the values look like base64, as in an export of Consul, but are stored as they are", "consul");
+  return undefined;
+}
+
+function isBase64(value: unknown): value is string {
+  return typeof value === "string" && Buffer.from(value, "base64").toString("base64") === value;
+}
+
+/** Words such as `true` are valid base64 too, but have no padding and decode to no text. */
+function looksEncoded(base64: string): boolean {
+  const decoded = Buffer.from(base64, "base64").toString();
+  return base64.endsWith("=") || (base64 !== "" && !decoded.includes("\ufffd"));
 }
 
 function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {

@@ -2,7 +2,16 @@ import { hinted, usageError } from "../../core/base/program-error.ts";
 import { parseJson } from "../../core/kv/arguments/json-text.ts";
 
 /** The formats that `import` reads. `export` writes `jsonl`. */
-export const IMPORT_FORMATS = ["jsonl", "json", "consul", "etcd", "csv", "redis", "env"] as const;
+export const IMPORT_FORMATS = [
+  "jsonl",
+  "json",
+  "consul",
+  "etcd",
+  "csv",
+  "redis",
+  "env",
+  "properties",
+] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
 /** The limit for a JSON line. It fits the longest key and value with every byte escaped. */

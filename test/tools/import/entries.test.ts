@@ -115,6 +115,14 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ['{"key":"a","value":"1","value":"2"}\n{"key":"b","value":""}\n', /line 1 is not JSON: .*value/],
     [`[${"1,".repeat(4_000_001)}1]`, /more than 4000000 fields/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
+    ['{"db":{"port":1}}', /nested JSON.*jq to_entries/],
+    ["db:\n  hosts: [a, b, c]\n  port: 1\n", /looks like YAML/],
+    ["# app\n---\nport: 1\n", /looks like YAML/],
+    ["[db]\nport=1\n", /looks like INI or TOML/],
+    ['<?xml version="1.0"?>\n<a/>\n', /looks like XML/],
+    ["a=one \\\n  two\n", /Java properties.*--format properties/],
+    ["! note\na=1\n", /Java properties/],
+    ["db.port: 1\n", /Java properties/],
   ] as const) {
     const error = await read(text).catch((thrown) => thrown);
     const told = { reason: error.reason, message: hintedMessage(error) };
@@ -176,4 +184,54 @@ t.test("long runs of odd characters are read or refused", async (t) => {
   t.equal((await read(`key,value\na, x${run}y\nb, 1\n`)).found[0]?.length, run.length + 4);
   t.equal((await read(`A=x${run}y${run}\n`)).found[0]?.length, run.length + 4);
   await t.rejects(read(`"a",${run}x${run}"`, "redis"), /not what redis-cli --csv prints/);
+});
+
+t.test("a properties file is read as Java reads it", async (t) => {
+  const text = String.raw`! a comment does not continue \
+db.url = jdbc\:h2\:mem
+a\ b\=c:caf\u00e9\t\uD83D\uDE00
+list one,\
+    #two
+dir=C\:\\
+quoted=="x" # y
+empty`;
+  t.same((await read(text, "properties")).found, [
+    "db.url=jdbc:h2:mem",
+    "a b=c=café\t😀",
+    "list=one,#two",
+    "dir=C:\\",
+    'quoted=="x" # y',
+    "empty=",
+  ]);
+  await t.rejects(read("\na=\\user", "properties"), /line 2: \\u needs four/);
+});
+
+t.test("a detected environment file gets a warning if Java would read other values", async (t) => {
+  for (const text of ["url=a\\:b", "a=\\u00e9", 'a.b="x"', "a.b=x #y", `${"#\n".repeat(99_000)}a=\\=`]) {
+    await read(`first=1\n${text}`);
+    t.match(warnings[0], /Java properties/, text.slice(-20));
+    await read(text, "env");
+    t.notMatch(warnings.join(), /Java/);
+  }
+  for (const text of ["a.b=1\nc.d=2", "key,value\na.b:c,1\n"]) {
+    await read(text);
+    t.same(warnings, [], text);
+  }
+});
+
+t.test("a Consul list without flags is decoded, or gets a warning if it may be text", async (t) => {
+  const bare = '{"key":"a","value":"MQ=="}';
+  for (const [text, found, says] of [
+    ['[{"Key":"a","Value":"MQ=="}]', ["a=1"], /Consul/],
+    ['[{"Key":"a","Value":"MQ==","ModifyIndex":4}]', ["a=1"], /Consul/],
+    [`[${bare},{"key":"b/","value":null}]`, ["a=1", "b/="], /Consul/],
+    [`[${bare},{"key":"b","flags":0,"value":"Mg=="}]`, ["a=1", "b=2"], /^$/],
+    [`[${bare}]`, ["a=MQ=="], /look like base64/],
+    [`[${bare},{"key":"b","value":"x"}]`, ["a=MQ==", "b=x"], /^$/],
+    ['[{"key":"a","value":"true"}]', ["a=true"], /^$/],
+  ] as const) {
+    t.same((await read(text)).found, found, text);
+    t.match(warnings.join(), says, text);
+  }
+  t.same([(await read(`[${bare}]`, "json")).found, warnings], [["a=MQ=="], []]);
 });

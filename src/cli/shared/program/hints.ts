@@ -21,6 +21,8 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   notJson: ", or use --format",
   escapes: ": use --format redis or --format csv",
   noFormat: ": choose one with --format; etcdctl needs -w json, and kvcli export exports a kvd cluster",
+  properties: ": use kvcli import --format properties",
+  consul: ": kvcli import --format consul decodes them, and --format json confirms that they are text",
   base64: ", or use --format etcd",
   otherValue: "; --overwrite replaces it, --if-absent leaves it",
   otherLifetime: "; --overwrite changes that",
