@@ -159,11 +159,9 @@ for (const [program, rows] of [
 }
 
 t.test("a variable with a wrong value is refused before any request", async (t) => {
-  for (const name of ["KVD_OUTPUT", "KVD_CONSISTENCY"]) {
-    const terminal = new FakeTerminal({ [name]: "best" });
-    t.equal(await runProgram(KVCLI, ["get", "a", ...NOBODY], terminal), 2);
-    t.match(terminal.stderr, `${name}: 'best' is not one of`);
-  }
+  const terminal = new FakeTerminal({ KVD_CONSISTENCY: "best" });
+  t.equal(await runProgram(KVCLI, ["get", "a", ...NOBODY], terminal), 2);
+  t.match(terminal.stderr, "KVD_CONSISTENCY: 'best' is not one of");
 });
 
 t.test("mput refuses a file that does not fit into one request", async (t) => {
@@ -174,6 +172,10 @@ t.test("mput refuses a file that does not fit into one request", async (t) => {
   t.match(terminal.stderr, /line 8: the file is too large for one request.*kvcli import/);
 });
 
-t.test("an empty KVD_OUTPUT stops no command", async (t) => {
-  t.equal(await runProgram(KVCLI, ["completion", "bash"], new FakeTerminal({ KVD_OUTPUT: "" })), 0);
+t.test("KVD_OUTPUT stops no command, and only an invalid one gets a warning", async (t) => {
+  for (const KVD_OUTPUT of ["", "json", "yaml"]) {
+    const terminal = new FakeTerminal({ KVD_OUTPUT });
+    t.equal(await runProgram(KVCLI, ["completion", "bash"], terminal), 0);
+    t.match(terminal.stderr, KVD_OUTPUT === "yaml" ? /'yaml' is not one of .* ignored/ : /^$/);
+  }
 });

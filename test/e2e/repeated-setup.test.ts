@@ -160,12 +160,12 @@ t.test("key create leaves no waiting certificate of an interrupted run", SLOW, a
   }
 });
 
-t.test("no verb replaces somebody else's secret", SLOW, async (t) => {
+t.test("no command replaces the keys of a CA or a node, or the key that it uses", SLOW, async (t) => {
   for (const name of [
     "secrets/ca.key",
     "secrets/admin.key",
-    "secrets/admin.pem",
-    "lost.node",
+    "secrets/ca.crt",
+    "n2/tls.pem",
     "n2/keys",
     "own",
   ]) {
@@ -177,6 +177,33 @@ t.test("no verb replaces somebody else's secret", SLOW, async (t) => {
   t.notMatch((await kvadm("member ls")).output, /n9/);
   writeFileSync(at("empty"), "");
   t.match(await kvadm("key rotate web --out @/empty --cert @/web.pem"), CHANGED);
+});
+
+t.test("secrets can pass through one file, and each replaced one is kept", SLOW, async (t) => {
+  const rotate = (id: string) => kvadm(`key rotate ${id} --out @/pass.key --cert @/pass.pem`);
+  const files = (suffix = "") => ["pass.key", "pass.pem"].map((name) => textOf(name + suffix));
+  await rotate("web");
+  t.notMatch((await rotate("web")).output, "warning", "a principal's own secret needs no copy");
+  const web = files();
+  t.match([await rotate("nobody"), files()], [{ status: 1 }, web], "a failure moves nothing");
+  t.match(await rotate("job"), { ...CHANGED, output: /kept in .*pass\.key\.replaced-1/ });
+  const job = files();
+  t.match(await rotate("web"), CHANGED);
+  t.same([files(".replaced-1"), files(".replaced-2")], [web, job]);
+
+  const add = `member add n9 ${endpoint.replace("127.0.0.1", "127.0.0.9")} --learner --out @/lost.node`;
+  const node = textOf("lost.node");
+  t.match([await kvadm(`${add} --dry-run`), textOf("lost.node")], [{ status: 0 }, node]);
+  t.match([await kvadm(add), textOf("lost.node.replaced-1")], [CHANGED, node]);
+  t.match(await kvadm("member remove n9"), CHANGED);
+});
+
+t.test("init --cluster --if-missing leaves another node's directory, with a warning", async (t) => {
+  const init = (name: string) =>
+    run(KVD, `init --cluster @/plain.yaml --node ${name} --data-dir @/first --if-missing`);
+  t.match(await init("a"), CHANGED);
+  t.match(await init("b"), { ...SAME, output: /warning: .* holds a node other than b/ });
+  t.match(await init("a"), { ...SAME, output: /^(?!.*warning)/s });
 });
 
 t.test("an admin's rotation of its own key can be repeated after each step", SLOW, async (t) => {

@@ -22,7 +22,7 @@ import { isEncrypted } from "../../shared/session/cluster-access.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
-import { refuseOtherSecret } from "../secrets/replaced-file.ts";
+import { otherSecretAt, setAside } from "../secrets/replaced-file.ts";
 import { retireFounderFiles } from "./founder-files.ts";
 import { inheritanceOf } from "./inheritance.ts";
 import { type MemberResult, resultOf, told } from "./member-result.ts";
@@ -44,11 +44,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     refuseOther(existing, step);
     if (existing.role === "voter") return printResult(run, unchanged(before, existing, null));
   }
-  if (path !== "-")
-    refuseOtherSecret(path, `a node file of ${step.name}`, () => {
-      const plan = earlierPlanIn(path);
-      return plan !== undefined && (plan.keys === undefined || plannedMember(plan).name === step.name);
-    });
+  const others = path === "-" ? [] : await otherNodesAt(run, path, step.name);
   // An unusable authority must stop the command before the membership changes.
   const { note, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
@@ -72,6 +68,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
   const pair = earlier?.keys?.pairs[0] ?? fresh;
   const isLost = pair !== undefined && !hasKey(member, pair.publicKey);
   if (isLost && isInUse) throw inUse(`${step.name} has run already`, "has_run");
+  await setAside(run, others);
   if (!isLost)
     return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, note);
   // The epoch makes this fail if the node has got its vote meanwhile.
@@ -83,6 +80,13 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     note: `kvadm: ${step.name} has a new key. A node made from its earlier file gets no vote, and is soon refused: install the new file there too, and restart kvd\n`,
   });
   await writeNodeFile(run, path, { ...joinPlan(updated, member, pair), ...given }, note);
+}
+
+function otherNodesAt(run: Run, path: string, name: string): Promise<readonly string[]> {
+  return otherSecretAt(run, path, `a node file of ${name}`, () => {
+    const plan = earlierPlanIn(path);
+    return plan !== undefined && (plan.keys === undefined || plannedMember(plan).name === name);
+  });
 }
 
 function pathOf({ args }: Run, step: AddStep, isSecret: boolean): string {

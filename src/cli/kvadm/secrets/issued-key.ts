@@ -11,6 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withAdmin } from "./admin-client.ts";
 import { authorityOf } from "./certificate-options.ts";
+import { setAside } from "./replaced-file.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile, waitingFile } from "./token-file.ts";
 
 /** The request that gives the cluster a new key's verifier. */
@@ -21,6 +22,8 @@ interface Issue {
   readonly format: KeyFormat;
   /** The token of an interrupted run. Its file stays after a failure, because it may be the only valid one. */
   readonly waiting?: Token | undefined;
+  /** The output files that hold another secret. */
+  readonly others?: readonly string[];
   /** The command with the key that the cluster accepts. The authority is still found beside the named key. */
   readonly admitted?: Run;
   /** Whether a repetition finishes an interrupted run. The files then wait as `FILE.new` until the cluster has the key. */
@@ -31,7 +34,7 @@ interface Issue {
 /** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
 export async function issueKey(
   run: Run,
-  { id, format, waiting, admitted = run, isRepeatable, verb }: Issue,
+  { id, format, waiting, others = [], admitted = run, isRepeatable, verb }: Issue,
   tell: Registration,
 ): Promise<Result> {
   const made = waiting ?? newToken(id, format);
@@ -54,6 +57,7 @@ export async function issueKey(
     }
     throw doubtful(error, { id, verb, isRepeatable, file, certFile });
   }
+  await setAside(run, others);
   // The token comes last, because its temporary file tells a repetition that work is left.
   await certFile?.keep();
   await file?.keep();

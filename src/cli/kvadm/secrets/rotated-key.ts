@@ -12,7 +12,7 @@ import type { Result } from "../../shared/program/result.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { findPrincipal, withAdmin } from "./admin-client.ts";
 import { filesOf, issueKey, namedKeyFormat } from "./issued-key.ts";
-import { refuseOtherPrincipal } from "./replaced-file.ts";
+import { otherPrincipalsAt } from "./replaced-file.ts";
 import { waitingToken } from "./token-file.ts";
 
 /** Replaces a principal's secret, or finishes a rotation that was interrupted. */
@@ -21,7 +21,7 @@ export async function rotateKey(run: Run): Promise<Result> {
   const text = run.args.optionalText("grace");
   const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
   const { out, cert } = filesOf(run);
-  refuseOtherPrincipal(id, out, cert);
+  const others = await otherPrincipalsAt(run, id, { out, cert });
   const waiting = out === undefined ? undefined : waitingToken(out, id);
   const { admitted, present } = await lookUp(run, id, out === undefined ? [] : [`${out}.new`, out]);
   // A rotation keeps the format, because the principal's clients may know no other.
@@ -38,7 +38,7 @@ export async function rotateKey(run: Run): Promise<Result> {
   }
   return issueKey(
     run,
-    { id, format, waiting, admitted, isRepeatable: true, verb: "rotated" },
+    { id, format, waiting, others, admitted, isRepeatable: true, verb: "rotated" },
     async (client, verifier) => {
       // A second request would end the old secret's grace.
       if (keyTagOf(verifier) !== present?.keyTag) await client.rotatePrincipal(id, { verifier, graceMs });

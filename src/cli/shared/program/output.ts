@@ -1,4 +1,3 @@
-import { usageError } from "../../../core/base/program-error.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
 import { columnsOf, formatTable } from "../../../system/text/table.ts";
 import { wrapped } from "../terminal/physical-lines.ts";
@@ -18,10 +17,15 @@ export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
 /** The format that was asked for, if one was. */
 export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefined {
   const text = run.args.optionalText("output") ?? run.terminal.environment["KVD_OUTPUT"];
-  if (text === undefined || text === "") return undefined;
-  const format = choiceOf(text, OUTPUT_FORMATS);
-  if (format !== undefined) return format;
-  throw usageError(`KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}`);
+  return choiceOf(text ?? "", OUTPUT_FORMATS);
+}
+
+/** An invalid KVD_OUTPUT is no error, because scripts set it around commands that print no result. */
+export function warnOfIgnoredFormat(run: Run): void {
+  const text = run.terminal.environment["KVD_OUTPUT"];
+  if (namedFormat(run) !== undefined || !text) return;
+  const note = `warning: KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}, and is ignored\n`;
+  print(run, { note });
 }
 
 /** Prints a result in the format that was asked for. */

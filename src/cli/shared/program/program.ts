@@ -18,7 +18,7 @@ import { reportError } from "./error-report.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { type Call, fastCall } from "./fast-call.ts";
 import { indexesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
-import { namedFormat, printResult } from "./output.ts";
+import { printResult, warnOfIgnoredFormat } from "./output.ts";
 import {
   explainMistake,
   isArgumentMissing,
@@ -168,8 +168,7 @@ class Parsed implements Call {
 }
 
 async function runVerb(verb: Verb, run: Run): Promise<ExitCode> {
-  // Refuse a bad format before the verb changes anything, because its result could not be printed.
-  namedFormat(run);
+  warnOfIgnoredFormat(run);
   const result = await verb(run);
   if (typeof result === "number") return result;
   printResult(run, result);

@@ -122,8 +122,8 @@ t.test("a cluster gets no admin whose key has nowhere to go", async (t) => {
   t.notMatch((await kvadm("key", "ls")).stdout, "admin");
 });
 
-t.test("no key is made whose token could not be printed", async (t) => {
+t.test("a new token is printed despite an invalid KVD_OUTPUT", async (t) => {
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_OUTPUT: "yaml" });
-  t.equal(await runProgram(KVADM, ["key", "create", "--id", "unseen"], terminal), 2);
-  t.notMatch((await kvadm("key", "ls")).stdout, "unseen");
+  t.equal(await runProgram(KVADM, ["key", "create", "--id", "seen"], terminal), 0);
+  t.match(terminal.stdout, /^\S{43,}\n$/);
 });
