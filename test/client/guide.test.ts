@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
@@ -10,12 +9,8 @@ import {
   PAST_NAMES,
   READ_NAMES,
 } from "../../src/client/arguments/option-names.ts";
-import type { Client } from "../../src/client/client.ts";
-import { json, text } from "../../src/client/text.ts";
-import { KvdError } from "../../src/core/base/errors.ts";
-import { parseRequestId } from "../../src/core/calls/request-id.ts";
 import { REPOSITORY } from "../framework/repository.ts";
-import { threeNodes } from "../framework/simulation/fake-nodes.ts";
+import { runExample } from "../framework/simulation/manual-example.ts";
 
 const GUIDE = readFileSync(join(REPOSITORY, "docs/CLIENT.md"), "utf8");
 
@@ -27,35 +22,8 @@ function examples(): readonly { readonly heading: string; readonly code: string 
   });
 }
 
-type Example = (client: Client, openClient: () => Client, ...names: unknown[]) => Promise<void>;
-
-/** The example as a function that takes its imports as arguments. */
-function compiled(code: string): Example {
-  const body = code.replace(/^import .*$/gm, "");
-  const inner = `return (async () => {${body}})();`;
-  return new Function(
-    "client",
-    "openClient",
-    "assert",
-    "KvdError",
-    "parseRequestId",
-    "text",
-    "json",
-    inner,
-  ) as Example;
-}
-
-for (const { heading, code } of examples()) {
-  t.test(`the example under "${heading}" does what it says`, async () => {
-    const { world } = threeNodes();
-    world.isUpgraded = true;
-    const client = world.client();
-    await world.resolve(
-      compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId, text, json),
-    );
-    client.close();
-  });
-}
+for (const { heading, code } of examples())
+  t.test(`the example under "${heading}" does what it says`, () => runExample(code));
 
 t.test("the guide lists every option", async (t) => {
   const names = [CLIENT_NAMES, DELETE_RANGE_NAMES, LOCK_NAMES, PAST_NAMES, READ_NAMES, CHANGE_NAMES].flatMap(

@@ -4,11 +4,11 @@ import t, { type Test } from "tap";
 import { parse } from "yaml";
 import { unreachable } from "../../src/core/base/assert.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
+import { Host } from "../framework/machines/host.ts";
 import { distinct, type Statement, statementsOf } from "../framework/machines/statements.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 import { sourceFiles } from "../framework/source-files.ts";
 import { until } from "../framework/until.ts";
-import { Host } from "./host.ts";
 import { rowOf, rows, treatmentOf } from "./treatments.ts";
 
 const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");

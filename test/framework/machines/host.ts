@@ -4,20 +4,20 @@ import { once } from "node:events";
 import { mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { KVADM } from "../../src/cli/kvadm.ts";
-import { KVCLI } from "../../src/cli/kvcli.ts";
-import { EXIT_CODES } from "../../src/cli/shared/program/exit-codes.ts";
-import { runProgram } from "../../src/cli/shared/program/program.ts";
-import { freePorts } from "../../src/tools/dev/ports.ts";
-import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
-import { type Ended, endOf } from "../framework/processes/programs.ts";
-import { REPOSITORY } from "../framework/repository.ts";
+import { KVADM } from "../../../src/cli/kvadm.ts";
+import { KVCLI } from "../../../src/cli/kvcli.ts";
+import { EXIT_CODES } from "../../../src/cli/shared/program/exit-codes.ts";
+import { runProgram } from "../../../src/cli/shared/program/program.ts";
+import { freePorts } from "../../../src/tools/dev/ports.ts";
+import { FakeTerminal } from "../processes/fake-terminal.ts";
+import { type Ended, endOf } from "../processes/programs.ts";
+import { REPOSITORY } from "../repository.ts";
 
 const BIN = join(REPOSITORY, "bin");
 const UDP_PORTS = [7401, 7402, 7403, 7404, 7410, 7411, 7412, 7413];
 const TCP_PORTS = [7480, 7481, 7482, 7483, 7484];
 /** The document's system paths, which are moved below the test's directory. */
-const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/kvd|tmp\/look|srv\/kvd[\w-]*)(?=\/|\s|$)/g;
+const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/(?:kvd|app\.cfg)|tmp\/look|srv\/kvd[\w-]*)(?=\/|\s|$)/g;
 /** The document's machines 10.0.0.1 to 10.0.0.4, with or without their HTTP port. Here they are ports of loopback. */
 const MACHINES = /\b10\.0\.0\.([1-4])\b(:7480)?/g;
 const OTHER_HOST = /\b(?!127\.)\d+\.\d+\.\d+\.\d+\b|\.example\b/;
