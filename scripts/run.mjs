@@ -113,7 +113,7 @@ const PROGRAMS = {
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
     peers: ["bench/commands/peers.ts", "kvd beside etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
-    door: ["bench/commands/door.ts", "kvd beside etcd, on the loads of etcd's users"],
+    door: ["bench/commands/etcd-api.ts", "kvd beside etcd, on the loads of etcd's users"],
     network: ["bench/commands/network.ts", "kvd beside etcd, with delay, loss, or one sick machine"],
     recovery: ["bench/commands/recovery.ts", "kvd beside etcd, when a leader fails or a member joins"],
     size: ["bench/commands/size.ts", "kvd beside etcd, with a large store: copies, and the return of space"],

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
-import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/home-quiescence.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/root-quiescence.ts";
 import { enterNetwork } from "../../test/framework/machines/network.ts";
 import { builtCheckout } from "../../test/framework/processes/checkout.ts";
 import {
@@ -20,8 +20,8 @@ import { ECHO_PROGRAM } from "../cluster/floor.ts";
 import { choices, commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { startApiServer } from "../systems/api-server.ts";
-import { startDoor } from "../systems/door.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
+import { startDoor } from "../systems/etcd-api.ts";
 import { prepareKvd, startKvd } from "../systems/kvd.ts";
 
 const PARTS = ["nodes", "commands", "kubernetes"] as const;

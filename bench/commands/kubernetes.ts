@@ -7,8 +7,8 @@ import { choices, commandLine, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { type ApiServer, MAPS, startApiServer } from "../systems/api-server.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { startDoor } from "../systems/door.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
+import { startDoor } from "../systems/etcd-api.ts";
 import { type Certificates, prepareKvd } from "../systems/kvd.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;

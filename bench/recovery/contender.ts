@@ -8,8 +8,8 @@ import { type CommandLine, isInstalled, outputOf } from "../../test/framework/pr
 import { REPOSITORY } from "../../test/framework/repository.ts";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import { Cluster } from "../systems/cluster.ts";
-import { startDoor } from "../systems/door.ts";
 import { etcdMetric, startEtcd } from "../systems/etcd.ts";
+import { startDoor } from "../systems/etcd-api.ts";
 import { type Certificates, type Kvd, type KvdOptions, prepareKvd } from "../systems/kvd.ts";
 
 /** The server that joins the three others. It has a host of its own, so its ports are free. */

@@ -1,5 +1,5 @@
 import { setSignalDefaults } from "../system/processes/signals.ts";
-import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/state/status.ts";
+import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/commands/state/status.ts";
 import { runIfSimple, runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";

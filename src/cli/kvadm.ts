@@ -1,36 +1,36 @@
-import { certCommand } from "./kvadm/verbs/access/cert.ts";
-import { contextCommand } from "./kvadm/verbs/access/context.ts";
-import { keyCommand } from "./kvadm/verbs/access/key.ts";
-import { backupCommand } from "./kvadm/verbs/backup/backup.ts";
-import { compactCommand } from "./kvadm/verbs/backup/compact.ts";
-import { snapshotCommand } from "./kvadm/verbs/backup/snapshot.ts";
-import { auditCommand } from "./kvadm/verbs/problems/audit.ts";
-import { bundleCommand } from "./kvadm/verbs/problems/bundle.ts";
-import { checkCommand } from "./kvadm/verbs/problems/check.ts";
-import { inspectCommand } from "./kvadm/verbs/problems/inspect.ts";
-import { logCommand } from "./kvadm/verbs/problems/log.ts";
-import { traceCommand } from "./kvadm/verbs/problems/trace.ts";
-import { recoverCommand } from "./kvadm/verbs/repair/recover.ts";
-import { refetchCommand } from "./kvadm/verbs/repair/refetch.ts";
-import { clusterCommand } from "./kvadm/verbs/setup/cluster.ts";
-import { configCommand } from "./kvadm/verbs/setup/config.ts";
-import { failoverCommand } from "./kvadm/verbs/setup/failover.ts";
-import { groupCommand } from "./kvadm/verbs/setup/group.ts";
-import { importEtcdCommand } from "./kvadm/verbs/setup/import-etcd.ts";
-import { memberCommand } from "./kvadm/verbs/setup/member.ts";
-import { moveCommand } from "./kvadm/verbs/setup/move.ts";
-import { shardCommand } from "./kvadm/verbs/setup/shard.ts";
-import { upgradeCommand } from "./kvadm/verbs/setup/upgrade.ts";
+import { certCommand } from "./kvadm/commands/access/cert.ts";
+import { contextCommand } from "./kvadm/commands/access/context.ts";
+import { keyCommand } from "./kvadm/commands/access/key.ts";
+import { backupCommand } from "./kvadm/commands/backup/backup.ts";
+import { compactCommand } from "./kvadm/commands/backup/compact.ts";
+import { snapshotCommand } from "./kvadm/commands/backup/snapshot.ts";
+import { auditCommand } from "./kvadm/commands/problems/audit.ts";
+import { bundleCommand } from "./kvadm/commands/problems/bundle.ts";
+import { checkCommand } from "./kvadm/commands/problems/check.ts";
+import { inspectCommand } from "./kvadm/commands/problems/inspect.ts";
+import { logCommand } from "./kvadm/commands/problems/log.ts";
+import { traceCommand } from "./kvadm/commands/problems/trace.ts";
+import { recoverCommand } from "./kvadm/commands/repair/recover.ts";
+import { refetchCommand } from "./kvadm/commands/repair/refetch.ts";
+import { clusterCommand } from "./kvadm/commands/setup/cluster.ts";
+import { configCommand } from "./kvadm/commands/setup/config.ts";
+import { failoverCommand } from "./kvadm/commands/setup/failover.ts";
+import { groupCommand } from "./kvadm/commands/setup/group.ts";
+import { importEtcdCommand } from "./kvadm/commands/setup/import-etcd.ts";
+import { memberCommand } from "./kvadm/commands/setup/member.ts";
+import { moveCommand } from "./kvadm/commands/setup/move.ts";
+import { shardCommand } from "./kvadm/commands/setup/shard.ts";
+import { upgradeCommand } from "./kvadm/commands/setup/upgrade.ts";
 import {
   doctorCommand,
   healthCommand,
   isHealthyCommand,
   isReadyCommand,
-} from "./kvadm/verbs/state/health.ts";
-import { netCommand } from "./kvadm/verbs/state/net.ts";
-import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/verbs/state/status.ts";
-import { topCommand } from "./kvadm/verbs/state/top.ts";
-import { devCommand } from "./kvadm/verbs/trial/dev.ts";
+} from "./kvadm/commands/state/health.ts";
+import { netCommand } from "./kvadm/commands/state/net.ts";
+import { isLeaderCommand, leaderCommand, statusCommand } from "./kvadm/commands/state/status.ts";
+import { topCommand } from "./kvadm/commands/state/top.ts";
+import { devCommand } from "./kvadm/commands/trial/dev.ts";
 import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
 import type { Program } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";

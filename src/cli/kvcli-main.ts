@@ -1,6 +1,6 @@
 import { setSignalDefaults } from "../system/processes/signals.ts";
-import { getCommand } from "./kvcli/verbs/get.ts";
-import { putCommand } from "./kvcli/verbs/put.ts";
+import { getCommand } from "./kvcli/commands/get.ts";
+import { putCommand } from "./kvcli/commands/put.ts";
 import { runIfSimple, runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";

@@ -8,7 +8,7 @@ import { type PulledSnapshot, pullSnapshot, type SnapshotAge } from "../core/cal
 import type { BackupProgress } from "../core/kv/backup-holds.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
 import type { BackupUse } from "../core/wire/backup-use.ts";
-import { shrinkOf } from "../core/wire/disk-figures.ts";
+import { shrinkOf } from "../core/wire/disk-metrics.ts";
 import type { HistoryReport } from "../core/wire/history-report.ts";
 import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";

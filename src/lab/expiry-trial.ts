@@ -1,7 +1,7 @@
 import type { Client } from "../client/client.ts";
 import { present } from "../core/base/assert.ts";
 import { keyText } from "../core/kv/key-text.ts";
-import { failureOfTrial } from "./founding-trial.ts";
+import { failureOfTrial } from "./bootstrap-trial.ts";
 import { demand } from "./oracles/violation.ts";
 import { SlowCluster } from "./overload/cluster.ts";
 import { FOUNDER } from "./world/encrypted-transport.ts";

@@ -1,6 +1,6 @@
 import { Client } from "../client/client.ts";
 import { DISK_TIMEOUT_MS } from "../core/base/limits.ts";
-import { failureOfTrial } from "./founding-trial.ts";
+import { failureOfTrial } from "./bootstrap-trial.ts";
 import { ServiceOracle } from "./oracles/service.ts";
 import { demand } from "./oracles/violation.ts";
 import { failureOf } from "./overload/cluster.ts";

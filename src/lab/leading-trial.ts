@@ -1,7 +1,7 @@
 import type { Client } from "../client/client.ts";
 import { present } from "../core/base/assert.ts";
 import { DISK_TIMEOUT_MS } from "../core/base/limits.ts";
-import { failureOfTrial } from "./founding-trial.ts";
+import { failureOfTrial } from "./bootstrap-trial.ts";
 import { demand } from "./oracles/violation.ts";
 import { failureOf, SlowCluster } from "./overload/cluster.ts";
 import { FOUNDER } from "./world/encrypted-transport.ts";

@@ -6,7 +6,7 @@ import { rightsOf } from "../core/kv/access/rights.ts";
 import { keyText, textBytes } from "../core/kv/key-text.ts";
 import { decodePeer } from "../core/wire/members/peer-codec.ts";
 import { payloadKind } from "../core/wire/payload.ts";
-import { failureOfTrial } from "./founding-trial.ts";
+import { failureOfTrial } from "./bootstrap-trial.ts";
 import { demand } from "./oracles/violation.ts";
 import { failureOf, SlowCluster } from "./overload/cluster.ts";
 import { credentialsOf, FOUNDER } from "./world/encrypted-transport.ts";

@@ -1,5 +1,5 @@
 import type { AlarmKind } from "../core/wire/alarm.ts";
-import { FoundingTrial } from "./founding-trial.ts";
+import { FoundingTrial } from "./bootstrap-trial.ts";
 import { judgeCalls, judgeHistory } from "./oracles/history/judgement.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { StorageTrial } from "./storage-trial.ts";

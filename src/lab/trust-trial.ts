@@ -10,7 +10,7 @@ import { MESSAGE_TYPE } from "../core/wire/payload.ts";
 import { ISOLATION_MS } from "../node/runtime/members/peer-trust.ts";
 import type { Step } from "../node/runtime/step.ts";
 import type { Identity } from "../node/storage/storage.ts";
-import { failureOfTrial } from "./founding-trial.ts";
+import { failureOfTrial } from "./bootstrap-trial.ts";
 import { demand } from "./oracles/violation.ts";
 import { failureOf, type Principal, SlowCluster } from "./overload/cluster.ts";
 import { credentialsOf, FOUNDER } from "./world/encrypted-transport.ts";

@@ -1,4 +1,4 @@
-// Writes down what this build stores, for `way-back.test.ts` of the next release. Run it on the commit of a release.
+// Writes down what this build stores, for `downgrade.test.ts` of the next release. Run it on the commit of a release.
 
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";

@@ -5,7 +5,7 @@ import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
 import { type Command, nameOf } from "../../src/cli/shared/program/command.ts";
-import { completionCommand } from "../../src/cli/shared/words/completion-verb.ts";
+import { completionCommand } from "../../src/cli/shared/words/completion-command.ts";
 import * as library from "../../src/client/open.ts";
 import { openApiDocument } from "../../src/front/gateway/openapi.ts";
 import * as testing from "../../src/tools/dev/test-server.ts";

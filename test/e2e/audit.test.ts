@@ -5,7 +5,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
-import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
 import { FakeTerminal } from "../framework/processes/fake-terminal.ts";
 import { until } from "../framework/until.ts";
 

@@ -7,7 +7,7 @@ import t from "tap";
 import { bytesOf } from "../../src/client/arguments/key-bytes.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../src/core/base/limits.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
 import { eventTexts, textOf, under, Watcher } from "../framework/etcd/watcher.ts";
 import { childrenOf } from "../framework/processes/process-usage.ts";
 import { runProgram } from "../framework/processes/programs.ts";

@@ -7,7 +7,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { openClient } from "../../src/client/open.ts";
-import { shrinkOf } from "../../src/core/wire/disk-figures.ts";
+import { shrinkOf } from "../../src/core/wire/disk-metrics.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { isInstalled } from "../framework/processes/processes.ts";

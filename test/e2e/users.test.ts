@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
-import { ownDoors } from "../framework/etcd/shared-door.ts";
+import { ownDoors } from "../framework/etcd/shared-etcd-api.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text);

@@ -82,7 +82,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Three machines.
   "install -m 0600 n1.node /etc/kvd/": { kind: "acted", by: installFounders },
-  "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-verbs.test.ts", as: "status --group 2" },
+  "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-commands.test.ts", as: "status --group 2" },
   "kvadm status": { kind: "runs", before: (host) => ready(host, ...FOUNDERS), shows: /n1.*n2.*n3/s },
   "kvcli put greeting hello ...": { kind: "runs", shows: /hello/ },
   "kvadm cluster new n1=10.0.0.1=PUBLIC ...": {
@@ -170,7 +170,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm member remove n4": { kind: "runs", after: endsRemoved("n4") },
   "kvadm member replace ...": {
     kind: "seen",
-    by: "test/cli/kvadm/verbs/setup/member.long.test.ts",
+    by: "test/cli/kvadm/commands/setup/member.long.test.ts",
     as: '"replace"',
   },
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
@@ -217,7 +217,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm compact --history 10m": { kind: "runs" },
   "kvadm recover DIR ...": {
     kind: "seen",
-    by: "test/cli/kvadm/verbs/repair/recover.test.ts",
+    by: "test/cli/kvadm/commands/repair/recover.test.ts",
     as: '"--unsafe"',
   },
   "chronyc tracking": { kind: "untried", why: "it asks the service that keeps the clock of a real host" },

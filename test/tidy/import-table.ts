@@ -62,7 +62,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: {
       "src/node/storage/directory/": { folders: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
       "src/node/storage/lmdb/lmdb-environment.ts": { folders: [], outside: ["lmdb"] },
-      "src/node/storage/lmdb/unmended-engine.ts": { folders: [], outside: ["lmdb"] },
+      "src/node/storage/lmdb/unpatched-engine.ts": { folders: [], outside: ["lmdb"] },
       "src/node/storage/lmdb/": { folders: [], outside: ["node:fs"] },
     },
   },
@@ -144,7 +144,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   etcd: {
     layers: ["services", "metrics", "server"],
     folders: ["base", "kv", "wire", "calls", "etcd-protocol"],
-    files: ["src/front/port/node-port.ts", "src/node/daemon/front-messages.ts"],
+    files: ["src/front/port/node-port.ts", "src/node/daemon/gateway-messages.ts"],
     exceptions: {
       "src/front/etcd/services/": { folders: [], outside: ["node:crypto", "node:stream"] },
       "src/front/etcd/metrics/": { folders: ["gateway"], outside: [] },
@@ -337,7 +337,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     files: [
       "src/front/console/reports.ts",
-      "src/node/daemon/front-messages.ts",
+      "src/node/daemon/gateway-messages.ts",
       "src/node/daemon/memory.ts",
       "src/node/storage/format/snapshot-manifest.ts",
       "src/node/storage/offline/stored-stream.ts",

@@ -1,6 +1,6 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
-import { momentOf } from "../../core/base/text/moment.ts";
+import { momentOf } from "../../core/base/text/point-in-time.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";

@@ -1,4 +1,4 @@
-import { MOMENT_FORMS, momentOf } from "../../core/base/text/moment.ts";
+import { MOMENT_FORMS, momentOf } from "../../core/base/text/point-in-time.ts";
 import { refusal } from "./problem.ts";
 
 /** One revision, or one for each group of a sharded prefix. */

@@ -1,5 +1,5 @@
 // The calls of the front process to its own node. The stream between the two loses nothing, and the node repeats what
-// fails for a passing reason (`node/runtime/requests/front-port.ts`). So this side sends a request once and waits for its
+// fails for a passing reason (`node/runtime/requests/gateway-port.ts`). So this side sends a request once and waits for its
 // answer. The node's queue decides what begins, and tells the front's callers apart. This side keeps the deadline, since a
 // frozen node would not.
 

@@ -1,4 +1,4 @@
-import type { FrontSetup } from "../../node/daemon/front-messages.ts";
+import type { FrontSetup } from "../../node/daemon/gateway-messages.ts";
 
 /** The limits that apply however many descriptors there are, because even an idle connection costs about 10 KB. */
 const CONNECTIONS_MAX = {

@@ -1,4 +1,4 @@
-// The front: the process that has all TCP ports of a node. The node starts it, and `front-supervisor.ts` is the other end
+// The front: the process that has all TCP ports of a node. The node starts it, and `gateway-supervisor.ts` is the other end
 // of its messages. Its ports share one stream to the node, one view of that node, and one intake.
 
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
@@ -16,7 +16,7 @@ import {
   STREAM_DESCRIPTOR,
   type ToFront,
   type Topic,
-} from "../../node/daemon/front-messages.ts";
+} from "../../node/daemon/gateway-messages.ts";
 import { paceCollections } from "../../node/daemon/memory.ts";
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPaths } from "../../node/settings/tls-config.ts";
@@ -97,7 +97,7 @@ async function open(setup: FrontSetup): Promise<void> {
   };
   node.catchUp();
   if (etcd !== undefined) {
-    const { openDoor } = await import("./door-port.ts");
+    const { openDoor } = await import("./etcd-port.ts");
     await openPort("etcd", etcd, openDoor, shared);
   }
   if (http !== undefined) {

@@ -4,7 +4,7 @@ import type { Figure } from "../../core/base/figures.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
-import type { Answers, FrontSetup, Topic } from "../../node/daemon/front-messages.ts";
+import type { Answers, FrontSetup, Topic } from "../../node/daemon/gateway-messages.ts";
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";

@@ -1,5 +1,5 @@
 import { readdir, readFile } from "node:fs/promises";
-import type { ProcessReport } from "../../node/daemon/front-messages.ts";
+import type { ProcessReport } from "../../node/daemon/gateway-messages.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
 import { histogram, type Metric, scalar } from "../gateway/monitoring/exposition.ts";
 

@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { present } from "../../core/base/assert.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { payloadKind } from "../../core/wire/payload.ts";
-import { failureOfTrial } from "../founding-trial.ts";
+import { failureOfTrial } from "../bootstrap-trial.ts";
 import { ServiceOracle } from "../oracles/service.ts";
 import { demand } from "../oracles/violation.ts";
 import { FOUNDER } from "../world/encrypted-transport.ts";

@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import type { Requester, RequestOptions } from "../../client/options.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeReply, encodeReply } from "../../core/wire/client-codec.ts";
-import { failureOfTrial } from "../founding-trial.ts";
+import { failureOfTrial } from "../bootstrap-trial.ts";
 import { credentialsOf, FOUNDER, openEndpoint } from "../world/encrypted-transport.ts";
 import type { Member } from "../world/member.ts";
 import type { SeededRun } from "../world/scheduler.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
-import { Processor } from "./processor.ts";
+import { Processor } from "./cpu.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 

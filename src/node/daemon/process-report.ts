@@ -3,7 +3,7 @@ import { setImmediate as nextPass } from "node:timers/promises";
 import { getHeapSpaceStatistics } from "node:v8";
 import { Durations } from "../../core/base/time-buckets.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
-import type { ProcessReport } from "./front-messages.ts";
+import type { ProcessReport } from "./gateway-messages.ts";
 
 const COLLECTION_KINDS: Readonly<Record<number, string>> = {
   [constants.NODE_PERFORMANCE_GC_MAJOR]: "major",

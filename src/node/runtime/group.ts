@@ -12,7 +12,7 @@ import { type GroupContext, type GroupCore, groupContext } from "./group-context
 import { LagAlarm } from "./health/lag-alarm.ts";
 import { Notices } from "./health/notices.ts";
 import { Reclaimer } from "./health/reclaimer.ts";
-import { Steering } from "./leading/steering.ts";
+import { Steering } from "./leading/leader-placement.ts";
 import { Agreement } from "./members/agreement.ts";
 import { PeerSender } from "./members/peer-sender.ts";
 import type { NodeContext } from "./node-context.ts";

@@ -9,7 +9,7 @@ import type { LinkSources } from "./access/link-sources.ts";
 import type { NodeKeyring } from "./access/node-keyring.ts";
 import type { Refusals } from "./access/refusals.ts";
 import type { CommitQueue } from "./commit-queue.ts";
-import type { HomeQuiescence } from "./groups/home-quiescence.ts";
+import type { HomeQuiescence } from "./groups/root-quiescence.ts";
 import type { Alarms } from "./health/alarms.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Load } from "./health/load.ts";

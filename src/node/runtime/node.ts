@@ -21,7 +21,7 @@ import { CommitQueue } from "./commit-queue.ts";
 import { Consensus } from "./consensus.ts";
 import { Group } from "./group.ts";
 import { Groups } from "./groups/groups.ts";
-import { HomeQuiescence } from "./groups/home-quiescence.ts";
+import { HomeQuiescence } from "./groups/root-quiescence.ts";
 import { type AlarmScope, Alarms } from "./health/alarms.ts";
 import { Counters } from "./health/counters.ts";
 import { Load } from "./health/load.ts";

@@ -8,7 +8,7 @@ import { OWN_LINK } from "./access/link-rights.ts";
 import type { Meter } from "./health/load.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
-import type { FrontCall } from "./requests/front-port.ts";
+import type { FrontCall } from "./requests/gateway-port.ts";
 
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {

@@ -35,7 +35,7 @@ import { GroupDirectory, groupPaths, removeOtherGroups } from "./group-directory
 import { COMMIT_FAILED, commitNew } from "./lmdb/failed-commits.ts";
 import { removeCopy } from "./lmdb/file-copy.ts";
 import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
-import { patientDisk } from "./lmdb/patient-disk.ts";
+import { patientDisk } from "./lmdb/retrying-disk.ts";
 import { SYSTEM_DISK } from "./lmdb/system-disk.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
@@ -55,7 +55,7 @@ import { openRepairedLog } from "./log/log-repair.ts";
 import type { StateMark } from "./snapshot.ts";
 import { removeUnfinishedSnapshots } from "./snapshots/snapshot-directory.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
-import { emptyState, type FoundingState } from "./state/founding-state.ts";
+import { emptyState, type FoundingState } from "./state/initial-state.ts";
 import { createStateDirectory, removeUnfinishedStates } from "./state/state-directory.ts";
 import type { Identity, Storage } from "./storage.ts";
 

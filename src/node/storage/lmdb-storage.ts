@@ -29,7 +29,7 @@ import {
 import { LogGroup, type LogGroupParts } from "./log/log-group.ts";
 import { recoverGroup } from "./log/log-recovery.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
-import { emptyState } from "./state/founding-state.ts";
+import { emptyState } from "./state/initial-state.ts";
 import { createStateDirectory } from "./state/state-directory.ts";
 import type {
   CensusProgress,

@@ -116,7 +116,7 @@ export class Authority {
     const pem =
       pemOf(privateKey) + signCertificate({ ...statement, publicKey, expiryMs }, this.#key, certificate);
     const use = statement.use.kind === "server" ? "server" : "client";
-    const { refusalOf } = await import("./rehearsal.ts");
+    const { refusalOf } = await import("./dry-run.ts");
     const refusal = await refusalOf(pem, use, this.trusted);
     if (refusal === undefined) return pem;
     const message =

@@ -3,13 +3,13 @@ import { KvdError } from "../../core/base/errors.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
+import { type Sickness, sickMembers, sicknessFinding } from "./degraded-members.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
 import { frontFindings, nodeFindings } from "./node-findings.ts";
 import { commonEnd, hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
-import { type Sickness, sickMembers, sicknessFinding } from "./sick-members.ts";
 
 /** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
 export const IMPORT_MARKER = "kvadm-import-etcd";

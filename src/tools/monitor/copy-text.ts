@@ -1,4 +1,4 @@
-import { shrinkOf } from "../../core/wire/disk-figures.ts";
+import { shrinkOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { PolledCopy } from "./poll.ts";

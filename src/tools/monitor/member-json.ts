@@ -1,7 +1,7 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { clusterAlarmsOf } from "../../core/wire/alarm.ts";
-import { diskUseOf } from "../../core/wire/disk-figures.ts";
+import { diskUseOf } from "../../core/wire/disk-metrics.ts";
 import { engineOf } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
 import { copyLeftMs } from "./copy-text.ts";

@@ -1,12 +1,12 @@
 import { allFigures, figureOf, firstClientExpiry, hasFigure } from "../../core/base/figures.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
-import { diskUseOf, shrinkOf } from "../../core/wire/disk-figures.ts";
+import { diskUseOf, shrinkOf } from "../../core/wire/disk-metrics.ts";
 import { UNMENDED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
+import type { Sickness } from "./degraded-members.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
 import { compareNames } from "./poll.ts";
-import type { Sickness } from "./sick-members.ts";
 import { formatBytes } from "./status-table.ts";
 
 /** Slower commits deserve a warning, and a third of that deserves advice. */

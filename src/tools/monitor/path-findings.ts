@@ -1,7 +1,7 @@
 import type { PathStatus, PeerStatus } from "../../core/wire/status-messages.ts";
+import { lossyLink, type Sickness } from "./degraded-members.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
 import { leaderOf, linkOf, type PolledMember } from "./poll.ts";
-import { lossyLink, type Sickness } from "./sick-members.ts";
 
 /** A loss rate from fewer packets is not meaningful. */
 const PACKETS_MIN = 20;

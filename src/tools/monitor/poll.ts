@@ -7,7 +7,7 @@ import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { silenceText } from "../../core/transport/echo.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
-import { copyTo, type SentCopy } from "../../core/wire/disk-figures.ts";
+import { copyTo, type SentCopy } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus, PeerStatus } from "../../core/wire/status-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
 

@@ -1,5 +1,5 @@
 import { figureOf } from "../../core/base/figures.ts";
-import { diskUseOf } from "../../core/wire/disk-figures.ts";
+import { diskUseOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import { formatTable } from "../../system/text/table.ts";

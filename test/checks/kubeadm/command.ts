@@ -15,8 +15,8 @@ import { isInstalled } from "../../framework/processes/processes.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
 import { foundCluster, type Nodes, newNodes, PROGRAMS, printed } from "./cluster.ts";
 import { fillLeadersDisk, killLeader, loseCluster } from "./faults.ts";
+import { followRemedies } from "./fixes.ts";
 import { keepUp, moveBack, moveToKvd, reset } from "./moves.ts";
-import { followRemedies } from "./remedies.ts";
 import { openShop } from "./shop.ts";
 import { restoreObjects, restoreVolumes, undoAtEachMoment } from "./undo.ts";
 

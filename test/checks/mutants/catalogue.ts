@@ -2,7 +2,7 @@ import { ANSWER_MUTANTS } from "./answer-mutants.ts";
 import { AUDIT_MUTANTS } from "./audit-mutants.ts";
 import { BACKUP_MUTANTS } from "./backup-mutants.ts";
 import { CREDENTIAL_MUTANTS } from "./credential-mutants.ts";
-import { DOOR_MUTANTS } from "./door-mutants.ts";
+import { DOOR_MUTANTS } from "./etcd-api-mutants.ts";
 import { FILE_TRUST_MUTANTS } from "./file-trust-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";

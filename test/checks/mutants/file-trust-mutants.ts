@@ -75,7 +75,7 @@ export const FILE_TRUST_MUTANTS: readonly Mutant[] = [
   {
     name: "bundle-keeps-key-prefixes",
     breaks: "a support bundle has no keys: logged prefixes stay in it",
-    ...by("cli/kvadm/verbs/problems/bundle"),
+    ...by("cli/kvadm/commands/problems/bundle"),
     apply: () => override(redaction, "withoutKeyPrefixes", () => (text) => text),
   },
   {

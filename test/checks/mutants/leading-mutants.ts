@@ -8,7 +8,7 @@ import { Leadership } from "../../../src/core/paxos/leader/leadership.ts";
 import * as lease from "../../../src/core/paxos/leader/lease.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
-import { Patience } from "../../../src/node/runtime/leading/patience.ts";
+import { Patience } from "../../../src/node/runtime/leading/transfer-backoff.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 

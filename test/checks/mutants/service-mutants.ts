@@ -2,7 +2,7 @@ import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
 import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
-import { Steering } from "../../../src/node/runtime/leading/steering.ts";
+import { Steering } from "../../../src/node/runtime/leading/leader-placement.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 

@@ -20,7 +20,7 @@ import * as refusals from "../../../src/core/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../../src/node/runtime/cluster-clock.ts";
 import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
 import { Groups } from "../../../src/node/runtime/groups/groups.ts";
-import { Steering } from "../../../src/node/runtime/leading/steering.ts";
+import { Steering } from "../../../src/node/runtime/leading/leader-placement.ts";
 import * as shardReads from "../../../src/node/runtime/requests/reads/shard-reads.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";

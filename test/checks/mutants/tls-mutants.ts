@@ -1,6 +1,6 @@
 import { constants } from "node:crypto";
 import { TlsIdentities } from "../../../src/front/gateway/access/tls-identities.ts";
-import * as rehearsal from "../../../src/system/certificates/rehearsal.ts";
+import * as rehearsal from "../../../src/system/certificates/dry-run.ts";
 import { Trust } from "../../../src/system/certificates/trust.ts";
 import * as certificates from "../../../src/system/io/certificates.ts";
 import { type Mutant, testFile } from "./mutant.ts";

@@ -18,7 +18,7 @@ import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../../framework/clusters/node-caller.ts";
 import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
 import { faultOfCheck } from "../../framework/clusters/replicas.ts";
-import { type DoorCounts, DoorWatcher, doorCounts, operationsOf } from "./door-watcher.ts";
+import { type DoorCounts, DoorWatcher, doorCounts, operationsOf } from "./etcd-watcher.ts";
 import { unexplainedKeys } from "./exported-history.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
 import { chooseVictims, planRound, type RoundPlan } from "./round-plan.ts";

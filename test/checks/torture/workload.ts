@@ -6,7 +6,7 @@ import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../../framework/clusters/node-caller.ts";
 import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
-import { DoorWorker } from "./door-worker.ts";
+import { DoorWorker } from "./etcd-worker.ts";
 import { Worker } from "./worker.ts";
 
 export interface WorkloadOptions {

@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { clusterCommand } from "../../../src/cli/kvadm/verbs/setup/cluster.ts";
-import { devCommand } from "../../../src/cli/kvadm/verbs/trial/dev.ts";
+import { clusterCommand } from "../../../src/cli/kvadm/commands/setup/cluster.ts";
+import { devCommand } from "../../../src/cli/kvadm/commands/trial/dev.ts";
 import { KVADM } from "../../../src/cli/kvadm.ts";
 import { initCommand } from "../../../src/cli/kvd/init.ts";
 import { startCommand } from "../../../src/cli/kvd/start.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import { bytes, SimulatedDoor } from "../etcd/services/simulated-door.ts";
+import { bytes, SimulatedDoor } from "../etcd/services/simulated-etcd-api.ts";
 
 const PUT = { kind: "put", key: bytes("a"), value: bytes("1"), previous: false } as const;
 

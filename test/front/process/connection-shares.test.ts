@@ -1,6 +1,6 @@
 import t from "tap";
 import { connectionShares } from "../../../src/front/process/connection-shares.ts";
-import type { FrontSetup } from "../../../src/node/daemon/front-messages.ts";
+import type { FrontSetup } from "../../../src/node/daemon/gateway-messages.ts";
 
 const listen = { host: "127.0.0.1", port: 1 };
 const etcd = { listen, metricsListen: listen } as FrontSetup["etcd"];

@@ -5,7 +5,7 @@ import { type GroupId, HOME_GROUP } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
-import { patientDisk } from "../../../src/node/storage/lmdb/patient-disk.ts";
+import { patientDisk } from "../../../src/node/storage/lmdb/retrying-disk.ts";
 import { SYSTEM_DISK } from "../../../src/node/storage/lmdb/system-disk.ts";
 import { initialised } from "../../framework/storage/scratch.ts";
 import { deps } from "../../framework/storage/storage-fixture.ts";

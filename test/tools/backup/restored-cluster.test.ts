@@ -5,7 +5,7 @@ import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { STREAM_START } from "../../../src/node/storage/format/snapshot-chunks.ts";
 import { makeManifest } from "../../../src/node/storage/format/snapshot-manifest.ts";
-import { emptyState, restoredState } from "../../../src/node/storage/state/founding-state.ts";
+import { emptyState, restoredState } from "../../../src/node/storage/state/initial-state.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 import { TrialDisk } from "../../framework/storage/trial-disk.ts";

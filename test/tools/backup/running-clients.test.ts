@@ -4,7 +4,7 @@ import { Volume } from "../../../src/lab/disk/volume.ts";
 import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { openSnapshotSource } from "../../../src/node/storage/snapshots/snapshot-source.ts";
-import { restoredClusterId, restoredState } from "../../../src/node/storage/state/founding-state.ts";
+import { restoredClusterId, restoredState } from "../../../src/node/storage/state/initial-state.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { saveWhole } from "../../../src/tools/backup/snapshot/whole-snapshot.ts";
 import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";

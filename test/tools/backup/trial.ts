@@ -11,7 +11,7 @@ import { DATA_DIRECTORY } from "../../../src/lab/world/member-disk.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { initDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { openSnapshotSource } from "../../../src/node/storage/snapshots/snapshot-source.ts";
-import { restoredState } from "../../../src/node/storage/state/founding-state.ts";
+import { restoredState } from "../../../src/node/storage/state/initial-state.ts";
 import { withScratch } from "../../../src/system/files/scratch.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { BackupDirectory } from "../../../src/tools/backup/format/backup-directory.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { copyFigures, type ShrinkPhase, shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
+import { copyFigures, type ShrinkPhase, shrinkFigures } from "../../../src/core/wire/disk-metrics.ts";
 import { copyText, shrinkText } from "../../../src/tools/monitor/copy-text.ts";
 import { absenceOf, pollAgain } from "../../../src/tools/monitor/poll.ts";
 import { polled } from "../../framework/fixtures/polled.ts";

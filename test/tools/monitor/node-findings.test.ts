@@ -1,7 +1,7 @@
 import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/core/base/time-buckets.ts";
 import { VERSION } from "../../../src/core/base/version.ts";
-import { shrinkFigures } from "../../../src/core/wire/disk-figures.ts";
+import { shrinkFigures } from "../../../src/core/wire/disk-metrics.ts";
 import type { NodeMeasures, NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { nodeFindings } from "../../../src/tools/monitor/node-findings.ts";
 import { polled } from "../../framework/fixtures/polled.ts";

@@ -24,7 +24,7 @@ import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { AT_OPTION } from "../../shared/syntax/moment-option.ts";
+import { AT_OPTION } from "../../shared/syntax/time-option.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 

@@ -11,7 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { momentOption } from "../../shared/syntax/moment-option.ts";
+import { momentOption } from "../../shared/syntax/time-option.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { authorText, stampFields } from "../data/change-lines.ts";
 import { changeJson, changeText, tellingOf } from "./change-lines.ts";

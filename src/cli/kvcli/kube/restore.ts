@@ -34,7 +34,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { momentOption } from "../../shared/syntax/moment-option.ts";
+import { momentOption } from "../../shared/syntax/time-option.ts";
 import { tellRevision } from "../past/points.ts";
 import { commandLine, confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
 import { pastFor } from "./past.ts";

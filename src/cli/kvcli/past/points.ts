@@ -2,10 +2,10 @@ import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, PastPoint, Revisions } from "../../../client/options.ts";
 import { formatRevisions, parsePoint } from "../../../client/past/revisions.ts";
 import { usageError } from "../../../core/base/program-error.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
-import { momentOption, timeText } from "../../shared/syntax/moment-option.ts";
+import { momentOption, timeText } from "../../shared/syntax/time-option.ts";
 
 /** The revision or time that an option names, if it is given. */
 export function pointOption(args: Arguments, name: string): PastPoint | undefined {

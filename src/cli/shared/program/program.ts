@@ -3,7 +3,7 @@ import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
 import { VERSION } from "../../../core/base/version.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-import { completionCommand } from "../words/completion-verb.ts";
+import { completionCommand } from "../words/completion-command.ts";
 import {
   Arguments,
   type Command,

@@ -3,7 +3,7 @@ import type { Argv } from "yargs";
 import { usageError } from "../../../core/base/program-error.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
 import { type Command, type CommandTree, calledBy, commandOf, nameOf, namesOf } from "./command.ts";
-import { adviceFor, meantBy } from "./foreign-verbs.ts";
+import { adviceFor, meantBy } from "./foreign-commands.ts";
 
 /** A noncharacter of Unicode, so that it does not occur in what a user types. */
 const SEPARATOR = "\uffff";

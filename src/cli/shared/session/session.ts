@@ -10,7 +10,7 @@ import { DEFAULT_PORT } from "../../../core/base/text/endpoint-text.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";
-import { checkAges, hasAges } from "../syntax/moment-option.ts";
+import { checkAges, hasAges } from "../syntax/time-option.ts";
 import { accessOf, keyOptionsOf } from "./cluster-access.ts";
 import { type AccessOptions, openAccess } from "./shared-clients.ts";
 

@@ -9,7 +9,7 @@ import type { Reading } from "../../../tools/backup/format/file-content.ts";
 import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
-import { checkAges, momentOption } from "./moment-option.ts";
+import { checkAges, momentOption } from "./time-option.ts";
 
 export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
   identity: {

@@ -3,8 +3,8 @@ import { HOME_GROUP } from "../../base/ids.ts";
 import { AUDIT_PAGE_MAX } from "../../base/limits.ts";
 import { BOOLEAN, BYTES, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
+import type { TimeDoubt, TimeSpan } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
-import type { TimeDoubt, TimeSpan } from "./time-doubts.ts";
 import type { AuditTrail } from "./trail.ts";
 
 /** Selects entries of the audit trail. A field that is undefined selects all. */

@@ -2,8 +2,8 @@ import { broken, present } from "../../base/assert.ts";
 import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
 import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/shape.ts";
+import { type TimeDoubt, withEntry } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion } from "./entry.ts";
-import { type TimeDoubt, withEntry } from "./time-doubts.ts";
 
 /** An entry of the audit trail, or the trail's setting. Only this file knows the layout of the body. */
 export interface AuditRow {

@@ -1,5 +1,5 @@
 import { declaredPayload, word } from "../declared-message.ts";
-import { SHRINK_PHASES, type ShrinkPhase } from "../disk-figures.ts";
+import { SHRINK_PHASES, type ShrinkPhase } from "../disk-metrics.ts";
 import { decodeBytes, MESSAGE_TYPE, type PayloadCodec } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 

@@ -1,6 +1,6 @@
 import { allFigures, hasFigure } from "../../../core/base/figures.ts";
 import { Durations } from "../../../core/base/time-buckets.ts";
-import { databaseSizes } from "../../../core/wire/disk-figures.ts";
+import { databaseSizes } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import { histogram, type Metric, measured, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
 

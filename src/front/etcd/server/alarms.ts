@@ -1,6 +1,6 @@
 import { HOME_GROUP } from "../../../core/base/ids.ts";
 import { type AlarmKind, clusterAlarmsOf } from "../../../core/wire/alarm.ts";
-import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
 // An alarm of etcd stops the whole cluster, and so its tools call every member unhealthy that lists one. An alarm of kvd

@@ -3,7 +3,7 @@ import type { Timers } from "../../../core/base/seams.ts";
 import { pause } from "../../../core/calls/pause.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
 import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/kv/access/rights.ts";
-import type { NodeView } from "../../../node/daemon/front-messages.ts";
+import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { matchesPassword, passwordBytes } from "../../../system/io/passwords.ts";
 import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";

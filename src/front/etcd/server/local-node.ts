@@ -5,7 +5,7 @@ import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import { type NodeView, PULSE_MS } from "../../../node/daemon/front-messages.ts";
+import { type NodeView, PULSE_MS } from "../../../node/daemon/gateway-messages.ts";
 import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
 import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
 

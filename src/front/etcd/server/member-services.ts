@@ -1,4 +1,4 @@
-import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-figures.ts";
+import { databaseSizes, SHRINK_LIMITED, shrinkOf } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { readable } from "../services/floor.ts";

@@ -1,7 +1,7 @@
 import { choiceOf } from "../../../core/base/text/choice.ts";
 import { DURATION_FORMS, durationMs } from "../../../core/base/text/duration.ts";
-import { MOMENT_FORMS, momentOf } from "../../../core/base/text/moment.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
+import { MOMENT_FORMS, momentOf } from "../../../core/base/text/point-in-time.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../core/base/text/yes-no.ts";
 import { type LeaseIds, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";

@@ -1,7 +1,7 @@
 import type { PastPoint } from "../../../client/options.ts";
 import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { plainJson } from "../http/answer.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";

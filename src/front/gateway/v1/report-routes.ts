@@ -1,7 +1,7 @@
 import type { AuditEntry, AuditOptions, AuditPage, ClusterLoad } from "../../../client/reports.ts";
 import { AUDIT_PAGE_MAX, LOAD_DEPTH_MAX, LOAD_ROWS_MAX } from "../../../core/base/limits.ts";
 import { LOAD_GROUPINGS, LOAD_ORDERS, type Traffic } from "../../../core/base/load-report.ts";
-import { MOMENT_FORMS } from "../../../core/base/text/moment.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { furtherAccessText } from "../../../core/kv/access/access-change.ts";
 import { AUDIT_KINDS } from "../../../core/kv/audit/entry.ts";
 import { json, plainJson } from "../http/answer.ts";

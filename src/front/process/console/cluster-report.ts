@@ -1,6 +1,6 @@
 import type { Address } from "../../../core/base/seams.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
-import { diskUseOf } from "../../../core/wire/disk-figures.ts";
+import { diskUseOf } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { activityOf, type NodeActivity } from "../../../tools/monitor/activity.ts";

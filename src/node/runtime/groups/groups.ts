@@ -19,10 +19,10 @@ import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
+import { Shrinker } from "../space/defragmenter.ts";
 import { examineDisks } from "../space/disk-condition.ts";
-import { Shrinker } from "../space/shrinker.ts";
-import { QUIESCENT_HEARTBEAT_MS } from "./home-quiescence.ts";
 import { HostedGroup } from "./hosted-group.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "./root-quiescence.ts";
 
 /** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;

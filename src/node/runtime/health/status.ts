@@ -1,7 +1,7 @@
 import { type Figure, figureOf, knownFigures } from "../../../core/base/figures.ts";
 import { formatBallot } from "../../../core/base/ids.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
-import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-figures.ts";
+import { copyFigures, type SentCopy, shrinkFigures } from "../../../core/wire/disk-metrics.ts";
 import type {
   LeadingStatus,
   NodeMeasures,

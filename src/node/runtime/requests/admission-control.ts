@@ -11,7 +11,7 @@ import type { Request } from "../../../core/wire/request-messages.ts";
 import { Overload } from "../health/overload.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
-import { CALLER_GONE } from "./front-port.ts";
+import { CALLER_GONE } from "./gateway-port.ts";
 import type { Relay } from "./relay.ts";
 
 /** The repeats that may share the answer of one write. Further ones wait in the queue. */

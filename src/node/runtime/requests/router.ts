@@ -25,7 +25,7 @@ import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { AdmissionControl, type RequestJob } from "./admission-control.ts";
-import { CALLER_GONE, FrontCall, FrontPort } from "./front-port.ts";
+import { CALLER_GONE, FrontCall, FrontPort } from "./gateway-port.ts";
 import {
   isOperatorRequest,
   type OperatorRequest,

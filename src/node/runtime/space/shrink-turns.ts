@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../core/base/ids.ts";
-import type { ShrinkPhase } from "../../../core/wire/disk-figures.ts";
+import type { ShrinkPhase } from "../../../core/wire/disk-metrics.ts";
 import { encodeShrink } from "../../../core/wire/members/shrink-codec.ts";
 import type { NodeContext } from "../node-context.ts";
 

@@ -19,7 +19,7 @@ import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 import { withRoomToOpen } from "./room-to-open.ts";
 import { HISTORY_TABLE, headBytes, joinTail, mayHaveTail, tailKey } from "./row-tails.ts";
-import { Workarounds } from "./unmended-engine.ts";
+import { Workarounds } from "./unpatched-engine.ts";
 
 /*
  * The only module that opens an environment of lmdb. It relies on these facts, found by experiment with the pinned version:

@@ -11,7 +11,7 @@ import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { RowReader } from "../log/recent-rows.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import type { FoundingState } from "../state/founding-state.ts";
+import type { FoundingState } from "../state/initial-state.ts";
 import { rowsAfter } from "../state/pinned-state.ts";
 import { asRolledBack } from "../state/undo-rows.ts";
 import { ValueReferences } from "../state/value-references.ts";

@@ -1,7 +1,7 @@
 import { AssertionError } from "../../../core/base/assert.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { RecoveredState, StateStorage } from "../storage.ts";
-import { emptyState } from "./founding-state.ts";
+import { emptyState } from "./initial-state.ts";
 
 /**
  * Takes the place of a state that is lost or must not be used, until a state from a snapshot replaces it. It

@@ -9,7 +9,7 @@ import { STREAM_START } from "../format/snapshot-chunks.ts";
 import { outlineOf } from "../snapshot.ts";
 import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
 import { StateBuild } from "../snapshots/state-build.ts";
-import { emptyState, isAlone } from "./founding-state.ts";
+import { emptyState, isAlone } from "./initial-state.ts";
 import { NewStateDirectory } from "./new-state-directory.ts";
 import { createStateDirectory, removeOtherStates, StateDirectory } from "./state-directory.ts";
 

@@ -1,6 +1,6 @@
 // What a record says of the cluster's clock. It has the wall clock, which may jump, and cluster time, which never does but
 // stops while the cluster is down. So their difference stays the same from round to round, unless one of these has happened.
-import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
+import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import type { BackupRecord } from "./backup-record.ts";
 
 /** Clocks that are further apart than this cannot both be right. */

@@ -8,7 +8,7 @@ import type { Salvage } from "../../../core/paxos/log/salvage.ts";
 import { Replay } from "../../../node/runtime/state/replay.ts";
 import { initDataDirectory, openDataDirectory } from "../../../node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
-import type { FoundingState } from "../../../node/storage/state/founding-state.ts";
+import type { FoundingState } from "../../../node/storage/state/initial-state.ts";
 import type { Identity, Storage } from "../../../node/storage/storage.ts";
 import type { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";

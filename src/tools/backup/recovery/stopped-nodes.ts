@@ -17,7 +17,7 @@ import { groupPath } from "../../../node/storage/group-directory.ts";
 import { snapshotBase, stateBase } from "../../../node/storage/offline/offline-base.ts";
 import { type GroupLog, type OfflineLog, readLogOffline } from "../../../node/storage/offline/offline-log.ts";
 import { readSnapshotsOffline, readStateOffline } from "../../../node/storage/offline/offline-state.ts";
-import { emptyState, type FoundingState } from "../../../node/storage/state/founding-state.ts";
+import { emptyState, type FoundingState } from "../../../node/storage/state/initial-state.ts";
 
 /** A state that recovery can start from. */
 export interface Base {

@@ -1,4 +1,4 @@
-import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
+import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-directory.ts";
 import { type BackupRecord, continues } from "../format/backup-record.ts";
 import { erasOf, uncertainIn } from "./eras.ts";

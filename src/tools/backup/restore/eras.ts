@@ -3,7 +3,7 @@
 // right. A clock that leaps forward skips times instead. A moment is restored only if one era has really shown it, and if
 // the changes around it have their right times.
 import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
-import type { TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
+import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, doubtIn, isMistimed, isSetBack, leapMs } from "../format/round-times.ts";

@@ -21,7 +21,7 @@ import { visibleRow } from "../../../node/storage/format/visible-row.ts";
 import { JoinedRows } from "../../../node/storage/offline/offline-join.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
-import { PAST_TABLES } from "../../../node/storage/state/founding-state.ts";
+import { PAST_TABLES } from "../../../node/storage/state/initial-state.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";

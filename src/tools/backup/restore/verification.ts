@@ -6,7 +6,7 @@ import { initDataDirectory } from "../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import type { FoundingIdentity } from "../../../node/storage/format/identity-record.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
-import { restoredState } from "../../../node/storage/state/founding-state.ts";
+import { restoredState } from "../../../node/storage/state/initial-state.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";

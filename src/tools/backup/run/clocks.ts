@@ -1,6 +1,6 @@
 import { decodeShape } from "../../../core/base/shape.ts";
+import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
-import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/time-doubts.ts";
 import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, isMistimed, leapMs, markOf, type RoundDoubt } from "../format/round-times.ts";

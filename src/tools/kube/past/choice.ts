@@ -11,10 +11,10 @@ import {
   ownedOf,
   type RestoreMode,
 } from "./candidate.ts";
-import { Doubts } from "./doubts.ts";
 import { leaveUnclaimed } from "./erasure.ts";
 import { Ownership } from "./ownership.ts";
 import { goneOwnersOf, nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
+import { Doubts } from "./risks.ts";
 import type { Scope } from "./scope.ts";
 
 /** A plan keeps a `Candidate` in memory for each. */

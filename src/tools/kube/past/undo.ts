@@ -7,11 +7,11 @@ import { DEFINITIONS, hasContents, homesOf, pathOf } from "../objects/names.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { type Candidate, described, hasController, isRemade, reasonToKeepClaims } from "./candidate.ts";
 import { type Choice, leaveHomeless, refuseTooMany } from "./choice.ts";
-import { Doubts } from "./doubts.ts";
 import { leaveUnclaimed, refuseErasure } from "./erasure.ts";
 import { markKeyOf } from "./mark.ts";
 import { Ownership } from "./ownership.ts";
 import { type Cluster, nameOf, type Registry } from "./registry.ts";
+import { Doubts } from "./risks.ts";
 
 /** By path, the revisions at which a restore has written its objects. Throws `bad_request` if the history lacks it. */
 export async function writesOfRestore(

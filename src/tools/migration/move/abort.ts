@@ -6,10 +6,10 @@ import { figureOf } from "../../../core/base/figures.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../node/runtime/members/backup-principal.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
+import { endRehearsal } from "./dry-run.ts";
 import { fence } from "./fence.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
-import { endRehearsal } from "./rehearsal.ts";
 import { startBackup, untilServing } from "./serving.ts";
 import { saveTo } from "./to-etcd.ts";
 

@@ -2,7 +2,7 @@
 // trial etcd does not show it either: it has no peers, and it runs at another address. So they are checked here.
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
-import { refusalOf } from "../../../system/certificates/rehearsal.ts";
+import { refusalOf } from "../../../system/certificates/dry-run.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../../../system/io/certificates.ts";
 import type { EtcdFlags } from "./etcd-flags.ts";
 import { isKubeadms, renewalOf } from "./kubeadm.ts";

@@ -14,7 +14,7 @@ import { formatNodeKeys } from "../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
-import { restoredClusterId } from "../../../node/storage/state/founding-state.ts";
+import { restoredClusterId } from "../../../node/storage/state/initial-state.ts";
 import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
 import { asOwner } from "../../../system/files/owner.ts";
 import { nearestDirectory } from "../../../system/files/whole-file.ts";

@@ -13,7 +13,6 @@ import { showKey } from "../../../system/text/key-text.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { type SavedForEtcd, saveForEtcd } from "../snapshot/etcd-save.ts";
-import { differencesFromEtcd, trialMember } from "./back-rehearsal.ts";
 import { certificateProblems } from "./etcd-certificates.ts";
 import { etcdImage, KUBEADM_MANIFEST, PARKED_MANIFEST } from "./kubeadm.ts";
 import {
@@ -32,6 +31,7 @@ import { databasePath, lockDatabase, logPath } from "./member-file.ts";
 import { flagsOf, renamed } from "./member-setup.ts";
 import { type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
+import { differencesFromEtcd, trialMember } from "./rollback-dry-run.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
 

@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
+import { endRehearsal, type Rehearsed, rehearse, rehearsedText } from "./dry-run.ts";
 import { demandLastProcess, keepRecord } from "./etcd-record.ts";
 import { fence } from "./fence.ts";
 import {
@@ -29,7 +30,6 @@ import {
 import { createNode, demandPorts, naming, type Prepared, prepare, scratchDirectoryOf } from "./node-setup.ts";
 import { type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import type { PlannedMember } from "./plan-file.ts";
-import { endRehearsal, type Rehearsed, rehearse, rehearsedText } from "./rehearsal.ts";
 import { RollCall } from "./roll-call.ts";
 import { startBackup, startVerified } from "./serving.ts";
 import { isEnabled, USUAL_UNIT } from "./systemd.ts";

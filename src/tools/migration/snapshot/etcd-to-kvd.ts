@@ -21,7 +21,7 @@ import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../node/storage/format/state-operation.ts";
 import { CHUNK_BYTES } from "../../../node/storage/snapshot.ts";
-import type { FoundingState } from "../../../node/storage/state/founding-state.ts";
+import type { FoundingState } from "../../../node/storage/state/initial-state.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { sizeProblem } from "../census.ts";
 import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";

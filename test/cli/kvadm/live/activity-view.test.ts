@@ -1,6 +1,6 @@
 import t from "tap";
+import { jsonActivity } from "../../../../src/cli/kvadm/commands/state/top.ts";
 import { ActivityView } from "../../../../src/cli/kvadm/live/activity-view.ts";
-import { jsonActivity } from "../../../../src/cli/kvadm/verbs/state/top.ts";
 import type { NodeStatus } from "../../../../src/core/wire/status-messages.ts";
 import { polled } from "../../../framework/fixtures/polled.ts";
 

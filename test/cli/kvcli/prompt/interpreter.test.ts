@@ -1,6 +1,6 @@
 import t from "tap";
+import { runScript } from "../../../../src/cli/kvcli/commands/shell.ts";
 import { Interpreter } from "../../../../src/cli/kvcli/prompt/interpreter.ts";
-import { runScript } from "../../../../src/cli/kvcli/verbs/shell.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
 import { etcdAlarms, HealthChecks, ownEtcdAlarms } from "../../../../src/front/etcd/server/alarms.ts";
-import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
+import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 
 t.test("a sound member lists the alarms of the others, and has none of its own", async (t) => {
   const raised = [

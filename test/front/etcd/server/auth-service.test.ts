@@ -1,6 +1,6 @@
 import t from "tap";
 import { roleNameProblem } from "../../../../src/core/kv/access/access-change.ts";
-import { sharedDoor } from "../../../framework/etcd/shared-door.ts";
+import { sharedDoor } from "../../../framework/etcd/shared-etcd-api.ts";
 
 t.test("the role root leaves its users when it is deleted, but not when the delete fails", async (t) => {
   const { etcd } = await sharedDoor(t);

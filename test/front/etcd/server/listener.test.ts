@@ -32,7 +32,7 @@ import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import type { OpenCall } from "../../../../src/front/etcd/server/open-call.ts";
 import type { DoorCall, Services } from "../../../../src/front/etcd/services/service.ts";
 import type { NodePort } from "../../../../src/front/port/node-port.ts";
-import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
+import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 import { Authority } from "../../../../src/system/certificates/authority.ts";
 import type { TlsPair } from "../../../../src/system/certificates/trust.ts";
 import { encodeFrame, PREFIX_BYTES } from "../../../../src/system/etcd-protocol/codec.ts";

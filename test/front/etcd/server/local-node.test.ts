@@ -1,6 +1,6 @@
 import t from "tap";
 import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
-import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
+import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 
 t.test("the door's table of principals ages while the machine is suspended", async (t) => {
   let wallMs = 0;

@@ -2,7 +2,7 @@ import t from "tap";
 import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import { maintenanceService } from "../../../../src/front/etcd/server/member-services.ts";
 import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
-import type { NodeView } from "../../../../src/node/daemon/front-messages.ts";
+import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 
 t.test("a member that its disk has left behind defragments without a current read", async (t) => {
   for (const isLeftBehind of [false, true]) {

@@ -10,7 +10,7 @@ import type { WatchResponse } from "../../../../src/system/etcd-protocol/message
 import { newToken } from "../../../../src/system/io/principal-token.ts";
 import { under } from "../../../framework/etcd/watcher.ts";
 import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
-import { bytes, callOf, sent } from "./simulated-door.ts";
+import { bytes, callOf, sent } from "./simulated-etcd-api.ts";
 
 const VALUE = new Uint8Array(4096).fill(7);
 const KEYS = Array.from({ length: 64 }, (_, index) => `pods/${100 + index}`);

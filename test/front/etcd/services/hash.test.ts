@@ -1,6 +1,6 @@
 import t from "tap";
 import { hashKeys } from "../../../../src/front/etcd/services/hash.ts";
-import { bytes, SimulatedDoor } from "./simulated-door.ts";
+import { bytes, SimulatedDoor } from "./simulated-etcd-api.ts";
 
 const hashAt = (door: SimulatedDoor, revision = 0) => door.wait(hashKeys(revision, door.call()));
 

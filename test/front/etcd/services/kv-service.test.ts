@@ -3,7 +3,7 @@ import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { Writer } from "../../../../src/core/calls/writer.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { NodePort } from "../../../../src/front/port/node-port.ts";
-import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-door.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-etcd-api.ts";
 
 const key = bytes("a");
 

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import t from "tap";
 import { prefixGrant } from "../../../../src/core/kv/access/grants.ts";
-import { bytes, SimulatedDoor } from "./simulated-door.ts";
+import { bytes, SimulatedDoor } from "./simulated-etcd-api.ts";
 
 /** Sends the ids on one stream, and returns each answer as `ID:TTL`. */
 async function renew(door: SimulatedDoor, ids: readonly bigint[]): Promise<string[]> {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { sharedDoor } from "../../../framework/etcd/shared-door.ts";
+import { sharedDoor } from "../../../framework/etcd/shared-etcd-api.ts";
 import { textOf } from "../../../framework/etcd/watcher.ts";
 
 const name = bytesOf("job");

@@ -6,7 +6,7 @@ import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
 import { rangeParts } from "../../../../src/front/etcd/services/range.ts";
 import { select } from "../../../../src/front/etcd/services/selection.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
-import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-door.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-etcd-api.ts";
 
 /** Makes the store answer in pages of two keys, and calls `between` after each. */
 function shortenPages(door: SimulatedDoor, between = async (): Promise<unknown> => undefined): void {

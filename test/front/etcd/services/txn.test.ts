@@ -1,6 +1,6 @@
 import t from "tap";
 import { failure } from "../../../../src/core/base/errors.ts";
-import { FrontCall } from "../../../../src/node/runtime/requests/front-port.ts";
+import { FrontCall } from "../../../../src/node/runtime/requests/gateway-port.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {
@@ -9,7 +9,7 @@ import type {
   RequestOp,
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
-import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-door.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-etcd-api.ts";
 
 type Operation = Sparse<RequestOp>;
 

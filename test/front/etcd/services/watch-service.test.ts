@@ -15,9 +15,9 @@ import type {
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { keysOf } from "../../../../src/system/io/principal-token.ts";
-import { ownDoors, sharedDoor } from "../../../framework/etcd/shared-door.ts";
+import { ownDoors, sharedDoor } from "../../../framework/etcd/shared-etcd-api.ts";
 import { eventTexts, textOf, under, Watcher } from "../../../framework/etcd/watcher.ts";
-import { SimulatedDoor, sent } from "./simulated-door.ts";
+import { SimulatedDoor, sent } from "./simulated-etcd-api.ts";
 
 const TOO_MANY = "rpc error: code = ResourceExhausted desc = etcdserver: too many requests";
 const DEFAULTS: WatchCreateRequest = {

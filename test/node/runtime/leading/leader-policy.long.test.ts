@@ -1,8 +1,8 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
+import { sickMembers } from "../../../../src/tools/monitor/degraded-members.ts";
 import { moveText } from "../../../../src/tools/monitor/last-move.ts";
-import { sickMembers } from "../../../../src/tools/monitor/sick-members.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 // All times are virtual.

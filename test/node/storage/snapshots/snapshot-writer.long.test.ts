@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import { cutChunks } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { SnapshotWriter } from "../../../../src/node/storage/snapshots/snapshot-writer.ts";
-import { emptyState } from "../../../../src/node/storage/state/founding-state.ts";
+import { emptyState } from "../../../../src/node/storage/state/initial-state.ts";
 import { crypto, IDENTITY, stillTimers } from "../../../framework/storage/storage-fixture.ts";
 
 const STEP_BYTES = 100_000;

@@ -6,7 +6,7 @@ import { initDataDirectory, openDataDirectory } from "../../../../src/node/stora
 import type { StoredRow } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { LmdbEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
-import { emptyState } from "../../../../src/node/storage/state/founding-state.ts";
+import { emptyState } from "../../../../src/node/storage/state/initial-state.ts";
 import { scratch } from "../../../framework/storage/scratch.ts";
 import { bytesOf, crypto, deps, IDENTITY, record } from "../../../framework/storage/storage-fixture.ts";
 

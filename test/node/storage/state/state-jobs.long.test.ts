@@ -196,7 +196,7 @@ t.test("a process can exit in the middle of a large commit", async (t) => {
   const script = `
     import { openStateThread } from "../../../../src/node/daemon/state-thread.js";
     import { NO_CHANGES } from "../../../../src/core/kv/memtable/packed-rows.js";
-    import { emptyState } from "../../../../src/node/storage/state/founding-state.js";
+    import { emptyState } from "../../../../src/node/storage/state/initial-state.js";
     import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.js";
     import { streamOf } from "../../../../src/node/storage/format/snapshot-chunks.js";
     import { IDENTITY } from "../../../framework/storage/storage-fixture.js";

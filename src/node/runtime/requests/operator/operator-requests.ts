@@ -10,7 +10,7 @@ import type { Groups } from "../../groups/groups.ts";
 import { historyReport } from "../../health/history-size.ts";
 import type { Status } from "../../health/status.ts";
 import type { Origin } from "../../replies.ts";
-import { HandOvers } from "./hand-overs.ts";
+import { HandOvers } from "./leadership-transfers.ts";
 import { logPage } from "./log-page.ts";
 import { MemberChanges } from "./member-changes.ts";
 

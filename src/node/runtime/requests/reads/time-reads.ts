@@ -1,7 +1,7 @@
 import { hasRule, laterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
-import { clockText } from "../../../../core/kv/audit/time-doubts.ts";
+import { clockText } from "../../../../core/kv/audit/clock-uncertainty.ts";
 import { changesAround, firstChangeFrom, SKEW_MS_MAX } from "../../../../core/kv/history/revision-at.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { State } from "../../state/state.ts";

@@ -1,13 +1,13 @@
 import { hasRule } from "../../../../core/base/cluster-version.ts";
 import { HOME_GROUP } from "../../../../core/base/ids.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
-import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
 import {
   type ClockEvent,
   clockText,
   standstillOf,
   type TimeSpan,
-} from "../../../../core/kv/audit/time-doubts.ts";
+} from "../../../../core/kv/audit/clock-uncertainty.ts";
+import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import { changesAround, SKEW_MS_MAX } from "../../../../core/kv/history/revision-at.ts";
 import type { GroupContext } from "../../group-context.ts";

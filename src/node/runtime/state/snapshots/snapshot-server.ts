@@ -1,6 +1,6 @@
 import { copyBytes, equalBytes } from "../../../../core/base/bytes.ts";
 import type { NodeId } from "../../../../core/base/ids.ts";
-import type { SentCopy } from "../../../../core/wire/disk-figures.ts";
+import type { SentCopy } from "../../../../core/wire/disk-metrics.ts";
 import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../core/wire/members/snapshot-codec.ts";
 import type { SnapshotDraft } from "../../../storage/snapshot.ts";
 import type { GroupContext } from "../../group-context.ts";

@@ -9,7 +9,7 @@ import type {
 } from "../../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../../src/system/etcd-protocol/schema.ts";
 import { eventTexts, under } from "../../../../framework/etcd/watcher.ts";
-import { bytes, SimulatedDoor, sent } from "../simulated-door.ts";
+import { bytes, SimulatedDoor, sent } from "../simulated-etcd-api.ts";
 
 function linesOf(response: Sparse<WatchResponse>): string[] {
   const { created, canceled, cancelReason, compactRevision, events, header } = response;

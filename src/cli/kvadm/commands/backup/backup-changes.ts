@@ -1,0 +1,64 @@
+import { printable } from "../../../../system/text/key-text.ts";
+import { BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
+import { contentsOf, showDoubt, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { runJob } from "../../../shared/program/job.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { IDENTITY_OPTION, identitiesOf } from "../../../shared/syntax/backup-options.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
+import { momentOption } from "../../../shared/syntax/time-option.ts";
+
+export const backupChanges: Command = {
+  usage: "changes <directory>",
+  describe: "show who has put and deleted how many keys, and when; it tells which moment to restore",
+  positionals: { directory: { type: "string", describe: "the directory of kvadm backup run --to" } },
+  options: {
+    prefix: { type: "string", describe: "only keys with this prefix" },
+    since: { type: "string", describe: "only from this time on: 10m (ago), 14:05 (local) or an ISO time" },
+    until: { type: "string", describe: "only up to this time" },
+    ...KEY_OPTIONS,
+    ...IDENTITY_OPTION,
+  },
+  examples: [
+    ["$0 backup changes /srv/kvd-backup --prefix app/ --since 2d", "who has deleted app/, and when"],
+  ],
+  run: changes,
+};
+
+async function changes(run: Run): Promise<Result> {
+  const { args } = run;
+  const filter = {
+    prefix: keyBoundOf(args, args.optionalText("prefix") ?? ""),
+    sinceMs: momentOption(args, "since")?.getTime() ?? 0,
+    untilMs: momentOption(args, "until")?.getTime() ?? Number.POSITIVE_INFINITY,
+  };
+  const directory = BackupDirectory.existing(args.text("directory"));
+  const identities = await identitiesOf(run);
+  const tallies = await runJob(run, "nothing was changed", (job) =>
+    talliesOf({ directory, identities, job }, filter),
+  );
+  const authors = tallies.map(({ change, count, author, firstMs, lastMs }) => {
+    const [first, last] = [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()];
+    return { change, count, author: author ?? null, first, last };
+  });
+  const rows = authors.map(({ change, count, author, first, last }) => {
+    return [`${count}`, change, author === null ? "-" : printable(authorName(author)), first, last];
+  });
+  const contents = contentsOf(directory);
+  const doubts = contents.doubts.filter(
+    ({ fromMs, untilMs }) => fromMs < filter.untilMs && untilMs > filter.sinceMs,
+  );
+  for (const doubt of doubts) print(run, { note: `kvadm: ${showDoubt(doubt)}\n` });
+  const spans = contents.spans.filter(({ fromMs, untilMs }) => fromMs < untilMs);
+  return {
+    kind: "backup_changes",
+    json: { authors },
+    text: [
+      tableText(run, ["KEYS", "CHANGE", "BY", "FIRST", "LAST"], rows),
+      "\n",
+      ...spans.map((span) => `the backup has the changes of ${showSpan(span)}\n`),
+    ],
+  };
+}

@@ -1,0 +1,236 @@
+import { usageError } from "../../../../core/base/program-error.ts";
+import { withScratch } from "../../../../system/files/scratch.ts";
+import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
+import { printable } from "../../../../system/text/key-text.ts";
+import { type BackupDamage, BackupDirectory } from "../../../../tools/backup/format/backup-directory.ts";
+import { contentsOf, type Span, showDoubt, showSpan } from "../../../../tools/backup/restore/contents.ts";
+import { momentMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
+import { Verification } from "../../../../tools/backup/restore/verification.ts";
+import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { runJob } from "../../../shared/program/job.ts";
+import { tableText } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import {
+  FOLDER_OPTION,
+  IDENTITY_OPTION,
+  identitiesOf,
+  restoredBackup,
+} from "../../../shared/syntax/backup-options.ts";
+import { AT_OPTION } from "../../../shared/syntax/time-option.ts";
+import { backupChanges } from "./backup-changes.ts";
+import { runBackup } from "./backup-run.ts";
+import { backupStatus, retireBackup } from "./backup-status.ts";
+
+const DIRECTORY = {
+  directory: { type: "string", describe: "the directory of kvadm backup run --to" },
+} as const;
+
+const listBackup: Command = {
+  usage: "ls <directory>",
+  aliases: ["list"],
+  describe: "show the full copies, and the moments that can be restored; needs no key",
+  positionals: DIRECTORY,
+  examples: [["$0 backup ls /srv/kvd-backup", "status 7 if a file is missing or cut short"]],
+  run: list,
+};
+
+const verifyBackup: Command = {
+  usage: "verify <directory>",
+  describe:
+    "check every file, restore in TMPDIR, and compare what the changes lead to with the next full copy",
+  positionals: DIRECTORY,
+  options: {
+    ...IDENTITY_OPTION,
+    "hashes-only": {
+      type: "boolean",
+      describe: "only check that each file is there and has its hash; needs no key",
+    },
+  },
+  examples: [["$0 backup verify /srv/kvd-backup", "status 7 if a file is damaged or missing"]],
+  run: verify,
+};
+
+const restoreBackup: Command = {
+  usage: "restore <directory>",
+  describe:
+    "write the cluster's state at a moment as a snapshot, from which snapshot restore makes the nodes",
+  positionals: DIRECTORY,
+  options: {
+    ...AT_OPTION,
+    ...FOLDER_OPTION,
+    ...IDENTITY_OPTION,
+    "without-revoked": {
+      type: "boolean",
+      describe:
+        "leave out the principals that were revoked later, or got another key, password, role or prefix",
+    },
+    out: { type: "string", describe: "the snapshot file to write" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
+  },
+  examples: [
+    ["$0 backup restore /srv/kvd-backup --out kvd.snap", "the last moment that the backup has"],
+    ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "as it was at that time"],
+  ],
+  run: restore,
+};
+
+/** `kvadm backup run|status|ls|changes|verify|restore|retire`. */
+export const backupCommand: Command = {
+  usage: "backup",
+  describe: "keep a backup from which any moment can be restored",
+  commands: [runBackup, backupStatus, listBackup, backupChanges, verifyBackup, restoreBackup, retireBackup],
+};
+
+async function list(run: Run): Promise<Result> {
+  const directory = BackupDirectory.existing(run.args.text("directory"));
+  const { chains, spans, doubts, damages } = contentsOf(directory);
+  const folders = chains.map(({ full, last }) => {
+    return {
+      folder: full.folder,
+      ...spanJson({ fromMs: full.until_ms, untilMs: last.until_ms, isExact: last.index > 0 }),
+      cluster_id: full.cluster_id,
+      keys: full.keys,
+      changes: last.folder_changes,
+      bytes: last.folder_bytes,
+      encrypted: full.recipients.length > 0,
+      reason: full.reason,
+    };
+  });
+  const rows = folders.map(({ folder, keys, changes, bytes, encrypted, reason = "" }) => {
+    return [folder, `${keys}`, `${changes}`, formatBytes(bytes), encrypted ? "yes" : "no", printable(reason)];
+  });
+  return {
+    kind: "backup_list",
+    json: {
+      folders,
+      spans: spans.map(spanJson),
+      uncertain: doubts.map((doubt) => spanJson({ ...doubt, isExact: false })),
+      damaged: damages.map(damageJson),
+      removed: directory.removed,
+    },
+    text: [
+      tableText(run, ["FULL COPY", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
+      "\n",
+      ...directory.removed.map(removedLine),
+      ...spans.map(spanLine),
+      ...doubts.map((doubt) => `${showDoubt(doubt)}\n`),
+      ...damages.map((damage) => damageLine(damage)),
+    ],
+    status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+  };
+}
+
+async function verify(run: Run): Promise<Result> {
+  const directory = BackupDirectory.existing(run.args.text("directory"));
+  const identities = await identitiesOf(run);
+  const restores = !run.args.flag("hashes-only");
+  const { damages, reachedMs, files, comparisons, restoredKeys } = await runJob(
+    run,
+    "nothing was changed",
+    (job) =>
+      withScratch(undefined, (scratch) =>
+        new Verification({ directory, identities, scratch, job }, restores).run(),
+      ),
+  );
+  const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
+  const restored =
+    restoredKeys === undefined
+      ? "the last moment was not restored"
+      : `the last moment was restored with ${restoredKeys} keys`;
+  return {
+    kind: "backup_verify",
+    json: {
+      files,
+      comparisons,
+      restored_keys: restoredKeys ?? null,
+      spans: spans.map(spanJson),
+      damaged: damages.map(damageJson),
+      removed: directory.removed,
+    },
+    text: [
+      ...damages.map((damage) => damageLine(damage, reachedMs.get(damage))),
+      `${files} files are sound, ${comparisons} states were compared, and ${restored}\n`,
+      ...directory.removed.map(removedLine),
+      ...spans.map(spanLine),
+    ],
+    status: damages.length > 0 ? EXIT_CODES.unhealthy : EXIT_CODES.done,
+  };
+}
+
+async function restore(run: Run): Promise<Result> {
+  const file = run.args.optionalPath("out");
+  if (file === undefined) throw usageError("--out is missing: name the snapshot file to write");
+  const mayReplace = run.args.flag("force");
+  if (!mayReplace) refuseExisting(file);
+  const { at, manifest, revoked, hasRevoked, lacking } = await runJob(
+    run,
+    "no snapshot was written",
+    async (job) => {
+      const { state, plan } = await restoredBackup(run, {
+        path: run.args.text("directory"),
+        beside: file,
+        job,
+      });
+      try {
+        const snapshot = await state.snapshot(plan, { withoutRevoked: run.args.flag("without-revoked") });
+        await writeSnapshot(snapshot, await WholeFile.create(file, mayReplace), job);
+        return { ...snapshot, at: new Date(momentMsOf(plan)).toISOString() };
+      } finally {
+        await state.close();
+      }
+    },
+  );
+  const keys = manifest.machine.keyCount;
+  const names = printable(revoked.join(", "));
+  if (hasRevoked && revoked.length > 0)
+    run.terminal.err(
+      `warning: these access keys work again, although they were revoked or changed later: ${names}; --without-revoked leaves them out\n`,
+    );
+  return {
+    kind: "backup_restore",
+    json: {
+      file,
+      at,
+      keys,
+      revoked_principals: hasRevoked ? [] : revoked,
+      revived_principals: hasRevoked ? revoked : [],
+      lacking_principals: lacking,
+    },
+    text: [
+      `${file}: ${keys} keys as of ${at}\n`,
+      !hasRevoked && revoked.length > 0
+        ? `left out, because they were revoked or changed later: ${names}\n`
+        : "",
+      lacking > 0
+        ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`
+        : "",
+      "make new node files, with which clients need no change: kvadm cluster new ... --replaces OLD-DIR --out DIR\n",
+      `make each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
+    ],
+  };
+}
+
+function spanJson({ fromMs, untilMs, isExact }: Span) {
+  return { from: new Date(fromMs).toISOString(), until: new Date(untilMs).toISOString(), exact: isExact };
+}
+
+function spanLine(span: Span): string {
+  return `can restore ${showSpan(span)}\n`;
+}
+
+function removedLine(folder: string): string {
+  return `the old folder ${folder} was removed; later moments do not need it\n`;
+}
+
+function damageJson({ file, flaw }: BackupDamage) {
+  return { file, flaw };
+}
+
+function damageLine({ file, flaw }: BackupDamage, reachedMs?: number): string {
+  const reach =
+    reachedMs === undefined ? "" : `; the files before it reach ${new Date(reachedMs).toISOString()}`;
+  return `${printable(`'${file}' ${flaw}`)}${reach}\n`;
+}

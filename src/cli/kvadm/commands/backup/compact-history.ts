@@ -1,0 +1,138 @@
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { MOMENT_FORMS, momentOf } from "../../../../core/base/text/point-in-time.ts";
+import { HOLD_MS } from "../../../../core/kv/backup-holds.ts";
+import { type AskedGroup, groupName } from "../../../../tools/monitor/group-poll.ts";
+import { leaderOf, type PolledMember } from "../../../../tools/monitor/poll.ts";
+import type { Run } from "../../../shared/program/command.ts";
+import { print, printResult } from "../../../shared/program/output.ts";
+
+const AGE_MS_MAX = 24 * 3_600_000;
+/** The value of `--history` that means all of it. */
+export const NOW = "now";
+
+/** A revision, or an age in ms. The age 0 stands for all history. */
+type Past = { readonly revision: number } | { readonly ageMs: number };
+
+const REVISION = /^\d{1,15}$/;
+
+export function refuseMalformed(text: string): void {
+  if (text !== NOW && !REVISION.test(text) && momentOf(text, new Date()) === undefined) throw unfitPast(text);
+}
+
+/** The age of a time of day depends on the clock. The greatest one counts, so that a wrong clock discards nothing more. */
+function pastOf(text: string, groups: readonly AskedGroup[]): Past {
+  if (text === NOW) return { ageMs: 0 };
+  if (REVISION.test(text)) return { revision: Number(text) };
+  const clocksMs = groups.flatMap(({ members }) => leaderOf(members)?.status?.measures?.wallMs ?? []);
+  const ageMs = Math.max(
+    ...[Date.now(), ...clocksMs].map((ms) => {
+      const now = new Date(ms);
+      return now.getTime() - (momentOf(text, now) ?? now).getTime();
+    }),
+  );
+  if (ageMs > 0 && ageMs <= AGE_MS_MAX) return { ageMs };
+  throw unfitPast(text);
+}
+
+function unfitPast(text: string): Error {
+  return usageError(
+    `--history: '${text}' is neither 'now', nor a revision, nor a time from 24 hours to a moment ago, by this machine's clock and the leader's; write a time as ${MOMENT_FORMS}`,
+  );
+}
+
+/** Discards the history up to what `--history` names. */
+export async function compactHistory(run: Run, asked: readonly AskedGroup[], text: string): Promise<void> {
+  const named = pastOf(text, asked);
+  // The revisions of different groups do not compare.
+  const groups = "revision" in named ? asked.slice(0, 1) : asked;
+  const limits = await Promise.all(
+    groups.map(async (group) => ({
+      group,
+      revision: "revision" in named ? existing(group, named.revision) : await revisionOf(group, named.ageMs),
+    })),
+  );
+  if ("ageMs" in named && limits.every(({ revision }) => revision === 0))
+    print(run, {
+      note: "kvadm: no retained change is known to be that old, so there is nothing to discard\n",
+    });
+  const isDry = run.args.flag("dry-run");
+  const all = await Promise.all(limits.map(({ group, revision }) => forget(run, group, revision)));
+  const isSeveral = all.length > 1;
+  printResult(run, {
+    kind: "compact_history",
+    json: {
+      dry_run: isDry,
+      ...all[0]?.json,
+      ...(isSeveral && { groups: all.map(({ id, json }) => ({ group: id, ...json })) }),
+    },
+    text: all.map(({ id, text }) => (isSeveral ? `${groupName(id)}: ${text}` : text)),
+  });
+  const unsaved = all.reduce((sum, { json }) => sum + json.unsaved_revisions, 0);
+  if (unsaved > 0) print(run, { note: unsavedNote(run, unsaved) });
+}
+
+async function forget(run: Run, group: AskedGroup, revision: number) {
+  const { id, operator } = group;
+  const force = run.args.flag("force");
+  const saved = Math.min(revision, await savedRevision(group));
+  const unsaved_revisions = revision - saved;
+  const allowed = force ? revision : saved;
+  if (run.args.flag("dry-run"))
+    return {
+      id,
+      json: { compacted: allowed, unsaved_revisions },
+      text: `changes up to revision ${allowed} would be forgotten\n`,
+    };
+  // A leader of 0.6.0 knows nothing of backups, and discards whatever it is asked to.
+  const isGuarded = (await operator.historyReport(leaderIn(group).address)) !== undefined;
+  // Compacting to revision 0 changes nothing and returns the current compaction point.
+  const before = await operator.compact(0);
+  const compacted = await operator.compact(isGuarded ? revision : allowed, { force });
+  return {
+    id,
+    json: { compacted, revisions: compacted - before, unsaved_revisions },
+    text: `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
+  };
+}
+
+/** All live backups have saved the changes up to this revision. A follower tells it if the leader still runs 0.6.0. */
+export async function savedRevision(group: AskedGroup): Promise<number> {
+  for (const { address, status } of new Set([leaderIn(group), ...group.members])) {
+    const report = status && (await group.operator.historyReport(address));
+    if (report !== undefined) return report.heldAbove ?? Number.POSITIVE_INFINITY;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+function unsavedNote({ args }: Run, count: number): string {
+  const revisions = count === 1 ? "1 revision" : `${count} revisions`;
+  if (args.flag("force"))
+    return `warning: --force discards ${revisions} that a backup may not have saved. That backup then has a gap, and makes a new full copy\n`;
+  return (
+    `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history after the backup's next round, ` +
+    `or within ${HOLD_MS / 60_000} minutes. To discard it now, and leave a gap in the backup, add --force\n`
+  );
+}
+
+/** The leader can map an age to a revision, within the retained window and its own uptime. Otherwise it is 0. */
+async function revisionOf(group: AskedGroup, ageMs: number): Promise<number> {
+  const { address, status } = leaderIn(group);
+  return ageMs === 0 ? (status?.revision ?? 0) : group.operator.revisionOfAge(address, ageMs);
+}
+
+/** The cluster takes a future revision for the current one, and would discard all history. */
+function existing(group: AskedGroup, revision: number): number {
+  const current = leaderIn(group).status?.revision ?? 0;
+  if (revision <= current) return revision;
+  throw usageError(
+    `--history: nothing was discarded, because revision ${revision} does not exist yet; the current one is ${current}. Write a Unix time as @${revision}`,
+  );
+}
+
+function leaderIn({ id, members }: AskedGroup): PolledMember {
+  const leader = leaderOf(members);
+  if (leader !== undefined) return leader;
+  const message = id === HOME_GROUP ? "no leader" : `group ${id} has no leader`;
+  throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
+}

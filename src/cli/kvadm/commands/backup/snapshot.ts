@@ -1,0 +1,265 @@
+import { tmpdir } from "node:os";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { newIncarnation } from "../../../../core/base/incarnation.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
+import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
+import { shownPrincipals } from "../../../../core/kv/state.ts";
+import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
+import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
+import type { SnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
+import {
+  type FoundingState,
+  refusePartial,
+  restoredClusterId,
+  restoredState,
+  type SnapshotOrigin,
+} from "../../../../node/storage/state/initial-state.ts";
+import { nearestDirectory } from "../../../../system/files/whole-file.ts";
+import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
+import { SystemRandom } from "../../../../system/io/system-random.ts";
+import { titledText } from "../../../../system/text/table.ts";
+import { shardCommands } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
+import { formatFields, formatLine } from "../../../../tools/diagnosis/state-lines.ts";
+import type { EtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
+import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { print } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
+import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
+import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
+import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
+import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
+import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
+import { saveSnapshot } from "./snapshot-save.ts";
+
+const NO_HASH =
+  "kvadm: warning: the file has no hash, so a changed value in it would go unnoticed. That is normal for a member's own file; " +
+  "if etcdctl snapshot save wrote this one, it has lost its end, so prefer another copy\n";
+
+const FILE = {
+  file: {
+    type: "string",
+    describe:
+      "a snapshot of kvd or etcd, or a stopped etcd's member/snap/db, also in gzip or zip; - reads stdin",
+  },
+} as const;
+
+const inspectSnapshot: Command = {
+  usage: "inspect <file>",
+  describe: "show what a snapshot holds; of kvd's own, it reads only the manifest",
+  positionals: FILE,
+  examples: [["$0 snapshot inspect kvd.snap", "cluster, revision, keys, members"]],
+  run: (run) =>
+    reading(run, {
+      doing: "reading",
+      kvd: async (source) => resultOf("snapshot", source, {}),
+      etcd: async (store) => etcdStoreResult("snapshot", store),
+    }),
+};
+
+const verifySnapshot: Command = {
+  usage: "verify <file>",
+  describe: "read a whole snapshot and check every chunk, every record and the overall hash",
+  positionals: FILE,
+  examples: [
+    ["$0 snapshot verify kvd.snap", "status 7 if it is damaged"],
+    ["$0 snapshot verify etcd.db", "also name what is beyond kvd's limits, with status 5"],
+  ],
+  run: verify,
+};
+
+const restoreSnapshot: Command = {
+  usage: "restore <file>",
+  describe: "create a node's data directory from a snapshot; do so for each node to form a new cluster",
+  positionals: FILE,
+  options: {
+    ...NODE_OPTIONS,
+    ...ifMissingOption("the directory holds this node, restored from this snapshot"),
+    "after-loss": {
+      type: "boolean",
+      describe: "skip the revisions that were used after etcd's file was saved; kvd's own files always do",
+    },
+  },
+  examples: [
+    [
+      "$0 snapshot restore kvd.snap --cluster cluster.yaml --node n1 --data-dir /var/lib/kvd/main",
+      "one node of several; restore the others from the same file",
+    ],
+    ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd/main", "the same, encrypted"],
+    [
+      "$0 snapshot restore etcd.db --node-file n1.node --data-dir /var/lib/kvd/main",
+      "continue an etcd, with its revisions, leases and users",
+    ],
+    [
+      "$0 snapshot restore kvd.snap --single --listen 127.0.0.1:7410 --data-dir /tmp/kvd",
+      "a single-node cluster, to examine the data",
+    ],
+  ],
+  run: restore,
+};
+
+/** `kvadm snapshot save|inspect|verify|restore`. */
+export const snapshotCommand: Command = {
+  usage: "snapshot",
+  describe: "save, inspect, verify and restore snapshots",
+  commands: [saveSnapshot, inspectSnapshot, verifySnapshot, restoreSnapshot],
+};
+
+function verify(run: Run): Promise<Result> {
+  return reading(run, {
+    doing: "verified",
+    async kvd(source) {
+      refusePartial(source.manifest);
+      let rows = 0;
+      for await (const some of source.rows()) rows += some.length;
+      return resultOf("snapshot_verify", source, { rows });
+    },
+    async etcd(store) {
+      store.census.demandFit();
+      return etcdStoreResult("snapshot_verify", store);
+    },
+  });
+}
+
+const TRUST_NOTE =
+  "kvadm: etcd's authentication was off, so it served every certificate of its authority, such as kubeadm's server.crt; " +
+  "kvd does that only with the settings etcd.client_cert: required and etcd.trust_authority: on\n";
+
+async function restore(run: Run): Promise<Result> {
+  const node = await newNodeOf(run);
+  const { genesis, joined } = node.identity;
+  if (joined !== undefined)
+    throw usageError("--node-file: a node that joins a cluster gets its state from there");
+  const target = { ...node, ifMissing: run.args.flag("if-missing") };
+  if (target.ifMissing && run.args.flag("single"))
+    throw usageError("--if-missing cannot be used with --single, which makes another cluster each time");
+  return reading(run, {
+    doing: "restored",
+    // The system's temporary directory may be in memory, so a restore uses the disk that it writes to.
+    directory: nearestDirectory(node.directory),
+    kvd: (source) =>
+      createNode(target, restoredState(source, genesis), source.manifest, shardCommands(source.manifest)),
+    etcd(store) {
+      const crypto = new SystemCrypto();
+      const state = stateFromEtcd(store, genesis, crypto, node.keys?.founder?.id);
+      if (!store.hasHash) print(run, { note: NO_HASH });
+      if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
+      if (!run.args.flag("after-loss")) return createNode(target, state, { hash: store.hash });
+      // A node that was restored without the option must not join these.
+      const hash = crypto.sha256(store.hash);
+      return createNode(target, restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis), {
+        hash,
+      });
+    },
+  });
+}
+
+/** `commands` would restore the snapshot's shards. */
+async function createNode(
+  node: NewNode & { readonly ifMissing: boolean },
+  founding: FoundingState,
+  snapshot: SnapshotOrigin,
+  commands: readonly string[] = [],
+): Promise<Result> {
+  const { directory, name, identity, keys, tls } = node;
+  const crypto = new SystemCrypto();
+  const clusterId = restoredClusterId(crypto, identity.clusterId, snapshot);
+  const restored = {
+    ...identity,
+    clusterId,
+    incarnation: newIncarnation("restore", Date.now(), new SystemRandom()),
+  };
+  const changed = !node.ifMissing || isMissing(directory);
+  await inNodeDirectory(directory, async (path) => {
+    const secrets = keys && formatNodeKeys(keys);
+    if (changed) await initDataDirectory(path, restored, crypto, { founding, secrets, tls });
+    else await ownLog({ ...node, directory: path, identity: restored });
+  });
+  const { keyCount, revision, mustSkip } = founding.mark.machine;
+  const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(
+    "\n  ",
+  );
+  const json = {
+    data_dir: directory,
+    node: name,
+    cluster_id: toHex(clusterId),
+    keys: keyCount,
+    revision,
+    changed,
+    ...(commands.length > 0 && { shard_commands: commands }),
+  };
+  const why = mustSkip
+    ? "and jump above all that the lost cluster has used"
+    : "the file's own; if clients have seen later ones, restore with --after-loss";
+  const text =
+    `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
+    `revisions continue above ${revision}, ${why}\n` +
+    (commands.length === 0 ? "" : `${advice}\n`);
+  return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: left as it is\n` };
+}
+
+/** What a verb does with a file of either format. */
+interface Reading {
+  readonly doing: string;
+  /** For temporary files. */
+  readonly directory?: string;
+  kvd(source: SnapshotSource): Promise<Result>;
+  etcd(store: EtcdStore): Promise<Result>;
+}
+
+function reading(run: Run, { doing, directory = tmpdir(), kvd, etcd }: Reading): Promise<Result> {
+  const path = run.args.text("file");
+  return readSnapshotFile(run, {
+    path,
+    doing,
+    directory,
+    kvd,
+    etcd: (file) => withEtcdStore(run, file, directory, etcd),
+  });
+}
+
+function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<string, number>>): Result {
+  const { manifest, format, savedMs } = source;
+  const { machine, membership } = manifest;
+  const members = membership.members.map(({ id, name, role, address }) => {
+    return { id: Number(id), name, role, endpoint: formatEndpoint(address) };
+  });
+  const fields = {
+    cluster_id: toHex(manifest.clusterId),
+    watermark: Number(manifest.watermark),
+    digest: manifest.digest,
+    revision: machine.revision,
+    compacted: machine.compacted,
+    saved_at: savedMs === undefined ? null : new Date(savedMs).toISOString(),
+    cluster_time: new Date(machine.timeMs).toISOString(),
+    keys: machine.keyCount,
+    leases: machine.leaseCount,
+    principals: shownPrincipals(machine),
+    chunks: manifest.chunks,
+    bytes: manifest.bytes,
+    hash: toHex(manifest.hash),
+    ...formatFields(format),
+    ...more,
+  };
+  const rows: readonly (readonly [string, string])[] = [
+    ["cluster", fields.cluster_id],
+    ["state", `of all slots below ${fields.watermark}, digest ${fields.digest}`],
+    ["revision", `${fields.revision}, changes known above ${fields.compacted}`],
+    [
+      "time",
+      fields.saved_at ?? `${fields.cluster_time} or later; the version that saved it did not record when`,
+    ],
+    ["keys", `${fields.keys}`],
+    ["leases", `${fields.leases}`],
+    ["principals", `${fields.principals}`],
+    ["size", `${formatBytes(fields.bytes)} in ${fields.chunks} chunks`],
+    ["hash", fields.hash],
+    formatLine(format),
+    ...members.map((member) => ["member", `${member.name}  ${member.endpoint}  ${member.role}`] as const),
+    ...shardCommands(manifest).map((command) => ["sharded by", command] as const),
+    ...Object.entries(more).map(([title, count]) => [title, `${count} verified`] as const),
+  ];
+  return { kind, json: { ...fields, members }, text: titledText(rows) };
+}

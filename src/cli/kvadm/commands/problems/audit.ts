@@ -1,0 +1,99 @@
+import type { Client } from "../../../../client/client.ts";
+import type { AuditEntry, AuditOptions, AuditPage } from "../../../../client/reports.ts";
+import { AUDIT_ENTRIES_MAX } from "../../../../core/base/limits.ts";
+import { clockEventIn } from "../../../../core/kv/audit/clock-uncertainty.ts";
+import { AUDIT_KINDS } from "../../../../core/kv/audit/entry.ts";
+import { auditEntryJson, auditJson } from "../../../../front/gateway/v1/report-routes.ts";
+import { printable } from "../../../../system/text/key-text.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { print, tableText } from "../../../shared/program/output.ts";
+import type { Result, Text } from "../../../shared/program/result.ts";
+import { withClient } from "../../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
+import { momentOption } from "../../../shared/syntax/time-option.ts";
+
+const LIMIT = 50;
+
+/** `kvadm audit`: the audit trail. */
+export const auditCommand: Command = {
+  usage: "audit",
+  describe:
+    "list who changed members, keys, settings and shards, deleted a range, compacted or took a snapshot",
+  options: {
+    since: { type: "string", describe: "only from this time on: 10m (ago), 14:05 (local) or an ISO time" },
+    until: { type: "string", describe: "only up to this time" },
+    who: { type: "string", describe: "only what this principal did" },
+    what: { type: "string", choices: AUDIT_KINDS, describe: "only entries of this kind" },
+    prefix: { type: "string", describe: "only range deletes that reach keys with this prefix" },
+    limit: { alias: "n", type: "string", describe: `list this many of the newest entries [${LIMIT}]` },
+    ...KEY_OPTIONS,
+  },
+  examples: [
+    ["$0 audit --since 1h", "what was done in the last hour"],
+    ["$0 audit --prefix app/", "who deleted keys under app/, and when"],
+    ["$0 audit --who deploy -n 10000 -o jsonl", "one JSON line for each entry of a principal"],
+  ],
+  run: audit,
+};
+
+async function audit(run: Run): Promise<Result> {
+  const { args } = run;
+  const prefix = args.optionalText("prefix");
+  const filter = {
+    since: momentOption(args, "since"),
+    until: momentOption(args, "until"),
+    who: args.optionalText("who"),
+    what: AUDIT_KINDS.find((kind) => kind === args.optionalText("what")),
+    prefix: prefix === undefined ? undefined : keyBoundOf(args, prefix),
+  };
+  const limit = args.integer("limit", 1, AUDIT_ENTRIES_MAX) ?? LIMIT;
+  const found = await withClient(run, async (client) => {
+    const { since, until } = filter;
+    const settings =
+      (since ?? until) && (await client.operator.audit({ since, until, what: "setting", who: "" }));
+    const doubt = settings?.entries.find(clockEventIn);
+    if (doubt !== undefined)
+      print(run, { note: `kvadm: some entries may lie outside these times, because ${doubt.detail}\n` });
+    return newest(client, filter, limit);
+  });
+  return {
+    kind: "audit",
+    json: () => auditJson(found),
+    items: () => found.entries.map((entry) => `${JSON.stringify(auditEntryJson(entry))}\n`),
+    text: () => auditText(run, found),
+  };
+}
+
+async function newest(client: Client, filter: AuditOptions, limit: number): Promise<AuditPage> {
+  const entries: AuditEntry[] = [];
+  for (;;) {
+    const before = entries.at(-1)?.id;
+    const page = await client.operator.audit({ ...filter, before, limit: limit - entries.length });
+    entries.push(...page.entries);
+    if (!page.more || entries.length >= limit) return { ...page, entries };
+  }
+}
+
+/** The newest entry comes last, where a terminal shows it. */
+function auditText(run: Run, { entries, more, dropped, limit }: AuditPage): Text {
+  const rows = entries.toReversed().map((entry) => {
+    const { time, who = "-", source, what } = entry;
+    return [time.toISOString(), who, source, what, detailOf(entry)].map(printable);
+  });
+  const notes = [
+    more && "older entries match too; raise --limit to see them",
+    dropped > 0 && `the trail keeps ${limit} entries, and has dropped ${dropped}; see kvadm config set audit`,
+  ];
+  return [
+    rows.length === 0
+      ? { note: "no entries\n" }
+      : tableText(run, ["TIME", "WHO", "FROM", "WHAT", "DETAIL"], rows),
+    notes.flatMap((note) => (note === false ? [] : { note: `${note}\n` })),
+  ];
+}
+
+function detailOf({ detail, deleted, droppedBefore }: AuditEntry): string {
+  const revision = deleted?.revision === undefined ? "" : `, at revision ${deleted.revision}`;
+  const dropped = droppedBefore === 0 ? "" : ` (${droppedBefore} older ones like it were dropped)`;
+  return `${detail}${revision}${dropped}`;
+}

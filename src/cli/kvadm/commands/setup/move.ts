@@ -1,0 +1,348 @@
+import { join } from "node:path";
+import { DEFAULT_PORT } from "../../../../core/base/text/endpoint-text.ts";
+import { showDuration } from "../../../../system/text/duration.ts";
+import { shortened } from "../../../../system/text/shortened.ts";
+import { formatTable } from "../../../../system/text/table.ts";
+import type { Aborted } from "../../../../tools/migration/move/abort.ts";
+import type { Move } from "../../../../tools/migration/move/machine.ts";
+import type { SiteReport } from "../../../../tools/migration/move/plan.ts";
+import type { Plan } from "../../../../tools/migration/move/plan-file.ts";
+import { formatBytes } from "../../../../tools/monitor/status-table.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { hintedMessage } from "../../../shared/program/hints.ts";
+import { runJob } from "../../../shared/program/job.ts";
+import { print } from "../../../shared/program/output.ts";
+import type { Result, Text } from "../../../shared/program/result.ts";
+import { namedTimeoutOf } from "../../../shared/session/session.ts";
+import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+import { ETCD_LOGIN_OPTIONS } from "./import-etcd.ts";
+
+// The engine is loaded late, because other verbs should not pay for HTTP/2 and TLS.
+
+/** Enough to type the command on every machine. */
+const PATIENCE_MS = 120_000;
+const ETCD_TIMEOUT_MS = 10_000;
+const VALUE_CHARACTERS_MAX = 40;
+const VERDICTS = ["carried over", "not needed", "ignored", "blocking"];
+
+const PLAN = { plan: { type: "string", describe: "the directory that kvadm move plan wrote" } } as const;
+const DIR = {
+  dir: {
+    type: "string",
+    describe: "without the package: keep the node in this directory, and run it in the background",
+  },
+} as const;
+const MACHINE_OPTIONS = {
+  ...DIR,
+  node: { type: "string", describe: "this machine's member [the one with its address]" },
+  "etcd-config": {
+    type: "string",
+    describe: "this machine's configuration of etcd, in place of what the plan says",
+  },
+  "dry-run": { type: "boolean", describe: "only rehearse on this machine, without an outage" },
+  ...ETCD_LOGIN_OPTIONS,
+} as const;
+
+const planCommand: Command = {
+  usage: "plan [configurations..]",
+  describe: "read a running etcd and its configuration, judge every flag, and write each node's files",
+  positionals: {
+    configurations: {
+      type: "string",
+      array: true,
+      describe:
+        "a process id, unit, manifest, config file or environment file; this machine's first, then any of other members [the running etcd]",
+    },
+  },
+  options: {
+    out: { type: "string", describe: "a new directory for the plan; without it, nothing is written" },
+    ignore: { type: "string", describe: "move although these flags are blocking: FLAG[,FLAG...]" },
+    "plain-http": {
+      type: "boolean",
+      describe: "let the door serve without TLS beyond loopback, if etcd does",
+    },
+    port: { type: "string", describe: `kvd's UDP port [${DEFAULT_PORT}]` },
+    ...ETCD_LOGIN_OPTIONS,
+  },
+  examples: [
+    ["$0 move plan", "on a machine of etcd: see whether anything blocks the move"],
+    ["$0 move plan --out prod", "then copy prod to the other machines"],
+    ["$0 move plan --user root:PASSWORD --out prod", "an etcd with authentication"],
+    ["$0 move plan etcd-events.service --port 7401 --out events", "one of several on this machine"],
+  ],
+  run: plan,
+};
+
+const runCommand: Command = {
+  usage: "run <plan>",
+  describe:
+    "on every machine, once etcd has stopped there: start kvd with etcd's newest data, and verify them",
+  positionals: PLAN,
+  options: {
+    ...MACHINE_OPTIONS,
+    wait: { type: "boolean", describe: "rehearse while etcd runs, say when to stop it, and wait for that" },
+    ignore: {
+      type: "string",
+      describe: "move although these flags or differences are blocking: NAME[,NAME...]",
+    },
+  },
+  examples: [
+    [
+      "$0 move run prod --dry-run",
+      "while etcd runs: start a trial node, and compare its answers with etcd's",
+    ],
+    ["$0 move run prod --wait", "on all machines; repeat it if it fails"],
+    ["$0 move run prod --timeout 10m", "wait longer than 2m for the other machines"],
+  ],
+  run: toKvd,
+};
+
+const abortCommand: Command = {
+  usage: "abort <plan>",
+  describe: "on every machine: give up a half-done move, unless that would lose writes",
+  positionals: PLAN,
+  options: { ...DIR, force: { type: "boolean", describe: "give it up even then" } },
+  examples: [["$0 move abort prod", "then start etcd, whose directory is as it was"]],
+  run: abort,
+};
+
+const backCommand: Command = {
+  usage: "back <plan>",
+  describe: "on every machine: stop kvd, and give etcd a data directory with all of kvd's writes",
+  positionals: PLAN,
+  options: {
+    ...MACHINE_OPTIONS,
+    etcdutl: { type: "string", describe: "etcd's program etcdutl [that of the PATH]" },
+    force: { type: "boolean", describe: "go back even if etcd would treat a client differently" },
+  },
+  examples: [["$0 move back prod", "then start etcd on every machine"]],
+  run: toEtcd,
+};
+
+/** `kvadm move`. */
+export const moveCommand: Command = {
+  usage: "move",
+  describe: "move etcd's machines to kvd, and back",
+  commands: [planCommand, runCommand, abortCommand, backCommand],
+};
+
+async function plan(run: Run): Promise<Result> {
+  const { args } = run;
+  const { etcdLoginOf } = await import("./etcd-options.ts");
+  const { planMove } = await import("../../../../tools/migration/move/plan.ts");
+  const request = {
+    sources: args.texts("configurations"),
+    login: await etcdLoginOf(run),
+    choices: {
+      ignored_flags: ignoredOf(run),
+      settings: args.flag("plain-http") ? { "etcd.plain_http": "on" } : {},
+    },
+    port: args.integer("port", 1, 65_500) ?? DEFAULT_PORT,
+    timeoutMs: namedTimeoutOf(run) ?? ETCD_TIMEOUT_MS,
+  };
+  const named = args.optionalPath("out");
+  const report = await runJob(run, "nothing was written", (job) => planMove(request, job));
+  const { configurations, etcd, members, problems, files } = report;
+  const directory = files && named;
+  if (files !== undefined && directory !== undefined) await writeSecretDirectory(directory, files);
+  return {
+    kind: "move_plan",
+    json: {
+      dir: directory ?? null,
+      blocked: files === undefined,
+      flags: configurations.flatMap(({ source, verdicts }) =>
+        verdicts.map(({ isFinal: _, ...verdict }) => ({ source, ...verdict })),
+      ),
+      etcd:
+        etcd === undefined
+          ? null
+          : {
+              version: etcd.version,
+              revision: etcd.revision,
+              keys: etcd.keys,
+              leases: etcd.leases,
+              users: etcd.users.length,
+              auth_enabled: etcd.isAuthOn,
+              bytes: etcd.bytes,
+            },
+      members,
+      problems: problems.map(problemText),
+    },
+    text: [configurations.map(flagLines), siteLines(report), nextSteps(report, directory)],
+    status: files === undefined ? EXIT_CODES.refused : EXIT_CODES.done,
+  };
+}
+
+function ignoredOf({ args }: Run): readonly string[] {
+  return (args.optionalText("ignore")?.split(",") ?? []).map((flag) => flag.trim().replace(/^-+/, ""));
+}
+
+function problemText(problem: string | Error): string {
+  return typeof problem === "string" ? problem : hintedMessage(problem);
+}
+
+function flagLines({ source, verdicts }: SiteReport["configurations"][number]): string {
+  const rows = VERDICTS.flatMap((kind) => verdicts.filter(({ verdict }) => verdict === kind)).map(
+    ({ flag, value, verdict, note }) => [
+      `--${flag}=${shortened(value, VALUE_CHARACTERS_MAX)}`,
+      verdict,
+      note,
+    ],
+  );
+  return `${formatTable([`FLAG OF ${/^\d+$/.test(source) ? "PROCESS " : ""}${source}`, "VERDICT", "NOTE"], rows)}\n`;
+}
+
+function siteLines({ etcd, members }: SiteReport): string {
+  if (etcd === undefined) return "";
+  const { version, keys, leases, users, revision, bytes, isAuthOn } = etcd;
+  const rows = members.map(({ name, endpoint, settings, data_dir, is_assumed }) => [
+    name,
+    endpoint,
+    settings["etcd.listen"] ?? "-",
+    data_dir,
+    is_assumed ? "assumed; kvadm move run looks for its own" : "read",
+  ]);
+  return (
+    `etcd ${version}: ${keys} keys, ${leases} leases and ${users.length} users at revision ${revision}, in ${formatBytes(bytes)}; ` +
+    `authentication is ${isAuthOn ? "on" : "off"}\n` +
+    (rows.length === 0 ? "" : `${formatTable(["NODE", "UDP", "DOOR", "ETCD'S DATA", "FLAGS"], rows)}\n`)
+  );
+}
+
+function nextSteps({ configurations, problems, files }: SiteReport, directory: string | undefined): Text {
+  const blocking = configurations.flatMap(({ verdicts }) =>
+    verdicts.filter(({ verdict }) => verdict === "blocking"),
+  );
+  const final = blocking
+    .filter(({ isFinal }) => isFinal)
+    .map(({ flag, note }) => `blocking: --${flag}: ${note}`);
+  const flags = [...new Set(blocking.flatMap(({ flag, isFinal }) => (isFinal ? [] : flag)))];
+  const ofFlags =
+    flags.length === 0
+      ? []
+      : [
+          `blocking: --${flags.join(", --")}; see the notes above, and then restart etcd with other flags, or accept the difference with --ignore ${flags}`,
+        ];
+  if (files === undefined)
+    return [...new Set(final), ...ofFlags, ...problems.map(problemText)].map((line) => ({
+      note: `kvadm: ${line}\n`,
+    }));
+  if (directory === undefined) return "nothing blocks the move; write its plan with --out DIR\n";
+  return [
+    `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,
+    `then run kvadm move run ${directory} --wait on each machine: it rehearses, and says when to stop etcd\n`,
+  ];
+}
+
+/** Runs this machine's part. */
+async function onMachine<Value>(
+  run: Run,
+  work: (move: Move) => Promise<Value>,
+): Promise<readonly [Value, Plan]> {
+  const { args } = run;
+  const { etcdLoginOf } = await import("./etcd-options.ts");
+  const { readPlan } = await import("../../../../tools/migration/move/plan-file.ts");
+  const { Machine } = await import("../../../../tools/migration/move/machine.ts");
+  const { directoryServices, packagedServices } = await import(
+    "../../../../tools/migration/move/services.ts"
+  );
+  const directory = args.optionalPath("dir");
+  const plan = await readPlan(args.text("plan"));
+  const move = {
+    plan: { ...plan, ignored_flags: [...plan.ignored_flags, ...ignoredOf(run)] },
+    machine: new Machine(directory === undefined ? packagedServices() : directoryServices(directory)),
+    node: args.optionalText("node"),
+    etcdConfig: args.optionalPath("etcd-config"),
+    patienceMs: namedTimeoutOf(run) ?? PATIENCE_MS,
+    login: await etcdLoginOf(run),
+  };
+  const consequence = "repeat the command on all machines, or run kvadm move abort";
+  const value = await runJob(run, consequence, (job, clearProgress) => {
+    const say = (text: string): void => {
+      clearProgress();
+      print(run, { note: `${text}\n` });
+    };
+    return work({ ...move, job, say });
+  });
+  return [value, move.plan];
+}
+
+async function toKvd(run: Run): Promise<Result> {
+  const { moveToKvd } = await import("../../../../tools/migration/move/to-kvd.ts");
+  const { rehearsedText } = await import("../../../../tools/migration/move/dry-run.ts");
+  const mode = (["dry-run", "wait"] as const).find((flag) => run.args.flag(flag)) ?? "now";
+  const [{ member, origin, rehearsed, backup }, plan] = await onMachine(run, async (move) => ({
+    ...(await moveToKvd(move, mode)),
+    backup: move.machine.services.backupDirectory,
+  }));
+  const json = { dry_run: origin === undefined, node: member.name, settings: member.settings };
+  if (origin === undefined)
+    return {
+      kind: "move_run",
+      json: { ...json, pause_ms: rehearsed ? Math.round(rehearsed.pauseMs) : null },
+      text: [
+        rehearsed ? `${rehearsedText(member, rehearsed)}\n` : "",
+        `${member.name} is ready for the move\n`,
+      ],
+    };
+  const { from, keys, revision, hash, clusterId } = origin;
+  const key = plan.is_encrypted ? ` --key-file ${join(plan.directory, "admin.key")}` : "";
+  return {
+    kind: "move_run",
+    json: { ...json, from, keys, revision, hash, cluster_id: clusterId, backup },
+    text: [
+      `${member.name} serves etcd's clients at ${member.settings["etcd.listen"]}\n`,
+      `all nodes started from the newest file, that of ${from} (${hash.slice(0, 16)}); its ${keys} keys at revision ${revision} are verified\n`,
+      `${backup} keeps every moment of a week, in at most a fifth of its disk\n`,
+      `next: kvadm doctor -E ${member.endpoint}${key}\n`,
+    ],
+  };
+}
+
+async function abort(run: Run): Promise<Result> {
+  const { abortMove } = await import("../../../../tools/migration/move/abort.ts");
+  const [aborted] = await onMachine(run, (move) => abortMove(move, run.args.flag("force")));
+  return { kind: "move_abort", json: { ...aborted }, text: abortText(aborted) };
+}
+
+function abortText(aborted: Aborted): Text {
+  const next = "once this has succeeded on all machines, start etcd\n";
+  if (aborted.outcome !== "given_up")
+    return aborted.outcome === "door_open"
+      ? "kvd serves etcd's clients here again\n"
+      : ["no move is under way here\n", next];
+  const { lost, kept } = aborted;
+  return [
+    lost === undefined ? "the move is given up here, and no write is lost\n" : { note: `warning: ${lost}\n` },
+    kept === undefined ? "" : `kvd's data are set aside in ${kept}\n`,
+    next,
+  ];
+}
+
+async function toEtcd(run: Run): Promise<Result> {
+  const { moveToEtcd } = await import("../../../../tools/migration/move/to-etcd.ts");
+  const options = {
+    tool: run.args.optionalPath("etcdutl"),
+    isDryRun: run.args.flag("dry-run"),
+    force: run.args.flag("force"),
+  };
+  const [{ member, kept, pauseMs = 0 }] = await onMachine(run, (move) => moveToEtcd(move, options));
+  const { name, etcd_name, peer_url, data_dir } = member;
+  const json = { dry_run: options.isDryRun, node: name, etcd_name, peer_url, data_dir, kept: kept ?? null };
+  if (options.isDryRun)
+    return {
+      kind: "move_back",
+      json: { ...json, pause_ms: Math.round(pauseMs) },
+      text: `${name} is ready to go back, into ${data_dir}; making that directory takes about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}\n`,
+    };
+  return {
+    kind: "move_back",
+    json,
+    text: [
+      `${data_dir} has kvd's data, as etcd's member ${etcd_name} at ${peer_url}\n`,
+      kept === undefined ? "" : `kvd has stopped, and its own data are set aside in ${kept}\n`,
+      "once this has succeeded on all machines, start etcd\n",
+    ],
+  };
+}

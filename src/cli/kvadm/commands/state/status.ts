@@ -1,0 +1,251 @@
+import type { Client } from "../../../../client/client.ts";
+import { toHex } from "../../../../core/base/bytes.ts";
+import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ProgramError } from "../../../../core/base/program-error.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
+import { columnsOf } from "../../../../system/text/table.ts";
+import { copyText, shrinkText } from "../../../../tools/monitor/copy-text.ts";
+import { sickMembers } from "../../../../tools/monitor/degraded-members.ts";
+import { answeredOf, disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
+import { frontOf } from "../../../../tools/monitor/front-state.ts";
+import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
+import { groupTable, jsonGroups } from "../../../../tools/monitor/group-table.ts";
+import { jsonMove, moveText } from "../../../../tools/monitor/last-move.ts";
+import { jsonMember } from "../../../../tools/monitor/member-json.ts";
+import {
+  bestInformed,
+  leaderNameOf,
+  leaderOf,
+  memberNamed,
+  noLeaderError,
+  outageOf,
+  type PolledMember,
+  pollMembers,
+} from "../../../../tools/monitor/poll.ts";
+import { alarmLines, briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
+import {
+  areAllEmpty,
+  jsonUpgrade,
+  releasesText,
+  upgradeOf,
+  wayBackText,
+} from "../../../../tools/monitor/upgrade.ts";
+import type { Command, Run } from "../../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { formatOf, print, printResult } from "../../../shared/program/output.ts";
+import type { Result } from "../../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { wrapped } from "../../../shared/terminal/physical-lines.ts";
+import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
+import { unusedNodeFiles } from "../../members/packaged-node.ts";
+import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
+
+const WATCH_MS = 1_000;
+
+/** `kvadm status [-w]`: status 1 if the cluster is unavailable, or its members disagree. */
+export const statusCommand: Command = {
+  usage: "status",
+  describe: "show the members and their alarms; exit status 1 if the cluster is unavailable or has diverged",
+  options: {
+    watch: {
+      alias: "w",
+      type: "boolean",
+      describe: "refresh every second; on a terminal q quits and p pauses",
+    },
+    wide: {
+      type: "boolean",
+      describe: "show all columns, such as ballot, slots, lease and loss; a pipe always gets them",
+    },
+    ...GROUP_OPTION,
+  },
+  examples: [
+    ["$0 status", "a table"],
+    ["$0 status --wide", "all its columns"],
+    ["$0 status -o json", "every figure of every node"],
+    ["$0 status -w", "live"],
+    ["$0 status -q || echo down", "check that the cluster is available"],
+  ],
+  run: status,
+};
+
+async function status(run: Run): Promise<ExitCode> {
+  for (const { evidence, remedy } of await unusedNodeFiles(run))
+    print(run, { note: `warning: ${evidence}: ${remedy}\n` });
+  return withClient(run, async (client) => {
+    if (!run.args.flag("watch")) {
+      const seen = await look(run, client);
+      printResult(run, resultOf(run, seen));
+      return exitCodeOf(run, seen);
+    }
+    const isTable = formatOf(run, "table") === "table" && !run.args.flag("quiet");
+    if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(run, client));
+    for (;;) {
+      printResult(run, resultOf(run, await look(run, client)));
+      await pause(WATCH_MS);
+    }
+  });
+}
+
+/** The members of the group that was asked for. For home, also the other groups if there are any. */
+interface Seen {
+  readonly members: readonly PolledMember[];
+  readonly groups: GroupPoll | undefined;
+}
+
+async function look(run: Run, client: Client): Promise<Seen> {
+  const { id, members } = await askNamedGroup(run, client);
+  return { members, groups: id === HOME_GROUP ? await pollGroups(client, members) : undefined };
+}
+
+function textOf(run: Run, seen: Seen, columns: number): string {
+  // Scripts rely on the columns that a pipe gets.
+  const isBrief = run.terminal.isOutputTty && !run.args.flag("wide");
+  const { members, groups } = seen;
+  const tables = [
+    (isBrief ? briefStatusTable : statusTable)(members, columns),
+    ...(groups === undefined ? [] : [groupTable(groups, columns)]),
+  ];
+  const { verdict, reason } = verdictOn(seen);
+  const upgrade = upgradeOf(members);
+  const move = leaderOf(members)?.status?.leading?.lastMove;
+  const lines = [
+    ...(isBrief ? alarmLines(members) : []),
+    ...members.flatMap(({ status }) => (status && shrinkText(status)) ?? []),
+    ...(upgrade.wayBack.kind === "none" || areAllEmpty(members)
+      ? []
+      : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
+    ...(move === undefined ? [] : [moveText(move)]),
+    `${verdict}: ${reason}\n`,
+  ];
+  return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
+}
+
+/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data, is sick or has an alarm. */
+function verdictOn({ members, groups }: Seen): {
+  readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
+  readonly reason: string;
+} {
+  const [disagreement] = disagreements(members);
+  if (disagreement !== undefined)
+    return {
+      verdict: "diverged",
+      reason: `${disagreement.evidence}; change nothing before you have run kvadm doctor`,
+    };
+  const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
+  const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
+  if (outage !== undefined) return { verdict: "unavailable", reason: outage };
+  const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
+  const leading = `${leaderNameOf(members)} leads at revision ${revision}`;
+  const statuses = members.map(({ status }) => status);
+  const troubles = members.flatMap(({ name, status, reachedBy, copy }) => {
+    if (copy !== undefined) return [`${name} ${copyText(copy)}`];
+    if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
+    if (status === undefined) return [`${name} does not answer`];
+    const front = status.measures && frontOf(status.measures);
+    if (front?.isDown) return [`the ${front.what} of ${name} is down`];
+    if (lacksOldData(status, statuses))
+      return [`${name} is catching up, so old data has fewer copies than usual`];
+    return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
+  });
+  for (const { name, text } of sickMembers(answeredOf(members))) troubles.push(`${name} ${text}`);
+  if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
+  return { verdict: "degraded", reason: `${leading}, but ${troubles.join(", ")}; see kvadm doctor` };
+}
+
+function tableOf(run: Run, client: Client): LiveSubject {
+  let seen: Seen = { members: [], groups: undefined };
+  return {
+    look: async () => {
+      seen = await look(run, client);
+    },
+    text: (columns) => textOf(run, seen, columns),
+    periodMs: WATCH_MS,
+    keys: "",
+    onKey: () => undefined,
+  };
+}
+
+function exitCodeOf(run: Run, seen: Seen): ExitCode {
+  const { verdict, reason } = verdictOn(seen);
+  if (verdict === "healthy" || verdict === "degraded") return EXIT_CODES.done;
+  if (run.args.flag("quiet")) return EXIT_CODES.negative;
+  const code = verdict === "diverged" ? "diverged" : "no_leader";
+  throw new ProgramError(reason, { reason: "negative", code });
+}
+
+function resultOf(run: Run, seen: Seen): Result {
+  const { members, groups } = seen;
+  const leader = leaderOf(members);
+  const move = leader?.status?.leading?.lastMove;
+  return {
+    kind: "status",
+    json: {
+      verdict: verdictOn(seen).verdict,
+      leader: leaderNameOf(members) ?? null,
+      revision: leader?.status?.revision ?? null,
+      upgrade: jsonUpgrade(upgradeOf(members)),
+      nodes: members.map(jsonMember),
+      last_move: move === undefined ? null : jsonMove(move),
+      sick: sickMembers(answeredOf(members)).map(({ name, cause, text }) => ({ node: name, cause, text })),
+      ...(groups && { groups: jsonGroups(groups) }),
+    },
+    text: textOf(run, seen, columnsOf(run.terminal)),
+    value: `${leaderNameOf(members) ?? ""}\n`,
+  };
+}
+
+/** `kvadm leader`: status 1 if there is no leader. */
+export const leaderCommand: Command = {
+  usage: "leader",
+  describe: "show the leader",
+  examples: [
+    ["$0 leader", "n1  127.0.0.1:7400  ballot=12.1"],
+    ["$0 leader -o value", "only its name"],
+  ],
+  run: leader,
+};
+
+async function leader(run: Run): Promise<Result> {
+  const members = await withClient(run, (client) => pollMembers(client, timeoutOf(run)));
+  const found = leaderOf(members);
+  const status = found?.status;
+  if (found === undefined || status === undefined) throw noLeaderError(members);
+  return {
+    kind: "leader",
+    json: {
+      node: found.name,
+      ballot: status.ballot,
+      endpoint: found.endpoint,
+      cluster_id: toHex(status.clusterId),
+      chosen: status.chosen,
+      applied: status.applied,
+    },
+    text: `${found.name}  ${found.endpoint}  ballot=${status.ballot}\n`,
+    value: `${found.name}\n`,
+  };
+}
+
+/** `kvadm is-leader [NODE]`: the answer is the exit status, 0 or 1. */
+export const isLeaderCommand: Command = {
+  usage: "is-leader [node]",
+  describe: "check whether a node is the leader: exit status 0 or 1",
+  positionals: { node: { type: "string", describe: "the node's name; by default the one that answers" } },
+  examples: [["$0 is-leader n2 -q && echo yes", "in a script"]],
+  run: isLeader,
+};
+
+async function isLeader(run: Run): Promise<Result> {
+  const wanted = run.args.optionalText("node");
+  const { members, name } = await withClient(run, async (client) => {
+    const pong = await client.ping();
+    return { members: await pollMembers(client, timeoutOf(run)), name: wanted ?? pong.servedBy };
+  });
+  memberNamed(members, name);
+  const leads = leaderNameOf(members) === name;
+  return {
+    kind: "is_leader",
+    json: { node: name, leader: leads },
+    text: `${leads ? "yes" : "no"}\n`,
+    status: leads ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
+}

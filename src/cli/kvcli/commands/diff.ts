@@ -1,0 +1,159 @@
+import type { Diff } from "../../../client/past/diff.ts";
+import { formatRevisions } from "../../../client/past/revisions.ts";
+import type { Difference } from "../../../client/replies.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { textOf } from "../../../system/text/word-bytes.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
+import type { Result, Text } from "../../shared/program/result.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { authorText } from "../data/change-lines.ts";
+import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
+import { SECRETS_OPTION } from "../kube/options.ts";
+import { differenceFields, differenceLine, indented, valueLines } from "../past/difference-lines.ts";
+import { KeyReport } from "../past/key-report.ts";
+import { pointOption, tellRevision } from "../past/points.ts";
+import { restoreCommandLine } from "../past/restore-command.ts";
+
+/** `kvcli diff [PREFIX] --from T`: the keys whose values differ, with who changed them last and when. */
+export const diffCommand: Command = {
+  usage: "diff [prefix]",
+  describe: "show which keys have changed since a time, how, and by whom",
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
+  options: {
+    ...KEY_OPTIONS,
+    from: { type: "string", describe: `the earlier state: a revision, or a time such as ${MOMENT_FORMS}` },
+    to: { type: "string", describe: "the later state, in the same forms [now]" },
+    summary: { type: "boolean", describe: "only count the keys, by author and kind of change" },
+    "keys-only": { type: "boolean", describe: "leave the values out" },
+    full: { type: "boolean", describe: "also show long and binary values in full" },
+    ...SECRETS_OPTION,
+  },
+  examples: [
+    ["$0 diff app/ --from 10m", "what has changed in the last ten minutes"],
+    ["$0 diff app/ --from 30m --summary", "who has deleted how many keys, and when"],
+    ["$0 diff app/ --from 14:00 --to 14:05", "between two local times"],
+    ["$0 diff app/ --from 41 -o json", "since revision 41; a JSON object on each line"],
+  ],
+  run: diff,
+};
+
+/** The differences of one kind that one author made last. */
+interface Tally {
+  readonly sample: Difference;
+  keys: number;
+  firstRevision: number;
+  first: Date | undefined;
+  last: Date | undefined;
+}
+
+async function diff(run: Run): Promise<ExitCode> {
+  const { args } = run;
+  const [from, to] = [pointOption(args, "from"), pointOption(args, "to")];
+  if (from === undefined) throw usageError("--from is missing; name a time or a revision, as in --from 10m");
+  const text = args.optionalText("prefix");
+  const named = text ? keyBoundOf(args, text) : undefined;
+  const isSummary = args.flag("summary");
+  const keysOnly = isSummary || args.flag("keys-only");
+  const report = new KeyReport(run);
+  const tallies = new Map<string, Tally>();
+  const { objectLines } = await import("../kube/decoded.ts");
+  const linesOf = (one: Difference): string => {
+    const lines = objectLines(run, one.before, one.after);
+    return lines ? indented(lines, args.flag("full")) : valueLines(one, args.flag("full"));
+  };
+  return withClient(run, async (client) => {
+    const prefix = named ?? (await ownPrefix(run, client));
+    const onProgress = (key: Uint8Array): void => report.onProgress(key);
+    const found = await client.diff({ prefix, from, ...(to !== undefined && { to }), keysOnly, onProgress });
+    tellRevision(run, from, found.from);
+    tellRevision(run, to, found.to);
+    await report.each(found, (one) => {
+      count(tallies, one);
+      return isSummary ? undefined : differenceResult(one, keysOnly, linesOf);
+    });
+    const largestFirst = [...tallies.values()].sort((left, right) => right.keys - left.keys);
+    printResult(run, summaryResult(run, found, largestFirst));
+    printForPeople(run, adviceOf(run, prefix, found, largestFirst));
+    return EXIT_CODES.done;
+  });
+}
+
+function differenceResult(
+  found: Difference,
+  keysOnly: boolean,
+  linesOf: (one: Difference) => string,
+): Result {
+  const fields = (record: KeyRecord | undefined) =>
+    record ? (keysOnly ? jsonMetadata : jsonRecord)(record) : null;
+  return {
+    kind: "difference",
+    json: () => ({ ...differenceFields(found), before: fields(found.before), after: fields(found.after) }),
+    text: () => `${differenceLine(found)}\n${keysOnly ? "" : linesOf(found)}`,
+    value: [found.key, "\n"],
+  };
+}
+
+function count(tallies: Map<string, Tally>, sample: Difference): void {
+  const { kind, author, time, revision } = sample;
+  const name = `${kind} ${author?.kind === "principal" ? `:${author.id}` : author?.kind}`;
+  const tally = tallies.get(name) ?? { sample, keys: 0, firstRevision: revision, first: time, last: time };
+  tallies.set(name, tally);
+  tally.keys++;
+  tally.firstRevision = Math.min(tally.firstRevision, revision);
+  if (time === undefined) return;
+  if (tally.first === undefined || time.getTime() < tally.first.getTime()) tally.first = time;
+  if (tally.last === undefined || time.getTime() > tally.last.getTime()) tally.last = time;
+}
+
+function summaryResult(run: Run, found: Diff, tallies: readonly Tally[]): Result {
+  const [from, to] = [found.from ?? 0, found.to].map(formatRevisions);
+  const keys = tallies.reduce((sum, tally) => sum + tally.keys, 0);
+  const authors = tallies.map(({ sample, keys, first, last }) => ({
+    change: sample.kind,
+    keys,
+    author: sample.author ?? null,
+    first: first?.toISOString() ?? null,
+    last: last?.toISOString() ?? null,
+  }));
+  const rows = authors.map(({ change, keys, author, first, last }) => {
+    return [`${keys}`, change, author === null ? "-" : authorText(author), first ?? "-", last ?? "-"];
+  });
+  const total = `${keys === 1 ? "1 key differs" : `${keys} keys differ`} between the revisions ${from} and ${to}\n`;
+  const table = keys === 0 ? "" : tableText(run, ["KEYS", "CHANGE", "BY", "FIRST", "LAST"], rows);
+  const gap = keys === 0 || run.args.flag("summary") ? "" : "\n";
+  return { kind: "diff", json: { from, to, count: keys, authors }, text: [gap, total, table], value: "" };
+}
+
+/** Names the command that undoes the largest delete. */
+function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: readonly Tally[]): Text {
+  if (largestFirst.length === 0)
+    return {
+      note: "kvcli: a key that came and went makes no difference; kvcli watch --at lists every change\n",
+    };
+  const deleted = largestFirst.find(
+    ({ sample: { kind, author } }) =>
+      kind === "deleted" && author?.kind !== "expiry" && author?.kind !== "lease",
+  );
+  if (deleted === undefined) return "";
+  // Just before its first key went, a namespace was already terminating, so Kubernetes would delete it again.
+  if (textOf(deleted.sample.key)?.startsWith("/registry/"))
+    return {
+      note: "kvcli: to bring Kubernetes' objects back: kvcli kube restore KIND/NAME; kvcli kube changes names them\n",
+    };
+  // The revisions of different groups do not compare.
+  const before =
+    typeof to === "number"
+      ? deleted.firstRevision - 1
+      : deleted.first && new Date(deleted.first.getTime() - 1);
+  if (before === undefined) return "";
+  return {
+    note: `kvcli: to bring deleted keys back: ${restoreCommandLine(run, { prefix }, before, "--if-absent")}\n`,
+  };
+}

@@ -1,0 +1,226 @@
+import type { Client } from "../../../client/client.ts";
+import type { KeysOptions, PastPoint, RestoreOptions } from "../../../client/options.ts";
+import type { Restore } from "../../../client/past/restore.ts";
+import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
+import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { showKey } from "../../../system/text/key-text.ts";
+import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { print, printResult } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { FOLDER_OPTION, IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
+import { AT_OPTION } from "../../shared/syntax/time-option.ts";
+import { stampWords } from "../data/change-lines.ts";
+import { keyOf, newTtlOf } from "../data/data-options.ts";
+import { differenceFields } from "../past/difference-lines.ts";
+import { KeyReport } from "../past/key-report.ts";
+import { atOf, tellRevision } from "../past/points.ts";
+import { confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
+import { INTERVAL_OPTIONS, intervalOf, namesRange } from "./del-range.ts";
+
+/** The plan names this many keys for each action, unless it is a dry run. */
+const NAMED_KEYS_MAX = 10;
+/** A smaller restore is over before anyone can interrupt it. */
+const LONG_KEYS_MIN = 1_000;
+
+const REASONS: Readonly<Record<LeaveReason, string>> = {
+  changed: "it has changed since the plan",
+  kept: "it exists",
+  expired: "its time to live has ended",
+  lease_ended: "its lease has ended",
+  leased: "it belongs to a lease now",
+};
+
+/** `kvcli restore KEY` or `--prefix P`: shows a plan, asks, and writes. Status 1 if a key has changed in between. */
+export const restoreCommand: Command = {
+  usage: "restore [key]",
+  describe: "put keys back as they were at a time or revision, as new changes",
+  positionals: { key: { type: "string", describe: "the key" } },
+  options: {
+    ...KEY_OPTIONS,
+    ...INTERVAL_OPTIONS,
+    ...AT_OPTION,
+    rev: { type: "string", describe: "as of this revision" },
+    only: {
+      type: "string",
+      describe: "only keys whose last change has one of these revisions, such as 42-45,47",
+    },
+    from: {
+      type: "string",
+      describe: "take the keys from this directory of kvadm backup run; without --at, from its last moment",
+    },
+    ...FOLDER_OPTION,
+    ...IDENTITY_OPTION,
+    "keep-new": {
+      type: "boolean",
+      describe: "keep the keys that were created since; by default they are deleted",
+    },
+    "if-absent": { type: "boolean", describe: "only bring back deleted keys, and leave all that exist" },
+    ttl: { type: "string", describe: "the TTL of keys that are brought back; by default they never expire" },
+    "dry-run": { type: "boolean", describe: "only show the plan, with every key" },
+    yes: { type: "boolean", alias: "y", describe: "restore without asking" },
+  },
+  examples: [
+    ["$0 restore --prefix app/ --at 10m", "all of app/ as it was ten minutes ago; shows the plan and asks"],
+    ["$0 restore --prefix app/ --at 14:05 --if-absent", "undo a delete, and keep what was written since"],
+    ["$0 restore app/cfg --rev 41 --yes", "one key as it was after revision 41"],
+    ["$0 restore --prefix app/ --from /srv/kvd --at 2d", "from a backup, when the history is too short"],
+  ],
+  run: restore,
+};
+
+type Counts = Record<RestoreStep["action"], number>;
+type Applied = Counts & { readonly changed: number };
+
+/** The state that the keys are to have again. */
+interface Wanted {
+  readonly from: RestoreOptions["from"];
+  /** The time of a backup's records. */
+  readonly moment?: Date;
+}
+
+async function restore(run: Run): Promise<ExitCode> {
+  const { args } = run;
+  const keys = keysOf(args);
+  const path = args.optionalPath("from");
+  if (path === undefined) {
+    const from = pointOf(args);
+    return withClient(run, (client) => restoreKeys(run, client, keys, { from }));
+  }
+  if (args.has("rev")) throw usageError("--from and --rev exclude each other; name a time with --at");
+  // Loaded on demand, because it brings LMDB.
+  const { withBackupRecords } = await import("../past/backup-records.ts");
+  return withClient(run, (client) =>
+    withBackupRecords(run, { client, keys, path }, (from, moment) =>
+      restoreKeys(run, client, keys, { from, moment }),
+    ),
+  );
+}
+
+async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: Wanted): Promise<ExitCode> {
+  const { args } = run;
+  const { from, moment } = wanted;
+  const report = new KeyReport(run);
+  const how = {
+    keepNew: args.flag("keep-new"),
+    ifAbsent: args.flag("if-absent"),
+    ...newTtlOf(args),
+    ...(args.has("only") && { only: args.text("only") }),
+    ...(moment && { savedAt: moment }),
+  };
+  const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
+  tellRevision(run, from, job.from);
+  const planned = await showPlan(run, job, report);
+  const writes = planned.put + planned.delete;
+  if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
+  await confirmRestore(run, "keys");
+  const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
+  if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
+  const { expiring, ...counts } = await apply(job, report, writes + planned.leave);
+  const result = appliedResult(job, counts);
+  printResult(run, result);
+  if (counts.put + counts.delete > 0) tellUndo(run, keys, job);
+  if (expiring > 0) {
+    const note = `kvcli: ${expiring} of the replaced keys got a TTL from the backup, which the undo keeps; a put removes it\n`;
+    print(run, { note });
+  }
+  return result.status ?? EXIT_CODES.done;
+}
+
+function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void {
+  const what = written === undefined ? "this, and all other changes of these keys since the plan" : "this";
+  const only = written === undefined ? [] : ["--only", written];
+  print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only)}\n` });
+}
+
+/** An age, or a backup's last moment, would mean a later time when the command is repeated. */
+function repeatOption({ from, moment }: Wanted, job: Restore): string | undefined {
+  if (moment !== undefined) return `--at ${moment.toISOString()}`;
+  if (!(from instanceof Date) || job.from === undefined) return undefined;
+  return `--rev ${formatRevisions(job.from)} in place of --at`;
+}
+
+function keysOf(args: Arguments): KeysOptions {
+  const key = args.optionalText("key");
+  if ((key !== undefined) === namesRange(args))
+    throw usageError("name either a key, or --prefix P, or --range A B; --prefix '' is every key");
+  return key === undefined ? intervalOf(args) : { key: keyOf(args, key) };
+}
+
+function pointOf(args: Arguments): PastPoint {
+  const needless = ["identity", "folder"].find((name) => args.has(name));
+  if (needless !== undefined) throw usageError(`--${needless} requires --from`);
+  const { at } = atOf(args, "rev");
+  if (at !== undefined) return at;
+  const text = args.optionalText("rev");
+  if (text === undefined)
+    throw usageError("name the state to restore with --at TIME, --rev REVISION or --from BACKUP");
+  const revisions = parseRevisions(text);
+  if (revisions !== undefined) return revisions;
+  throw usageError(`--rev: '${text}' is not a revision; name a time with --at`);
+}
+
+async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Counts> {
+  const isDry = run.args.flag("dry-run");
+  const counts = { put: 0, delete: 0, leave: 0 };
+  await report.each(job.plan(), (step) =>
+    ++counts[step.action] <= NAMED_KEYS_MAX || isDry ? stepResult(step) : undefined,
+  );
+  const isCut = !isDry && Object.values(counts).some((count) => count > NAMED_KEYS_MAX);
+  const sums = `${counts.put} to put, ${counts.delete} to delete, ${counts.leave} to leave`;
+  printResult(run, {
+    kind: "restore-plan",
+    json: { ...revisionFields(job), ...counts, dry_run: isDry },
+    text: [
+      isCut ? "... and more; --dry-run lists every key\n" : "",
+      `${counts.put + counts.delete === 0 ? "nothing to restore" : "plan"}: ${sums}\n`,
+    ],
+    value: "",
+  });
+  return counts;
+}
+
+async function apply(
+  job: Restore,
+  report: KeyReport,
+  total: number,
+): Promise<Applied & { readonly expiring: number }> {
+  const counts = { put: 0, delete: 0, leave: 0, changed: 0, expiring: 0 };
+  const resultOf = (step: RestoreStep): Result | undefined => {
+    counts[step.action]++;
+    const { after, timeLeftMs } = step.difference;
+    if (step.action === "put" && after !== undefined && timeLeftMs !== undefined) counts.expiring++;
+    if (step.action !== "leave" || step.reason !== "changed") return undefined;
+    counts.changed++;
+    return stepResult(step);
+  };
+  await report.each(job.apply(), resultOf, total);
+  return counts;
+}
+
+function appliedResult(job: Restore, counts: Applied): Result {
+  const changed = counts.changed === 0 ? "" : ` (${counts.changed} changed since the plan)`;
+  return {
+    kind: "restore",
+    json: { ...revisionFields(job), written: job.written ?? null, ...counts },
+    text: `restored: ${counts.put} put, ${counts.delete} deleted, ${counts.leave} left${changed}\n`,
+    value: `${counts.put + counts.delete}\n`,
+    status: counts.changed === 0 ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
+}
+
+function stepResult(step: RestoreStep): Result {
+  const { action, difference } = step;
+  const reason = step.action === "leave" ? step.reason : undefined;
+  const why = (): string =>
+    reason === undefined ? [difference.kind, ...stampWords(difference)].join(" ") : REASONS[reason];
+  return {
+    kind: "restore-step",
+    json: () => ({ action, ...(reason && { reason }), ...differenceFields(difference) }),
+    text: () => `${action} ${showKey(difference.key)}  (${why()})\n`,
+    value: "",
+  };
+}

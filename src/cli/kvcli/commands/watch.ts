@@ -1,0 +1,352 @@
+import type { Stats } from "node:fs";
+import { type FileHandle, open, realpath, rm, stat } from "node:fs/promises";
+import type { Client } from "../../../client/client.ts";
+import type { WatchOptions } from "../../../client/options.ts";
+import type { WatchEvent } from "../../../client/replies.ts";
+import type { CurrentWatch } from "../../../client/watches/current-watch.ts";
+import type { Watch } from "../../../client/watches/watch.ts";
+import { KvdError } from "../../../core/base/errors.ts";
+import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Timer } from "../../../core/base/seams.ts";
+import { MOMENT_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { local, renameDurably } from "../../../system/files/whole-file.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
+import { untilInterrupted } from "../../../system/processes/signals.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
+import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { printResult } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { bursts } from "../data/bursts.ts";
+import { eventResult } from "../data/change-lines.ts";
+import { keyOf } from "../data/data-options.ts";
+import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
+import { atOf, tellRevisionAt } from "../past/points.ts";
+import { type CommandInput, endText, runForChange } from "./watch-command.ts";
+
+/** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
+export const watchCommand: Command = {
+  usage: "watch [key]",
+  describe: "print the changes of a key or prefix as they happen",
+  positionals: { key: { type: "string", describe: "the key" } },
+  options: {
+    ...KEY_OPTIONS,
+    prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
+    from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
+    at: { type: "string", describe: `begin with the changes after this time: ${MOMENT_FORMS}` },
+    cursor: {
+      type: "string",
+      describe: "resume from this cursor, which -o json prints for a sharded prefix",
+    },
+    prev: { type: "boolean", describe: "also print the previous record" },
+    now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
+    once: { type: "boolean", describe: "exit after the first revision with a matching change" },
+    progress: { type: "boolean", describe: "also print the current revision while nothing changes" },
+    write: {
+      type: "string",
+      describe: "keep this file in sync with the value; a delete leaves the file unchanged",
+    },
+    exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
+    debounce: {
+      type: "string",
+      describe: "run the command once for a burst of changes, after a pause of this length",
+    },
+    ...DECODE_OPTIONS,
+  },
+  examples: [
+    ["$0 watch app/cfg", "until Ctrl-C"],
+    ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
+    ["$0 watch --prefix app/ --at 10m", "every change of the last ten minutes, and then the new ones"],
+    ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
+    ["$0 watch app/cfg --once --timeout 30s", "status 1 if nothing changes within 30 seconds"],
+    ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with status 0"],
+    [
+      "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
+      "write a configuration file now and after each change",
+    ],
+    [
+      `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
+      "the value on stdin; KVD_EVENT is put or delete",
+    ],
+    ["$0 watch --prefix app/ --debounce 200ms --exec ./reload", "one reload for a burst of changes"],
+    ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "variables describe the change"],
+  ],
+  run: watch,
+};
+
+async function watch(run: Run): Promise<ExitCode> {
+  if ((await decoderOf(run)) && (run.args.has("exec") || run.args.has("write")))
+    throw usageError("--decode cannot be used with --exec or --write, which pass on the stored bytes");
+  const options = watchOptionsOf(run);
+  const quietMs = debounceOf(run.args);
+  const until = (signal: AbortSignal): Promise<void> =>
+    withClient(run, async (client) => {
+      await tellRevisionAt(run, client, options);
+      void warnOfFutureStart(run, client, { options, signal });
+      await follow(run, client, { options, signal }, quietMs);
+    });
+  if (run.session !== undefined) {
+    await until(run.session.interrupt);
+    if (run.session.interrupt.aborted) throw interrupted();
+    return EXIT_CODES.done;
+  }
+  const end = new AbortController();
+  const isInterrupted = await untilInterrupted(async (interrupt) => {
+    void interrupt.then(() => end.abort());
+    await until(end.signal);
+  });
+  return isInterrupted ? EXIT_CODES.interrupted : EXIT_CODES.done;
+}
+
+function watchOptionsOf(run: Run): WatchOptions {
+  const { args } = run;
+  const key = args.optionalText("key");
+  const prefix = args.optionalText("prefix");
+  if (key !== undefined && prefix !== undefined) throw usageError("a key and --prefix exclude each other");
+  if (key === undefined && prefix === undefined)
+    throw usageError("name a key, or --prefix P; --prefix '' is every key");
+  const from = args.integer("from", 1, Number.MAX_SAFE_INTEGER);
+  if (from !== undefined && args.flag("now")) throw usageError("--now and --from exclude each other");
+  const cursor = args.optionalText("cursor");
+  if (cursor !== undefined && (from !== undefined || args.flag("now")))
+    throw usageError("--cursor excludes --from and --now");
+  if (args.has("write") && key === undefined) throw usageError("--write needs one key, and not a prefix");
+  return {
+    ...(key === undefined ? {} : { key: keyOf(args, key) }),
+    ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
+    ...(from === undefined ? {} : { from }),
+    ...(cursor === undefined ? {} : { cursor }),
+    ...atOf(args, "from", "cursor", "now"),
+    previous: args.flag("prev") || args.flag("decode"),
+    progress: true,
+    timeoutMs: timeoutOf(run),
+  };
+}
+
+/** Warns when the watch loses its connection. Otherwise it would look as if the keys did not change. */
+export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): void {
+  if (!args.flag("quiet")) terminal.err(`kvcli: changes are delayed: ${message}; still trying\n`);
+}
+
+/** `--write` needs the current value and cannot wait for the next change. */
+function beginsNow(args: Arguments): boolean {
+  return (
+    args.flag("now") || (args.has("write") && !args.has("from") && !args.has("at") && !args.has("cursor"))
+  );
+}
+
+interface Present {
+  readonly options: WatchOptions;
+  readonly signal: AbortSignal;
+}
+
+/** Warns about a future start revision, which is probably a mistake. */
+async function warnOfFutureStart(
+  run: Run,
+  client: Client,
+  { options: { from, key, prefix = "" }, signal }: Present,
+): Promise<void> {
+  if (from === undefined || run.args.flag("quiet")) return;
+  try {
+    const { revision } = await (key === undefined
+      ? client.range({ prefix, limit: 1, keysOnly: true, signal })
+      : client.get(key, { signal }));
+    if (from > revision + 1)
+      run.terminal.err(`kvcli: waiting for revision ${from}; the store is at ${revision}\n`);
+  } catch (error) {
+    // The watch itself reports the error.
+    if (!(error instanceof KvdError)) throw error;
+  }
+}
+
+/** Closes the watch after the timeout. A watch that has not started by then fails with its own, equal timeout. */
+function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined): Timer | undefined {
+  if (timeoutMs === undefined) return undefined;
+  const close = (): void => watch.close();
+  return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
+}
+
+async function follow(
+  run: Run,
+  client: Client,
+  { options, signal }: Present,
+  quietMs?: number,
+): Promise<void> {
+  const now = beginsNow(run.args);
+  let isListing = now;
+  const onOutage = (error: KvdError): void => {
+    // The timer of --timeout starts after the listing, so it cannot end this wait.
+    if (isListing && namedTimeoutOf(run) !== undefined) throw error;
+    warnOfOutage(run, error);
+  };
+  const watch = client.watch({ ...options, signal, now, onOutage });
+  const reports = reportsOf(run, watch, signal, () => {
+    isListing = false;
+  });
+  try {
+    for await (const report of quietMs === undefined
+      ? reports
+      : bursts(now ? wholeRevisions(reports) : reports, quietMs, merged))
+      if (!signal.aborted) await reportChange(run, report, signal);
+  } finally {
+    watch.close();
+    await reports.return(undefined);
+  }
+}
+
+/** Merges the reports of a revision or a listing, so that no burst ends inside one. */
+async function* wholeRevisions(reports: AsyncIterable<Report>): AsyncGenerator<Report> {
+  let whole: Report | undefined;
+  for await (const report of reports) {
+    whole = whole === undefined ? report : merged(whole, report);
+    if (report.event.kind !== "progress" && !report.event.endsRevision) continue;
+    yield whole;
+    whole = undefined;
+  }
+}
+
+function debounceOf(args: Arguments): number | undefined {
+  const text = args.optionalText("debounce");
+  if (text === undefined) return undefined;
+  if (!args.has("exec")) throw usageError("--debounce requires --exec");
+  if (args.flag("progress")) throw usageError("--debounce and --progress exclude each other");
+  return parseDuration(text, "--debounce");
+}
+
+async function* reportsOf(
+  run: Run,
+  watch: Watch | CurrentWatch,
+  signal: AbortSignal,
+  onReady: () => void,
+): AsyncGenerator<Report> {
+  // With the current keys, the time begins after them, at the first event of progress.
+  let timer = beginsNow(run.args) ? undefined : closeInTime(watch, namedTimeoutOf(run));
+  let before = await watch.started.then(
+    () => watch.cursor,
+    () => undefined,
+  );
+  try {
+    for await (const event of watch) {
+      const { cursor } = watch;
+      const value = event.kind === "put" ? event.record.value : undefined;
+      if (event.kind === "progress" && event.ready) onReady();
+      if (event.kind === "progress") timer ??= closeInTime(watch, namedTimeoutOf(run));
+      if (event.kind !== "progress" || run.args.flag("progress"))
+        yield { event, value, from: isListed(run, event) ? 0 : event.revision, cursor, before };
+      before = cursor;
+      if (event.kind !== "progress" && event.endsRevision && !event.initial && run.args.flag("once")) return;
+    }
+  } finally {
+    timer?.cancel();
+  }
+  if (signal.aborted || !run.args.flag("once")) return;
+  throw new ProgramError("timed out, and nothing has changed", {
+    reason: "negative",
+    code: "unchanged",
+  });
+}
+
+/** Listed keys have no time. They come in key order, so a watch cannot resume from their revisions. */
+function isListed(run: Run, event: WatchEvent): boolean {
+  return event.kind !== "progress" && event.time === undefined && beginsNow(run.args);
+}
+
+/** An event, or the last one of a burst. */
+interface Report {
+  readonly event: WatchEvent;
+  /** The value of the last put, if there was one. */
+  readonly value: Uint8Array | undefined;
+  /** The lowest revision that it covers; 0 for a listing. */
+  readonly from: number;
+  /** The cursors after and before it, if the watch has any. */
+  readonly cursor: string | undefined;
+  readonly before: string | undefined;
+}
+
+function merged({ value, from, before }: Report, later: Report): Report {
+  return { ...later, value: later.value ?? value, from: Math.min(from, later.from), before };
+}
+
+async function reportChange(run: Run, report: Report, signal: AbortSignal): Promise<void> {
+  const { event, value, cursor } = report;
+  const command = run.args.optionalText("exec");
+  const file = run.args.optionalPath("write");
+  if (file !== undefined && value !== undefined) await replaceFile(file, value);
+  const decoder = await decoderOf(run);
+  if (decoder && event.kind !== "progress")
+    printEvent(run, event, decoder.decodedChange(run, event, event.previous, cursor));
+  else if (command === undefined || event.kind === "progress")
+    printEvent(run, event, eventResult(run, event, cursor));
+  else await execute(run, command, { ...report, signal, change: event });
+  // A slow reader slows the watch down instead of filling memory.
+  await run.terminal.flushed();
+}
+
+/** With the current keys, JSON output also marks where a copy may be published. */
+function printEvent(run: Run, event: WatchEvent, result: Result): void {
+  if (event.kind === "progress" || !beginsNow(run.args)) return printResult(run, result);
+  const { json } = result;
+  const marked = () => ({
+    ...(typeof json === "function" ? json() : json),
+    ends_revision: event.endsRevision,
+  });
+  printResult(run, { ...result, json: marked });
+}
+
+interface Reported extends Report {
+  readonly change: CommandInput;
+  readonly signal: AbortSignal;
+}
+
+async function execute(run: Run, command: string, { change, signal, from, before }: Reported): Promise<void> {
+  const end = await runForChange(command, change, run.terminal);
+  // A command ended by Ctrl-C has not failed.
+  if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
+  const resume = from === 0 ? "--now" : before === undefined ? `--from ${from}` : `--cursor ${before}`;
+  const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
+  const details = { revision: change.revision };
+  throw new ProgramError(message, { reason: "local", code: "command_failed", details });
+}
+
+/** The usual mode of a new file, before the umask. */
+const NEW_MODE = 0o666;
+
+/**
+ * Replaces a file's content atomically. The file keeps its mode and owner, and a symbolic link stays a link.
+ * Rejects with a program error.
+ */
+async function replaceFile(path: string, content: Uint8Array): Promise<void> {
+  await local(path, async () => {
+    const target = await realpath(path).catch(() => path);
+    const present = await stat(target).catch(() => undefined);
+    const part = `${target}.${process.pid}.part`;
+    // In a container, an earlier process may have had the same pid.
+    await rm(part, { force: true });
+    try {
+      const file = await open(part, "wx", present === undefined ? NEW_MODE : 0o600);
+      try {
+        await file.writeFile(content);
+        if (present !== undefined) await keepAccess(file, present);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
+      await renameDurably(part, target);
+    } finally {
+      await rm(part, { force: true });
+    }
+  }).catch((error: Error) => {
+    if ((error.cause as NodeJS.ErrnoException).code !== "EBUSY") throw error;
+    const why = "it is a mount point, which cannot be replaced atomically; mount its directory instead";
+    throw localError("file", `cannot write '${path}': ${why}`, error.cause);
+  });
+}
+
+async function keepAccess(file: FileHandle, { mode, uid, gid }: Stats): Promise<void> {
+  const made = await file.stat();
+  if (made.uid !== uid || made.gid !== gid) await file.chown(uid, gid);
+  // Set the mode last, because chown clears some bits.
+  await file.chmod(mode & 0o7777);
+}

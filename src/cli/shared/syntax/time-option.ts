@@ -1,0 +1,60 @@
+import type { Options } from "yargs";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { MOMENT_FORMS, momentOf } from "../../../core/base/text/point-in-time.ts";
+import { showDuration } from "../../../system/text/duration.ts";
+import type { Arguments, Run } from "../program/command.ts";
+import { print } from "../program/output.ts";
+
+export const AT_OPTION: Readonly<Record<string, Options>> = {
+  at: { type: "string", describe: `as of this time: ${MOMENT_FORMS}` },
+};
+
+/** A time whose two readings differ by more than the first gets a warning, and by more than the second is refused. */
+const APART_MS = { warned: 2_000, refused: 60_000 };
+const YEAR_MS = 366 * 24 * 3_600_000;
+
+/** The options of a run whose moment depends on this machine's clock, such as `--at 10m`. */
+const AGES = new WeakMap<Arguments, Map<string, string>>();
+
+/** The text of an option that may name a time. Read any but `--at` before `withClient`, which compares the clocks. */
+export function timeText(args: Arguments, name: string): string | undefined {
+  const text = args.optionalText(name);
+  if (text !== undefined && apartMs(text, Date.now() + YEAR_MS) > 0)
+    AGES.set(args, (AGES.get(args) ?? new Map<string, string>()).set(name, text));
+  return text;
+}
+
+/** The time that an option names, if it is given. An age counts from this call, so call it once. */
+export function momentOption(args: Arguments, name = "at"): Date | undefined {
+  const text = timeText(args, name);
+  if (text === undefined) return undefined;
+  const moment = momentOf(text, new Date());
+  if (moment !== undefined) return moment;
+  throw usageError(`--${name}: '${text}' is not a time; write it as ${MOMENT_FORMS}`);
+}
+
+export function hasAges(args: Arguments): boolean {
+  timeText(args, "at");
+  return AGES.has(args);
+}
+
+/** Throws if an age means quite another moment when `clockMs` is now. `whose` names that clock. */
+export function checkAges(run: Run, clockMs: number, whose: string): void {
+  for (const [name, text] of AGES.get(run.args) ?? []) {
+    const ms = apartMs(text, clockMs);
+    if (ms <= APART_MS.warned) continue;
+    const [own, other] = [Date.now(), clockMs].map((nowMs) => momentOf(text, new Date(nowMs))?.toISOString());
+    const problem = `--${name} ${text} is ${own} by this machine's clock, but ${other} by ${whose}, ${showDuration(ms)} apart`;
+    if (ms > APART_MS.refused)
+      throw new ProgramError(`${problem}: name one of these times, and correct the clock that is wrong`, {
+        reason: "usage",
+        code: "ambiguous_time",
+      });
+    print(run, { note: `warning: ${problem}; the first counts\n` });
+  }
+}
+
+function apartMs(text: string, otherMs: number): number {
+  const [own, other] = [Date.now(), otherMs].map((nowMs) => momentOf(text, new Date(nowMs))?.getTime() ?? 0);
+  return Math.abs((own ?? 0) - (other ?? 0));
+}

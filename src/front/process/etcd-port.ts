@@ -1,0 +1,42 @@
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
+import type { TlsPair } from "../../system/certificates/trust.ts";
+import { memoryUsage } from "../../system/io/memory-usage.ts";
+import { DoorServer } from "../etcd/server/etcd-server.ts";
+import { bindFailure, type Front, type Port } from "./port.ts";
+import { doorProcessMetrics } from "./process-metrics.ts";
+import { snapshotMethod } from "./snapshot-service.ts";
+
+/** Opens the etcd door. Throws a ProgramError if a port is unavailable. */
+export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
+  const { setup, node, intake, onFault } = front;
+  const server = new DoorServer(front, {
+    ...config,
+    hasKeys: setup.key !== undefined,
+    tls,
+    node,
+    intake,
+    connectionsMax: front.shares.door,
+    onSurplus: () => front.onSurplus("door"),
+    onFault,
+    snapshot: snapshotMethod(setup, front.timers),
+    processMetrics: doorProcessMetrics,
+  });
+  const { listen, metricsListen } = config;
+  await server.listen(listen, config.hosts).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));
+  if (metricsListen !== undefined)
+    await server
+      .listenForMetrics(metricsListen, config.metricsHosts, front.shares.metrics)
+      .catch(bindFailure(metricsListen, "etcd's clients", "etcd.metrics_listen"));
+  front.log("info", "etcd_started", { listen: formatEndpoint(listen), pid: process.pid });
+  return {
+    get figures() {
+      const { user, system } = process.cpuUsage();
+      return new Map(server.figures)
+        .set("etcd_cpu_ms", (user + system) / 1_000)
+        .set("etcd_rss_bytes", memoryUsage().rss);
+    },
+    renewTls: (pair) => server.renewTls(pair),
+    close: () => server.close(),
+  };
+}

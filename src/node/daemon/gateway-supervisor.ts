@@ -1,0 +1,287 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { createHmac } from "node:crypto";
+import { Socket } from "node:net";
+import { fileURLToPath } from "node:url";
+import { unreachable } from "../../core/base/assert.ts";
+import type { Figures } from "../../core/base/figures.ts";
+import { machineLimitOf } from "../../core/base/machine-limit.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import type { Timer, Timers } from "../../core/base/seams.ts";
+import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { VERSION } from "../../core/base/version.ts";
+import { SocketStream } from "../../system/io/socket-stream.ts";
+import type { Log } from "../runtime/log.ts";
+import type { KvdNode } from "../runtime/node.ts";
+import {
+  type Answers,
+  type FromFront,
+  type FrontAlarm,
+  type FrontSetup,
+  OTHER_VERSION,
+  PULSE_MS,
+  STREAM_DESCRIPTOR,
+  type ToFront,
+  type Topic,
+} from "./gateway-messages.ts";
+
+const PROGRAM = fileURLToPath(new URL("./front-process.js", import.meta.url));
+/** Runs a program through the code cache. The path starts at the daemon's bundle, build/programs/cli. */
+const LOADER = fileURLToPath(new URL("../../../bin/load-bundle.js", import.meta.url));
+/** Above this the front crashes and starts again, instead of taking the memory of the node. */
+const HEAP_MIB_MAX = 1024;
+const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
+/** A front that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
+const SILENT_SECONDS_MAX = 30;
+/** A front that is silent for longer is reported as frozen. */
+const FROZEN_SECONDS = 3;
+/** HTTP gives the requests that are under way five seconds. */
+const STOP_MS = 6_000;
+const LAST_WORDS_MAX = 4_000;
+/** Without a thread, Node aborts or hangs, and says nothing. */
+const NO_THREAD = "it may have met a limit of threads: see ulimit -u, or TasksMax= in the unit";
+
+/** One process of the front. */
+interface Life {
+  readonly child: ChildProcess;
+  seconds: number;
+  heardSeconds: number;
+  figures: Figures;
+  isListening: boolean;
+  /** The questions that came before the node was there. */
+  readonly early: Topic[];
+  /** The principals that it was sent last, and their count of changes at that time. */
+  sent?: { readonly principals: object; readonly changes: number };
+  /** The node's news as of its last view. Undefined while it is about to ask for a view anyway. */
+  news?: readonly unknown[] | undefined;
+  /** Why it could not open. */
+  problem?: ProgramError;
+}
+
+interface Attached {
+  readonly node: KvdNode;
+  readonly reportProcess: () => Promise<Answers["process"]>;
+}
+
+/** Keeps the front running, and answers its questions about the node. */
+export class FrontSupervisor {
+  /** Carries the requests of whichever process is running. */
+  readonly stream = new SocketStream();
+  readonly #setup: FrontSetup;
+  readonly #timers: Timers;
+  readonly #log: Log;
+  #node: Attached | undefined;
+  #life: Life | undefined;
+  /** Watches the running process, or waits to start the next one. */
+  #timer: Timer | undefined;
+  #alarms: ReadonlyMap<string, FrontAlarm> = new Map();
+  #restarts = 0;
+  #restartMs = RESTART_MS_MIN;
+  /** Set while `open` or `close` waits. The process is then not started again when it ends. */
+  #waiter: { readonly onListening?: () => void; readonly onEnd: (problem: ProgramError) => void } | undefined;
+
+  constructor(setup: FrontSetup, timers: Timers, log: Log) {
+    this.#setup = setup;
+    this.#timers = timers;
+    this.#log = log;
+  }
+
+  /** For the node's status. The front's own counts begin again with each process. */
+  get figures(): Figures {
+    const life = this.#life;
+    const isUp = life?.isListening === true && !isFrozen(life);
+    const figures = new Map(life?.figures);
+    for (const part of this.#setup.etcd === undefined ? (["front"] as const) : (["front", "etcd"] as const))
+      figures
+        .set(`${part}_up`, Number(isUp))
+        .set(`${part}_frozen`, Number(life !== undefined && isFrozen(life)))
+        .set(`${part}_restarts`, this.#restarts);
+    return figures;
+  }
+
+  /** Returns when all ports listen. Throws a ProgramError if a port or a certificate is unavailable. */
+  async open(): Promise<void> {
+    await new Promise<void>((onListening, onEnd) => {
+      this.#waiter = { onListening, onEnd };
+      this.#start();
+    });
+    this.#waiter = undefined;
+  }
+
+  /** The front gets no answers until it has a node. */
+  attach(attached: Attached): void {
+    this.#node = attached;
+    const life = this.#life;
+    if (life !== undefined) for (const topic of life.early.splice(0)) void this.#answer(life, topic);
+  }
+
+  /** Tells the front if its view is out of date. So a new key, for example, works there as soon as it does here. */
+  tellNews(): void {
+    const life = this.#life;
+    const known = life?.news;
+    if (life === undefined || known === undefined) return;
+    if (this.#node?.node.news().every((fact, index) => fact === known[index])) return;
+    life.news = undefined;
+    send(life, { kind: "news" });
+  }
+
+  async close(): Promise<void> {
+    this.#timer?.cancel();
+    const life = this.#life;
+    if (life === undefined) return;
+    this.#timer = this.#timers.after(isFrozen(life) ? 0 : STOP_MS, () => life.child.kill("SIGKILL"));
+    send(life, { kind: "close" });
+    await new Promise((onEnd) => {
+      this.#waiter = { onEnd };
+    });
+  }
+
+  #start(): void {
+    let child: ChildProcess;
+    try {
+      child = fork(LOADER, [PROGRAM], {
+        // With its trap handler, bcrypt's WebAssembly would need 10 GiB of address space.
+        execArgv: [`--max-old-space-size=${HEAP_MIB_MAX}`, "--disable-wasm-trap-handler"],
+        serialization: "advanced",
+        stdio: ["ignore", "ignore", "pipe", "ipc", "pipe"],
+      });
+    } catch (error) {
+      // Such as ENOMEM. Other errors of `fork` come as an event.
+      return this.#onEnd(machineLimitOf(error) ?? String(error));
+    }
+    const life: Life = {
+      child,
+      seconds: 0,
+      heardSeconds: 0,
+      figures: new Map(),
+      isListening: false,
+      early: [],
+    };
+    this.#life = life;
+    let lastWords = "";
+    child.stderr?.on("data", (chunk) => {
+      lastWords = `${lastWords}${chunk}`.slice(-LAST_WORDS_MAX);
+    });
+    child.once("message", (message: FromFront) => this.#onFirstMessage(life, message));
+    child.on("error", (error) => {
+      lastWords = machineLimitOf(error) ?? error.message;
+    });
+    child.once("close", (status, signal) => {
+      const isStuck = !life.isListening && life.seconds > SILENT_SECONDS_MAX;
+      const hint = isStuck || (signal === "SIGABRT" && lastWords === "") ? NO_THREAD : "";
+      this.#onEnd(signal ?? `exit status ${status}`, `${lastWords}\n${hint}`);
+    });
+    this.#timer = this.#timers.every(PULSE_MS, () => {
+      if (this.#node !== undefined && life.isListening) send(life, { kind: "pulse" });
+      if (++life.seconds - life.heardSeconds <= SILENT_SECONDS_MAX) return;
+      lastWords = `it was silent for ${SILENT_SECONDS_MAX} s`;
+      child.kill("SIGKILL");
+    });
+    send(life, { kind: "open", version: VERSION, setup: this.#setup });
+  }
+
+  /** The node reads nothing else from a front of another release, because a message that it cannot decode would end it. */
+  #onFirstMessage(life: Life, { kind }: FromFront): void {
+    const { child } = life;
+    if (kind !== "same-version") {
+      this.#showAlarms(new Map([["front", { kind: "restart_needed", text: OTHER_VERSION }]]));
+      return this.#onMessage(life, { kind: "failed", code: "http", reason: OTHER_VERSION });
+    }
+    const socket = child.stdio[STREAM_DESCRIPTOR];
+    if (socket instanceof Socket) this.stream.attach(socket);
+    child.on("message", (message: FromFront) => this.#onMessage(life, message));
+  }
+
+  #onMessage(life: Life, message: FromFront): void {
+    life.heardSeconds = life.seconds;
+    switch (message.kind) {
+      case "same-version":
+        return;
+      case "listening":
+        life.isListening = true;
+        return this.#waiter?.onListening?.();
+      case "failed":
+        life.problem = new ProgramError(message.reason, { reason: "local", code: message.code });
+        return void life.child.kill("SIGKILL");
+      case "report":
+        life.figures = message.figures;
+        return this.#showAlarms(message.alarms);
+      case "ask":
+        return void this.#answer(life, message.topic);
+      case "log":
+        return this.#log(...message.line);
+      default:
+        return unreachable(message);
+    }
+  }
+
+  #showAlarms(lasting: ReadonlyMap<string, FrontAlarm>): void {
+    const alarms = this.#node?.node.alarms;
+    for (const [subject, { kind }] of this.#alarms) if (!lasting.has(subject)) alarms?.clear(kind, subject);
+    for (const [subject, { kind, text }] of lasting) alarms?.raise(kind, text, subject);
+    this.#alarms = lasting;
+  }
+
+  #onEnd(how: string, lastWords = ""): void {
+    const { problem, seconds = 0 } = this.#life ?? {};
+    this.#life = undefined;
+    this.#timer?.cancel();
+    const detail = lastWords.trim().replaceAll(/\s*\n\s*/g, " | ");
+    const [code, what] = this.#setup.etcd === undefined ? ["http", "HTTP interface"] : ["etcd", "etcd door"];
+    if (this.#waiter !== undefined) {
+      const options = { reason: "local", code } as const;
+      return this.#waiter.onEnd(
+        problem ?? new ProgramError(`the ${what} did not start (${how}): ${detail}`, options),
+      );
+    }
+    this.#log("error", `${code}_ended`, { reason: problem?.message ?? how, detail });
+    if (1_000 * seconds > RESTART_MS_MAX) this.#restartMs = RESTART_MS_MIN;
+    this.#timer = this.#timers.after(this.#restartMs, () => this.#start());
+    this.#restartMs = Math.min(2 * this.#restartMs, RESTART_MS_MAX);
+    this.#restarts++;
+  }
+
+  async #answer(life: Life, topic: Topic): Promise<void> {
+    if (this.#node === undefined) return void life.early.push(topic);
+    const { node, reportProcess } = this.#node;
+    const answers = {
+      view: () => viewOf(node, life),
+      status: () => node.measuredStatus(),
+      process: reportProcess,
+    };
+    send(life, { kind: "answer", topic, answer: await answers[topic]() });
+  }
+}
+
+function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
+  return isListening && seconds - heardSeconds > FROZEN_SECONDS;
+}
+
+/** Leaves out the principals if this process has them already. */
+function viewOf(node: KvdNode, life: Life): Answers["view"] {
+  const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forDoor();
+  const { changes } = principals;
+  const isKnown = life.sent?.principals === principals && life.sent.changes === changes;
+  life.sent = { principals, changes };
+  life.news = node.news();
+  return {
+    status: node.status(),
+    members: members.map(({ id, name, address, role, doorUrl }) => {
+      return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: doorUrl };
+    }),
+    isFull,
+    isLeftBehind,
+    principals: isKnown ? undefined : principals.rows(),
+    loginKeys: loginKeysOf(clusterKeys),
+    principalsAgeMs: node.principals().ageMs,
+  };
+}
+
+/** A message to a process that has ended is lost, and its `close` event follows. */
+function send({ child }: Life, message: ToFront): void {
+  if (child.connected) child.send(message, () => {});
+}
+
+/** The keys for the door's login tokens; the current one is first. A plain cluster has no key, so only stored secrets protect a token. */
+function loginKeysOf(clusterKeys: readonly Uint8Array[] = [new Uint8Array(0)]): readonly Uint8Array[] {
+  return clusterKeys.map((key) => createHmac("sha256", key).update("kvd login token 1").digest());
+}

@@ -1,0 +1,210 @@
+// Moves a group's lead to where it should be. After each round of the survey (`survey.ts`), the leader asks the rule
+// (`core/paxos/leader/best-leader.ts`), and hands over once the advice has lasted (`transfer-backoff.ts`). An unfit leader does not wait.
+// When the successor leads, its predecessor tells all members why.
+
+import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
+import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
+import type { Input } from "../../../core/paxos/effects.ts";
+import { type Fitness, isUnfit } from "../../../core/paxos/fitness.ts";
+import {
+  betterLeader,
+  type Contender,
+  type Contest,
+  isExplainedByCost,
+  isSound,
+  type Successor,
+} from "../../../core/paxos/leader/best-leader.ts";
+import { handOverMsMax } from "../../../core/paxos/leader/hand-over.ts";
+import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
+import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
+import type { GroupContext } from "../group-context.ts";
+import type { Notices } from "../health/notices.ts";
+import { Patience } from "./transfer-backoff.ts";
+
+/** A slow disk counts only while there are writes, because nothing else measures it anew. */
+const WRITE_AGE_MS_MAX = 5_000;
+const FAILURES_MAX = 6;
+
+/** Begins all hand-overs of one group at this node, and remembers the last move. */
+export class Steering {
+  readonly #context: GroupContext;
+  readonly #notices: Notices;
+  readonly #step: (input: Input) => void;
+  readonly #patience = new Patience();
+  /** The last round of the survey that was judged. */
+  #round = 0;
+  #fitness: { readonly level: Fitness; readonly sinceMs: number } = { level: "fit", sinceMs: 0 };
+  #written = { chosen: 0, atMs: 0 };
+  /** The last hand-over that this node has begun, and the move that it is to become. */
+  #attempt = { startMs: Number.NEGATIVE_INFINITY, lengthMs: 0 };
+  #intended: LeadMove | undefined;
+  #failures = 0;
+  /** Set while this node leads because the operator has named it. A later change of the setting ends that. */
+  #named: { readonly costMs: number; readonly wasLossy: boolean; readonly policy: LeaderPolicy } | undefined;
+  #isLastMoveCurrent = false;
+
+  constructor(context: GroupContext, notices: Notices, step: (input: Input) => void) {
+    this.#context = context;
+    this.#notices = notices;
+    this.#step = step;
+  }
+
+  /** The move that has made the present leader. Undefined if an election has, or if this process is younger. */
+  get lastMove(): (LeadMove & { readonly ageMs: number }) | undefined {
+    const { last } = this.#patience;
+    return this.#isLastMoveCurrent && last?.move.to === this.#context.consensus.view.leader
+      ? { ...last.move, ageMs: this.#context.clock.nowMs() - last.atMs }
+      : undefined;
+  }
+
+  costUnder(voter: NodeId, reports = this.#context.survey.reports()): WriteCost | undefined {
+    const { groupRoster, consensus } = this.#context;
+    const voters = groupRoster.members.flatMap(({ id, role }) => (role === "voter" ? [id] : []));
+    return writeCostUnder(voter, { voters, leader: consensus.view.leader, reports });
+  }
+
+  /** Whether the rule would let this follower keep the lead. */
+  welcomes(member: NodeId): boolean {
+    const nowMs = this.#context.clock.nowMs();
+    if (this.#named !== undefined || this.#patience.isOnProbation(member, nowMs)) return false;
+    const contest = this.#contest(this.#context.consensus.successors, nowMs);
+    const leader = contest.others.find(({ id }) => id === member);
+    const others = [contest.leader, ...contest.others.filter((other) => other !== leader)];
+    return leader !== undefined && betterLeader({ ...contest, leader, others }) === undefined;
+  }
+
+  /** Hands over to `to`, or to the best follower. Returns how long that may take. Only a move with a `reason` is announced. */
+  handOver(to: NodeId = NOBODY, reason?: LeadMove["reason"]): number {
+    const { clock, self, consensus } = this.#context;
+    const own = this.costUnder(self);
+    const theirsMs = consensus.successors
+      .filter(({ id }) => to === NOBODY || id === to)
+      .map(({ id, writeAgeMs }) => Math.max(writeAgeMs, this.costUnder(id)?.ms ?? 0));
+    // The others can do without this node's disk, but not without its messages.
+    const costMs =
+      theirsMs.length === 0
+        ? 0
+        : Math.ceil(Math.max(Math.min(...theirsMs), own?.cause === "disk" ? 0 : (own?.ms ?? 0)));
+    this.#attempt = { startMs: clock.nowMs(), lengthMs: handOverMsMax(costMs) };
+    this.#intended = reason && this.#moveTo(to, reason);
+    this.#patience.forget();
+    this.#step({ kind: "hand-over", to, costMs });
+    return this.#attempt.lengthMs;
+  }
+
+  /** The operator has named this node as the leader. */
+  onNamed(): void {
+    const { self, survey, homeState } = this.#context;
+    const cost = this.costUnder(self, survey.reports("worst"));
+    this.#named = {
+      costMs: cost?.ms ?? 0,
+      wasLossy: cost?.cause === "loss",
+      policy: homeState.machine.leaderPolicy,
+    };
+  }
+
+  onMoved(move: LeadMove): void {
+    const { self, clock } = this.#context;
+    const { to, from, reason, cause, fromMs, toMs } = move;
+    this.#patience.onMoved(move, clock.nowMs());
+    this.#isLastMoveCurrent = true;
+    if (reason === "named" && to === self) this.onNamed();
+    const figures = isExplainedByCost(move) && { cause, writeMs: fromMs, expectedMs: toMs };
+    this.#notices.add({ kind: "lead-moved", former: from, target: to, reason, ...figures });
+  }
+
+  /** Call in each iteration. A starved leader has no quorum at its ticks, and gets it back only with the next answers. */
+  run(fitness: Fitness): void {
+    const { clock, consensus, survey, self, homeState } = this.#context;
+    const { leader } = consensus.view;
+    const nowMs = clock.nowMs();
+    if (fitness !== this.#fitness.level || leader !== self)
+      this.#fitness = { level: fitness, sinceMs: nowMs };
+    if (leader === NOBODY) return;
+    this.#followLeader(leader, nowMs);
+    if (leader !== self || this.#named?.policy !== homeState.machine.leaderPolicy) this.#named = undefined;
+    if (leader !== self) return this.#patience.forget();
+    if (!isUnfit(fitness) && survey.round === this.#round) return;
+    const { successors } = consensus;
+    // A hand-over holds up all writes. After one has failed, they get at least as much time as it took.
+    const pauseMs = this.#attempt.lengthMs * 2 ** (isUnfit(fitness) ? 1 : this.#failures);
+    if (successors.length === 0 || nowMs - this.#attempt.startMs < pauseMs) return;
+    this.#round = survey.round;
+    this.#judge(this.#contest(successors, nowMs), nowMs);
+  }
+
+  #followLeader(leader: NodeId, nowMs: number): void {
+    const [intended, move] = [this.#intended, this.#patience.last?.move];
+    const { self, survey, transport, groupRoster } = this.#context;
+    if (leader !== move?.to && leader !== move?.from) this.#isLastMoveCurrent = false;
+    if (intended === undefined) return;
+    if (leader === self && nowMs - this.#attempt.startMs < this.#attempt.lengthMs) return;
+    this.#intended = undefined;
+    this.#failures = leader === self ? Math.min(this.#failures + 1, FAILURES_MAX) : 0;
+    if (leader === self || (intended.reason === "named" && leader !== intended.to)) return;
+    const done = { ...intended, to: leader };
+    this.onMoved(done);
+    for (const { id } of groupRoster.members) {
+      const link = survey.linkTo(id);
+      if (link !== undefined) transport.sendMessage(link, encodeLeadMove(done));
+    }
+  }
+
+  #judge(contest: Contest, nowMs: number): void {
+    const { survey, consensus } = this.#context;
+    const patience = this.#patience;
+    const former = contest.others.find(({ id }) => id === patience.last?.move.from);
+    if (former !== undefined && !isSound(former, contest)) patience.onRelapse(nowMs);
+    if (patience.isOnTrial(nowMs)) survey.hurry();
+    const { chosen } = consensus.view;
+    if (chosen !== this.#written.chosen) this.#written = { chosen, atMs: nowMs };
+    const advice = betterLeader(contest);
+    if (advice === undefined) return patience.doubt(nowMs) ? survey.hurry() : undefined;
+    const move = this.#moveTo(advice.to.id, advice.reason);
+    if (move.reason === "speed" && move.cause === "disk" && nowMs - this.#written.atMs > WRITE_AGE_MS_MAX)
+      return patience.forget();
+    const verdict = move.reason === "unfit" ? "move" : patience.weigh(move, nowMs);
+    if (verdict === "watch") survey.hurry();
+    if (verdict === "move") this.#follow(move);
+  }
+
+  #follow({ to: target, reason, cause, fromMs }: LeadMove): void {
+    const { ballot } = this.#context.consensus.view;
+    if (reason === "unfit")
+      this.#notices.add({ kind: "steps-aside", ballot, target, fitness: this.#fitness.level });
+    if (reason === "speed" && cause === "disk")
+      this.#notices.add({ kind: "slow-disk", ballot, target, writeAgeMs: fromMs });
+    this.handOver(target, reason);
+  }
+
+  #contest(successors: readonly Successor[], nowMs: number): Contest {
+    const { self, roster, survey, homeState } = this.#context;
+    const { preferred, movesForSpeed } = homeState.machine.leaderPolicy;
+    const reports = survey.reports();
+    const contender = (one: Successor): Contender => ({
+      ...one,
+      cost: this.costUnder(one.id, reports),
+      isPreferred:
+        preferred.includes(roster.nameOf(one.id)) &&
+        (one.id === self || !this.#patience.isOnProbation(one.id, nowMs)),
+    });
+    const leader = contender({ id: self, fitness: this.#fitness.level, writeAgeMs: 0 });
+    // The cost at the naming rests on single samples, and a slow one must not excuse a link that has gone bad since.
+    const hasBecomeLossy = leader.cost?.cause === "loss" && this.#named?.wasLossy === false;
+    return {
+      leader,
+      others: successors.map(contender),
+      movesForSpeed,
+      namedAtCostMs: hasBecomeLossy ? undefined : this.#named?.costMs,
+      fitnessAgeMs: nowMs - this.#fitness.sinceMs,
+      attemptAgeMs: nowMs - this.#attempt.startMs,
+    };
+  }
+
+  #moveTo(to: NodeId, reason: LeadMove["reason"]): LeadMove {
+    const { self: from, group, clock } = this.#context;
+    const { ms: fromMs = 0, cause = "disk" } = this.costUnder(from) ?? {};
+    const streak = reason === "named" ? 0 : this.#patience.streak(clock.nowMs()) + Number(reason === "speed");
+    return { group, from, to, reason, cause, fromMs, toMs: this.costUnder(to)?.ms ?? 0, streak };
+  }
+}

@@ -1,0 +1,337 @@
+import type { GroupId, Slot } from "../../../core/base/ids.ts";
+import type { ShrinkPhase, ShrinkProgress } from "../../../core/wire/disk-metrics.ts";
+import type { Shrink, ShrinkOutcome } from "../../storage/storage.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
+import type { Group } from "../group.ts";
+import type { NodeContext } from "../node-context.ts";
+import { WASTE, type WasteBounds } from "../node-deps.ts";
+import { ShrinkTurns } from "./shrink-turns.ts";
+
+/** Waste must be seen at this many looks in a row. Each asks the file of every group. */
+const LOOKS = 6;
+const LOOK_MS_MIN = 1000;
+/** After a round that it began itself, the node pauses this many times as long, and as long as it waited before it. */
+const PAUSE_FACTOR = 10;
+/** A node that no leader answers may need the space too, so it goes on after this read has failed. */
+const BARRIER = { kind: "floor", id: 0, timeoutMs: 1000, consistency: { level: "linearizable" } } as const;
+/** On request a file is copied if that returns this part of its rows, and of the least waste. */
+const REQUESTED_PART = 1 / 16;
+
+/** A caller that gives up and asks again leaves its callback behind, and a round can take minutes. */
+const WAITING_MAX = 256;
+
+/** The log, states and snapshots. */
+const KINDS_OF_FILES = 3;
+
+/** Work that continues at the next tick. */
+type Steps<Result = void> = Generator<undefined, Result>;
+
+interface ShrunkGroups {
+  readonly all: readonly Group[];
+  /** Undefined when the group has left this node. */
+  wake(id: GroupId): Group | undefined;
+}
+
+interface Round {
+  readonly isRequested: boolean;
+  /** The files that were replaced. */
+  shrunk: number;
+}
+
+/** A file, or all files of one kind. */
+interface Usage {
+  readonly usedBytes: number;
+  readonly unusedBytes: number;
+}
+
+/**
+ * Returns disk space while the node serves. LMDB reuses the free pages of a file, but never gives them back, so the node
+ * copies the rows into a new file. A round first lets the states delete their compacted history. It then renews or
+ * drops snapshots, which lets the log of a lone node go. Last it copies the log, and each state.
+ *
+ * An operator can ask for a round. The node begins one itself when the log, the states or the snapshots have been
+ * mostly unused for a while.
+ */
+export class Shrinker {
+  readonly turns: ShrinkTurns;
+  readonly #context: NodeContext;
+  readonly #groups: ShrunkGroups;
+  readonly #waste: WasteBounds;
+  #steps: Steps | undefined;
+  #isRequested = false;
+  #rounds = 0;
+  readonly #onIdle: (() => void)[] = [];
+  #phase: ShrinkPhase = "idle";
+  #copy = { copiedBytes: 0, totalBytes: 0 };
+  #trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
+  #lookedMs = Number.NEGATIVE_INFINITY;
+  #wastefulSinceMs: number | undefined;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: NodeContext, groups: ShrunkGroups) {
+    this.#context = context;
+    this.#groups = groups;
+    this.#waste = context.options.waste ?? WASTE;
+    this.turns = new ShrinkTurns(context);
+  }
+
+  /** Whether a round is under way or asked for. It needs frequent ticks. */
+  get isBusy(): boolean {
+    return this.#steps !== undefined || this.#isRequested;
+  }
+
+  /** Whether one more caller may wait for the end of the rounds. */
+  get canAwait(): boolean {
+    return this.#onIdle.length < WAITING_MAX;
+  }
+
+  get progress(): ShrinkProgress {
+    const phase = this.#phase === "idle" && this.#isRequested ? "preparing" : this.#phase;
+    return { phase, ...this.#copy, ...this.#trouble };
+  }
+
+  /** Changes with the phase, and is never the same after a round as before it. */
+  get stage(): string {
+    return `${this.#rounds} ${this.progress.phase}`;
+  }
+
+  /** What a round would return. */
+  get unusedBytes(): number {
+    return this.#usages().reduce((sum, { unusedBytes }) => sum + unusedBytes, 0);
+  }
+
+  /**
+   * Asks for a round. One that is under way may have passed a file already, so another follows it. `onIdle` is called when
+   * the last one has ended.
+   */
+  request(onIdle?: () => void): void {
+    if (onIdle !== undefined) this.#onIdle.push(onIdle);
+    this.#isRequested = true;
+  }
+
+  tick(nowMs: number): void {
+    if (this.#steps === undefined && (this.#isRequested || this.#isDue(nowMs))) {
+      this.#steps = this.#run({ isRequested: this.#isRequested, shrunk: 0 });
+      this.#isRequested = false;
+    }
+    if (this.#steps?.next().done === true) this.#steps = undefined;
+    this.turns.tick(nowMs);
+  }
+
+  #isDue(nowMs: number): boolean {
+    if (nowMs - this.#lookedMs < Math.max(LOOK_MS_MIN, this.#waste.afterMs / LOOKS)) return false;
+    this.#lookedMs = nowMs;
+    const isWasteful =
+      this.#usages().some((usage) => this.#isMostlyUnused(usage)) ||
+      this.#groups.all.some(({ snapshots }) => snapshots.isStale);
+    this.#wastefulSinceMs = isWasteful ? (this.#wastefulSinceMs ?? nowMs) : undefined;
+    const dueMs = (this.#wastefulSinceMs ?? Number.POSITIVE_INFINITY) + this.#waste.afterMs;
+    return nowMs >= Math.max(dueMs, this.#pausedUntilMs);
+  }
+
+  #isMostlyUnused({ usedBytes, unusedBytes }: Usage): boolean {
+    return unusedBytes > Math.max(usedBytes, this.#waste.bytesMin);
+  }
+
+  /** Of the log, of all states, and of all snapshots. */
+  #usages(): readonly Usage[] {
+    const { all } = this.#groups;
+    return [
+      this.#logUsage(),
+      together(all.map(stateUsage)),
+      together(all.map(({ snapshots }) => snapshots.usage)),
+    ];
+  }
+
+  #logUsage(): Usage {
+    const { storage } = this.#context;
+    return { usedBytes: storage.logBytes(), unusedBytes: storage.logSpareBytes() };
+  }
+
+  *#run(round: Round): Steps {
+    const { clock, log } = this.#context;
+    const startMs = clock.nowMs();
+    const before = this.#trouble;
+    this.#phase = "preparing";
+    if (round.isRequested) yield* this.#catchUp();
+    let unusedBytes = 0;
+    // The space that one file has returned may be enough for a trim, or for the copy of another file.
+    for (let pass = 0; pass < KINDS_OF_FILES; pass++) {
+      const { shrunk } = round;
+      for (const group of this.#groups.all) yield* this.#trim(round, group);
+      unusedBytes = Math.max(unusedBytes, this.unusedBytes);
+      yield* this.#shrinkAll(round);
+      if (this.#trouble.neededBytes === 0 || round.shrunk === shrunk) break;
+    }
+    this.turns.release();
+    const tookMs = clock.nowMs() - startMs;
+    const { neededBytes, isDamaged } = this.#trouble;
+    if (round.shrunk > 0) log("info", "files_shrunk", { unused_bytes: unusedBytes, ms: Math.round(tookMs) });
+    if (neededBytes > 0 && before.neededBytes === 0)
+      log("warning", "shrink_without_room", { needed_bytes: neededBytes });
+    if (isDamaged && !before.isDamaged) log("warning", "shrink_found_damage", {});
+    if (!round.isRequested) this.#pausedUntilMs = clock.nowMs() + PAUSE_FACTOR * tookMs + this.#waste.afterMs;
+    this.#wastefulSinceMs = undefined;
+    this.#phase = "idle";
+    this.#rounds++;
+    if (!this.#isRequested) for (const onIdle of this.#onIdle.splice(0)) onIdle();
+  }
+
+  /** Waits for a linearizable read in each group, because the operator may just have compacted at another node. */
+  *#catchUp(): Steps {
+    const unanswered = new Set(this.#groups.all);
+    for (const group of unanswered)
+      this.#groups
+        .wake(group.id)
+        ?.queries.read({ link: OWN_LINK, id: 0, onAnswer: () => unanswered.delete(group) }, BARRIER);
+    for (const group of unanswered) yield* this.#while(group, () => unanswered.has(group));
+  }
+
+  /** Waits until the state on disk has all that is chosen now, and none of the history that those slots have compacted. */
+  *#trim(round: Round, group: Group): Steps {
+    const { state, reclaimer, consensus } = group;
+    const { chosen } = consensus.view;
+    yield* this.#while(group, () => {
+      const { needed, damaged } = consensus.view;
+      return state.applied < chosen && !state.isLost && needed === undefined && damaged === 0;
+    });
+    const [applied, { compacted }] = [state.applied, state.machine];
+    if (round.isRequested) state.skipPausesTo(applied);
+    yield* this.#while(group, () => {
+      state.hurryTo(applied);
+      const isTrimming = !reclaimer.isTrimmedTo(compacted) && !state.space.isTrimWaiting;
+      return !state.isLost && (state.durable < applied || isTrimming);
+    });
+  }
+
+  *#shrinkAll(round: Round): Steps {
+    this.#trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
+    for (const { state } of this.#groups.all)
+      if (state.space.isTrimWaiting) this.#note(round, "no-space", state.bytes);
+    for (const group of this.#groups.all) yield* this.#shrinkSnapshot(round, group, group.state.durable);
+    yield* this.#shrinkLog(round);
+    for (const group of this.#groups.all) yield* this.#shrinkState(round, group);
+  }
+
+  *#shrinkSnapshot(round: Round, group: Group, watermark: Slot): Steps {
+    const { snapshots } = group;
+    if (round.isRequested) snapshots.dropUnused(0);
+    if (snapshots.isWorthRenewing(round.isRequested ? watermark : undefined)) {
+      yield* this.#takeTurn();
+      snapshots.renew();
+      yield* this.#while(group, () => {
+        this.#copy = snapshots.written;
+        return snapshots.isRenewing;
+      });
+      this.#note(round, snapshots.renewalOutcome, snapshots.written.totalBytes);
+    }
+    yield* this.#while(group, () => snapshots.isRemoving);
+  }
+
+  *#shrinkLog(round: Round): Steps {
+    const { storage, marks, vouching } = this.#context;
+    yield* this.#truncate();
+    // The file's inode is all that tells a start that the directory is a copy.
+    if (!vouching.mayVote) return;
+    const usage = (): Usage => this.#logUsage();
+    const outcome = yield* this.#copyFile(round, usage, (shrink) => storage.shrinkLog(shrink));
+    if (outcome === "shrunk") marks?.acceptCopy();
+  }
+
+  /** Waits until the logs are as short as they get, and the rows of their truncated slots are gone. */
+  *#truncate(): Steps {
+    for (const group of this.#groups.all) {
+      // Under load the log moves on for ever, so only the slots that are in the state now count.
+      const { durable } = group.state;
+      while (group.consensus.view.firstKept < durable && this.#groups.wake(group.id)?.truncateLog()) yield;
+    }
+    for (const group of this.#groups.all) {
+      const { firstKept } = group.consensus.view;
+      while (this.#isHere(group) && !this.#context.storage.sweepLog(group.id, firstKept)) yield;
+    }
+  }
+
+  *#shrinkState(round: Round, group: Group): Steps {
+    const { snapshots, state } = group;
+    if (!this.#isWorthCopying(round, stateUsage(group))) return;
+    yield* this.#takeTurn();
+    yield* this.#while(group, () => snapshots.isWriting);
+    if (!this.#isHere(group) || !snapshots.canShrinkState) return;
+    const begin = (shrink: Shrink): void => snapshots.shrinkState(shrink);
+    const outcome = yield* this.#copyFile(round, () => stateUsage(group), begin, group);
+    if (outcome === "damaged") state.scrub?.hurry();
+  }
+
+  /** Undefined if the file is not worth it, or its group has left this node. */
+  *#copyFile(
+    round: Round,
+    usage: () => Usage,
+    begin: (shrink: Shrink) => void,
+    group?: Group,
+  ): Steps<ShrinkOutcome | undefined> {
+    const fits = (bytes: number): boolean => this.#context.space.canSpare(bytes, group ? "data" : "log");
+    if (!this.#isWorthCopying(round, usage())) return undefined;
+    yield* this.#takeTurn();
+    const copy = { copiedBytes: 0, totalBytes: usage().usedBytes };
+    this.#copy = copy;
+    let outcome: ShrinkOutcome | undefined = fits(copy.totalBytes) ? undefined : "no-space";
+    if (outcome === undefined)
+      begin({
+        fits,
+        onCopied: (bytes) => {
+          copy.copiedBytes += bytes;
+        },
+        done: (ended) => {
+          outcome = ended;
+        },
+      });
+    while (outcome === undefined && (group === undefined || this.#isHere(group))) yield;
+    this.#note(round, outcome, copy.totalBytes);
+    return outcome;
+  }
+
+  #isWorthCopying({ isRequested }: Round, { usedBytes, unusedBytes }: Usage): boolean {
+    const least = REQUESTED_PART * this.#waste.bytesMin;
+    return unusedBytes > Math.max(least, isRequested ? REQUESTED_PART * usedBytes : usedBytes);
+  }
+
+  #note(round: Round, outcome: ShrinkOutcome | undefined, bytes: number): void {
+    const neededBytes = Math.ceil(bytes + (this.#context.space.seen?.reserveBytes ?? 0));
+    if (outcome === "shrunk") round.shrunk++;
+    if (outcome === "damaged") this.#trouble.isDamaged = true;
+    if (outcome === "limited") this.#trouble.isLimited = true;
+    if (outcome === "no-space") this.#trouble.neededBytes = Math.max(this.#trouble.neededBytes, neededBytes);
+    this.#copy = { copiedBytes: 0, totalBytes: 0 };
+  }
+
+  *#takeTurn(): Steps {
+    while (!this.turns.claim()) {
+      this.#phase = "waiting";
+      yield;
+    }
+    this.#phase = "copying";
+  }
+
+  /** Keeps the group awake meanwhile, because a quiescent one gets no ticks. */
+  *#while(group: Group, goesOn: () => boolean): Steps {
+    while (this.#isHere(group) && goesOn()) {
+      this.#groups.wake(group.id);
+      yield;
+    }
+  }
+
+  #isHere(group: Group): boolean {
+    return this.#groups.all.includes(group);
+  }
+}
+
+function stateUsage({ state }: Group): Usage {
+  return { usedBytes: state.bytes, unusedBytes: state.space.spareBytes };
+}
+
+function together(usages: readonly Usage[]): Usage {
+  return {
+    usedBytes: usages.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
+    unusedBytes: usages.reduce((sum, { unusedBytes }) => sum + unusedBytes, 0),
+  };
+}

@@ -1,0 +1,18 @@
+import t from "tap";
+import { Shrinker } from "../../../../src/node/runtime/space/defragmenter.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+
+t.test(
+  "whoever learns that a round has ended finds a new stage, so that no earlier size is reused",
+  async (t) => {
+    const { client, ended, node } = virtualCluster(1);
+    await ended(client.get("a"));
+    const shrinker = new Shrinker(node(1).groups[0]!.context as never, { all: [], wake: () => undefined });
+    const stages = new Set([shrinker.stage]);
+    for (const nowMs of [0, 1]) {
+      shrinker.request(() => stages.add(shrinker.stage));
+      shrinker.tick(nowMs);
+    }
+    t.equal(stages.size, 3);
+  },
+);
