@@ -19,7 +19,7 @@ import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { ETCD, ETCD_GENERATOR, startEtcd } from "../systems/etcd.ts";
-import { startDoor } from "../systems/etcd-api.ts";
+import { startEtcdApi } from "../systems/etcd-api.ts";
 import { Generator } from "../systems/generator.ts";
 import { type Kvd, prepareKvd } from "../systems/kvd.ts";
 
@@ -112,7 +112,7 @@ await runCommand(async () => {
     contenders.push(await (system === "kvd" ? kvdContender(kvd) : etcdContender(kvd)));
   const before =
     options.before && (await prepareKvd({ name: "before", checkout: await builtCheckout(options.before) }));
-  const all = before ? [...contenders, { cluster: await startDoor(before) }] : contenders;
+  const all = before ? [...contenders, { cluster: await startEtcdApi(before) }] : contenders;
   const results: Result[] = [];
   const bursts: (readonly Round[])[] = [];
   for (const load of USERS_LOADS.filter(({ name }) => names.includes(name))) {
@@ -139,7 +139,7 @@ function noteFailure(what: string, { message }: Error): void {
 }
 
 async function kvdContender(kvd: Kvd): Promise<Contender> {
-  const cluster = await startDoor(kvd);
+  const cluster = await startEtcdApi(kvd);
   const certificate = join(kvd.directory, "bystander.pem");
   const create = ["key", "create", "--id", "bystander", "--role", "read-write", "--cert", certificate];
   await outputOf([process.execPath, join(REPOSITORY, "bin/kvadm"), ...create], {

@@ -21,7 +21,7 @@ import { choices, commandLine, positive, runCommand, whole } from "../command-li
 import { Report } from "../report/report.ts";
 import { startApiServer } from "../systems/api-server.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
-import { startDoor } from "../systems/etcd-api.ts";
+import { startEtcdApi } from "../systems/etcd-api.ts";
 import { prepareKvd, startKvd } from "../systems/kvd.ts";
 
 const PARTS = ["nodes", "commands", "kubernetes"] as const;
@@ -112,7 +112,7 @@ async function measureKubernetes(report: Report, { checkout, seconds, settle }: 
   const version = await ETCD.prepare();
   const nodes = await prepareKvd({ checkout });
   const certificates = present(nodes.certificates, "the nodes are encrypted");
-  const [kvd, etcd] = [await startDoor(nodes), await startEtcd(certificates)];
+  const [kvd, etcd] = [await startEtcdApi(nodes), await startEtcd(certificates)];
   for (const store of [kvd, etcd]) await startApiServer(store, certificates);
   const leader = await kvd.leader();
   nodes.client.close();

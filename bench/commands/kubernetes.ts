@@ -8,7 +8,7 @@ import { Report } from "../report/report.ts";
 import { type ApiServer, MAPS, startApiServer } from "../systems/api-server.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { ETCD, startEtcd } from "../systems/etcd.ts";
-import { startDoor } from "../systems/etcd-api.ts";
+import { startEtcdApi } from "../systems/etcd-api.ts";
 import { type Certificates, prepareKvd } from "../systems/kvd.ts";
 
 const SYSTEMS = ["kvd", "etcd"] as const;
@@ -39,7 +39,7 @@ await runCommand(async () => {
     // Both systems and the API server use the certificates of these nodes.
     const kvd = await prepareKvd({});
     const certificates = present(kvd.certificates, "the nodes are encrypted");
-    const store = await (system === "kvd" ? startDoor(kvd) : startEtcd(certificates));
+    const store = await (system === "kvd" ? startEtcdApi(kvd) : startEtcd(certificates));
     rows.push({ system, ...(await measure(store, certificates, size)) });
     await store.remove();
   }

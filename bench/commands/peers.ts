@@ -24,7 +24,7 @@ import { Report } from "../report/report.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { limitDisks } from "../systems/disk-limit.ts";
 import { ETCD } from "../systems/etcd.ts";
-import { startDoor } from "../systems/etcd-api.ts";
+import { startEtcdApi } from "../systems/etcd-api.ts";
 import { prepareKvd, startKvd } from "../systems/kvd.ts";
 import type { Peer } from "../systems/peer.ts";
 import { SKELETON, startSkeleton } from "../systems/skeleton.ts";
@@ -147,7 +147,7 @@ await runCommand(async () => {
     const floor = await measureFloor();
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
-    if (options.door) clusters.push(await startDoor(await prepareKvd({ name: DOOR })));
+    if (options.door) clusters.push(await startEtcdApi(await prepareKvd({ name: DOOR })));
     if (options.skeleton) clusters.push(await startSkeleton());
     if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
     const comparisons: Comparison[] = [];

@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, ballot, HOME_GROUP, nodeId, slot } from "../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ballot, nodeId, ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { Message } from "../../src/core/paxos/messages.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/core/wire/client-codec.ts";
 import {
@@ -74,9 +74,9 @@ function decodes<T>(decode: (bytes: Uint8Array) => T | string, bytes: Uint8Array
 }
 
 function pair(name: string, message: Message): readonly MicroCase[] {
-  const bytes = encodePeer(HOME_GROUP, message);
+  const bytes = encodePeer(ROOT_GROUP, message);
   return [
-    times(`encode ${name}, ${bytes.length} B`, () => encodePeer(HOME_GROUP, message)),
+    times(`encode ${name}, ${bytes.length} B`, () => encodePeer(ROOT_GROUP, message)),
     times(`decode ${name}, ${bytes.length} B`, decodes(decodePeer, bytes)),
   ];
 }

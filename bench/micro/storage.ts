@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ballot, HOME_GROUP, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import { ballot, nodeId, offsetSlot, ROOT_GROUP, type Slot, slot } from "../../src/core/base/ids.ts";
 import type { Fatal } from "../../src/core/base/seams.ts";
 import { NO_CHANGES } from "../../src/core/kv/memtable/packed-rows.ts";
 import type { Row } from "../../src/core/kv/slot-effects.ts";
@@ -74,7 +74,7 @@ class Disk {
       this.#firstKept = offsetSlot(this.#next, -SLOTS_KEPT / 2);
       writes.push({ kind: "truncate", below: this.#firstKept });
     }
-    this.#storage.writeLog([{ kind: "group", group: HOME_GROUP, writes }], done);
+    this.#storage.writeLog([{ kind: "group", group: ROOT_GROUP, writes }], done);
   }
 
   /** One flush of `count` random keys into the state. */
@@ -100,7 +100,7 @@ class Disk {
       changes: NO_CHANGES,
       membership,
     };
-    this.#storage.state(HOME_GROUP).flush(flushBatch, done);
+    this.#storage.state(ROOT_GROUP).flush(flushBatch, done);
   }
 
   async close(): Promise<void> {

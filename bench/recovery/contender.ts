@@ -9,7 +9,7 @@ import { REPOSITORY } from "../../test/framework/repository.ts";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import { Cluster } from "../systems/cluster.ts";
 import { etcdMetric, startEtcd } from "../systems/etcd.ts";
-import { startDoor } from "../systems/etcd-api.ts";
+import { startEtcdApi } from "../systems/etcd-api.ts";
 import { type Certificates, type Kvd, type KvdOptions, prepareKvd } from "../systems/kvd.ts";
 
 /** The server that joins the three others. It has a host of its own, so its ports are free. */
@@ -47,7 +47,7 @@ export async function kvdContender(
   options: KvdOptions & { readonly hasDoor?: boolean } = {},
 ): Promise<Contender & { cluster: Cluster<Kvd> }> {
   const kvd = await prepareKvd(options);
-  const cluster = await (options.hasDoor ? startDoor(kvd) : Cluster.start(kvd));
+  const cluster = await (options.hasDoor ? startEtcdApi(kvd) : Cluster.start(kvd));
   const { client, addresses, endpoints, directory, keyFile = "" } = kvd;
   const access = ["--endpoints", endpoints.join(), "--key-file", keyFile, "--timeout", WORK_TIMEOUT];
   const kvadm = (...args: string[]) =>

@@ -9,7 +9,7 @@ import type { Kvd } from "./kvd.ts";
  * Starts prepared nodes with their etcd doors open. It needs etcd's generator, so `ETCD.prepare` comes first. The doors of
  * encrypted nodes have TLS, and the generator shows them the admin's certificate.
  */
-export async function startDoor(kvd: Kvd): Promise<Cluster<Kvd>> {
+export async function startEtcdApi(kvd: Kvd): Promise<Cluster<Kvd>> {
   const endpoints = endpointsAt(await freePorts(kvd.servers.length, "tcp"));
   const files = kvd.certificates;
   return Cluster.start({

@@ -1,4 +1,4 @@
-import { OneFounding } from "./oracles/protocol/single-bootstrap.ts";
+import { SingleBootstrap } from "./oracles/protocol/single-bootstrap.ts";
 import { demand } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
 import { genesisOf, type Member } from "./world/member.ts";
@@ -18,7 +18,7 @@ const START_MS_MAX = 1_500;
 const DOWN_MS_MAX = 1_000;
 
 /** The outcome of one trial. */
-export interface FoundingTrialResult {
+export interface BootstrapTrialResult {
   readonly digest: number;
   readonly isFounded: boolean;
   readonly wiped: number;
@@ -29,12 +29,12 @@ export interface FoundingTrialResult {
  * they found the cluster, and afterwards. One member, the keeper, keeps its disk. One disk is enough to keep the
  * cluster from being founded twice.
  */
-export class FoundingTrial {
+export class BootstrapTrial {
   readonly #options: SeededRun;
   readonly #random: SeededRandom;
   readonly #scheduler = new Scheduler();
   readonly #trace: Trace;
-  readonly #foundings = new OneFounding();
+  readonly #foundings = new SingleBootstrap();
   readonly #members: readonly Member[];
   readonly #keeper: Member;
   #isKeeperAway = false;
@@ -49,7 +49,7 @@ export class FoundingTrial {
   }
 
   /** Rejects with the rule that was broken and the last lines of the trace. */
-  async run(): Promise<FoundingTrialResult> {
+  async run(): Promise<BootstrapTrialResult> {
     try {
       for (const member of this.#members) this.#startWithin(member, START_MS_MAX);
       this.#planTrouble();

@@ -37,7 +37,7 @@ export class ExpiryTrial {
     for (const { storage, groups } of members) {
       storage.pace = [COMMIT_MS, COMMIT_MS];
       // Leaders treat leases differently in a cluster with doors.
-      present(groups[0], "the member runs").context.disks.doorUrlOf = () => "door";
+      present(groups[0], "the member runs").context.disks.etcdUrlOf = () => "door";
     }
     const client = this.#cluster.client(FOUNDER, members);
     const firstEndMs = host.nowMs() + PHASES.granting;

@@ -74,10 +74,10 @@ export class LeadingTrial {
         for (const each of FAULTS) await this.#expectCure(each, healthyMs);
         return;
       case "all sick":
-        this.#sicken(members, fault);
+        this.#degrade(members, fault);
         return this.#expectStay(fault, 1);
       case "sick follower":
-        this.#sicken([follower], fault);
+        this.#degrade([follower], fault);
         return this.#expectStay(fault, 0);
       case "flapping":
         await this.#expectStay(fault, 0, () => this.#flap(leader, "distance", 600, 8_000));
@@ -89,7 +89,7 @@ export class LeadingTrial {
           this.#flap(await this.#leader(), "distance", 500, 0),
         );
       case "named leader":
-        this.#sicken([follower], "distance");
+        this.#degrade([follower], "distance");
         await this.#client.operator.handOver(follower.name, CALL);
         await this.#expectStay("distance", 0);
         return this.#expectCure("disk", healthyMs);
@@ -101,7 +101,7 @@ export class LeadingTrial {
   async #expectCure(fault: Fault, healthyMs: number): Promise<void> {
     const { host } = this.#cluster;
     const [sick, endMs] = [await this.#leader(), host.nowMs() + PHASES.cure];
-    this.#sicken([sick], fault);
+    this.#degrade([sick], fault);
     while ((await this.#leader()) === sick && host.nowMs() < endMs) await host.sleep(PHASES.poll);
     demand(
       (await this.#leader()) !== sick,
@@ -132,7 +132,7 @@ export class LeadingTrial {
   }
 
   /** All of these members get the fault to the same degree. */
-  #sicken(sick: readonly Member[], fault: Fault): void {
+  #degrade(sick: readonly Member[], fault: Fault): void {
     const { network, members, random } = this.#cluster;
     const degree = 1 + random.fraction();
     for (const member of sick) {
@@ -167,7 +167,7 @@ export class LeadingTrial {
   }
 
   async #flap(member: Member, fault: Fault, sickMs: number, soundMs: number): Promise<void> {
-    this.#sicken([member], fault);
+    this.#degrade([member], fault);
     await this.#cluster.host.sleep(sickMs);
     this.#heal();
     await this.#cluster.host.sleep(soundMs);

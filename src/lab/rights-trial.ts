@@ -1,7 +1,7 @@
 import type { Client } from "../client/client.ts";
 import { present } from "../core/base/assert.ts";
 import { equalBytes } from "../core/base/bytes.ts";
-import { HOME_GROUP } from "../core/base/ids.ts";
+import { ROOT_GROUP } from "../core/base/ids.ts";
 import { rightsOf } from "../core/kv/access/rights.ts";
 import { keyText, textBytes } from "../core/kv/key-text.ts";
 import { decodePeer } from "../core/wire/members/peer-codec.ts";
@@ -146,7 +146,7 @@ function hasEntriesOfHome(payload: Uint8Array): boolean {
   const decoded = payloadKind(payload) === "peer" && decodePeer(payload);
   return (
     typeof decoded === "object" &&
-    decoded.group === HOME_GROUP &&
+    decoded.group === ROOT_GROUP &&
     ["accept", "chosen"].includes(decoded.message.kind)
   );
 }

@@ -1,5 +1,5 @@
 import type { AlarmKind } from "../core/wire/alarm.ts";
-import { FoundingTrial } from "./bootstrap-trial.ts";
+import { BootstrapTrial } from "./bootstrap-trial.ts";
 import { judgeCalls, judgeHistory } from "./oracles/history/judgement.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { StorageTrial } from "./storage-trial.ts";
@@ -92,7 +92,7 @@ async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise
  * its member.
  */
 async function tryFounding(world: SwarmWorld, { seed, crypto, settle }: SimulationOptions): Promise<void> {
-  const { digest, isFounded, wiped } = await new FoundingTrial({ seed, crypto, settle }).run();
+  const { digest, isFounded, wiped } = await new BootstrapTrial({ seed, crypto, settle }).run();
   world.trace.add("lab", isFounded ? "founded" : "unfounded", `${digest}, with ${wiped} wiped`);
 }
 

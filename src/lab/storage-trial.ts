@@ -1,4 +1,4 @@
-import { HOME_GROUP, nodeId } from "../core/base/ids.ts";
+import { nodeId, ROOT_GROUP } from "../core/base/ids.ts";
 import { keyText } from "../core/kv/key-text.ts";
 import { PAGE_BYTES } from "../node/storage/disk.ts";
 import { ROW_TABLES } from "../node/storage/format/schema.ts";
@@ -114,7 +114,7 @@ export class StorageTrial {
   #onOpened(storage: Storage): void {
     const [disk, host, random] = [this.#disk, this.#host, this.#random];
     disk.note("started");
-    const lost = disk.record.stateWatermark - storage.state(HOME_GROUP).recovered.watermark;
+    const lost = disk.record.stateWatermark - storage.state(ROOT_GROUP).recovered.watermark;
     demand(
       lost <= 0 || disk.isStateDamaged,
       "I18 a flushed batch is durable",
@@ -158,10 +158,10 @@ export class StorageTrial {
   /** While a commit is under way, each slot shows either its old entry or its new one. */
   #checkLog(storage: Storage): void {
     const { record } = this.#disk;
-    const before = record.log(HOME_GROUP);
+    const before = record.log(ROOT_GROUP);
     for (const [at, next] of record.logAtMost.entries) {
       if (at < before.summary.learned) continue;
-      const entry = storage.logReader(HOME_GROUP).read(at);
+      const entry = storage.logReader(ROOT_GROUP).read(at);
       const isWhole = equalData(entry, next) || equalData(entry, before.entries.get(at));
       demand(isWhole, "I16 a durable entry can be read", () => `slot ${at}`);
     }
@@ -169,7 +169,7 @@ export class StorageTrial {
 
   /** This holds for a damaged state too: a read may end the process, but it must not be wrong. */
   #checkState(storage: Storage, walkChance = 0.1): void {
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     const right = this.#work.rowsAt(this.#disk.record.stateWatermark);
     const key = this.#random.pick(KEYS);
     this.#compare(`the record of ${keyText(key)}`, state.get(key), right.get(key));

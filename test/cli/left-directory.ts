@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, HOME_GROUP, nodeId, offsetSlot, type Slot, slot } from "../../src/core/base/ids.ts";
+import { BALLOT_ZERO, nodeId, offsetSlot, ROOT_GROUP, type Slot, slot } from "../../src/core/base/ids.ts";
 import { ChainDigest } from "../../src/core/paxos/log/digest.ts";
 import type { Membership } from "../../src/core/paxos/membership/membership.ts";
 import type { Value } from "../../src/core/paxos/value.ts";
@@ -6,7 +6,7 @@ import { encodeBatch, encodeCommand } from "../../src/core/wire/commands/command
 import { MEMBERSHIP_CODEC } from "../../src/core/wire/members/membership-codec.ts";
 import { Replay } from "../../src/node/runtime/state/replay.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/node/storage/data-directory.ts";
-import type { FoundingIdentity } from "../../src/node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../src/node/storage/format/identity-record.ts";
 import type { Storage } from "../../src/node/storage/storage.ts";
 import {
   bal,
@@ -91,19 +91,19 @@ export async function makeLeft(path: string, left: Left): Promise<void> {
   await write(storage, promise(Math.max(1, ...rounds)), ...entries, ...(learned > 1 ? [mark] : []));
   await replayed(storage, slot(flushed), (at) => left.applied?.[at - 1]?.value ?? valueAt(at));
   if (left.firstKept !== undefined) await write(storage, truncate(left.firstKept));
-  if (left.hasSnapshot === true) await new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
+  if (left.hasSnapshot === true) await new Promise((resolve) => storage.snapshots(ROOT_GROUP).write(resolve));
   await storage.close();
 }
 
 function replayed(storage: Storage, end: Slot, valueAt: (at: Slot) => Value): Promise<void> {
   return new Promise((resolve, reject) => {
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     const onEnd = (error?: unknown): void => (error === undefined ? resolve() : reject(error));
-    new Replay({ group: HOME_GROUP, ...deps, state, end, valueAt, onApplied: () => undefined, onEnd });
+    new Replay({ group: ROOT_GROUP, ...deps, state, end, valueAt, onApplied: () => undefined, onEnd });
   });
 }
 
-function identityOf({ node, voters = 3, cluster = 7 }: Left): FoundingIdentity {
+function identityOf({ node, voters = 3, cluster = 7 }: Left): InitialIdentity {
   return {
     clusterId: new Uint8Array(32).fill(cluster),
     node: nodeId(node),

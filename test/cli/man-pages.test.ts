@@ -18,10 +18,10 @@ function formatted(text: string): { readonly text: string; readonly complaints: 
   return { text: ran.stdout.replace(/\s+/g, " "), complaints: ran.stderr };
 }
 
-function verbsOf(commands: readonly Command[], prefix: string): readonly string[] {
+function subcommandsOf(commands: readonly Command[], prefix: string): readonly string[] {
   return commands.flatMap(({ usage, describe, run, commands: nested = [] }) => [
     ...(run === undefined && nested.length > 0 ? [] : [`${prefix} ${usage} ${describe}`]),
-    ...verbsOf(nested, `${prefix} ${usage}`),
+    ...subcommandsOf(nested, `${prefix} ${usage}`),
   ]);
 }
 
@@ -38,7 +38,7 @@ t.test("every verb and every option of a program is in its page", { skip }, asyn
   for (const [name, program] of Object.entries(PROGRAMS)) {
     const { text, complaints } = formatted(pages.get(name) ?? "");
     t.equal(complaints, "", name);
-    for (const verb of verbsOf(program.commands, program.name)) t.ok(text.includes(verb), verb);
+    for (const verb of subcommandsOf(program.commands, program.name)) t.ok(text.includes(verb), verb);
     for (const option of [...Object.keys(program.options), ...optionsOf(program.commands)])
       t.ok(text.includes(`--${option}`), `${name} --${option}`);
     t.ok(text.includes(program.exitTable.trim().replace(/\s+/g, " ")), `${name}: its exit codes`);

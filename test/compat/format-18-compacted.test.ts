@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
 import { EventHistory } from "../../src/core/kv/history/event-history.ts";
 import { PastRecord } from "../../src/core/kv/history/past-record.ts";
 import { WorkBudget } from "../../src/core/kv/history/work-budget.ts";
@@ -24,7 +24,7 @@ t.test(
     const directory = dirname(scratch(t));
     execFileSync("tar", ["xzf", ARCHIVE, "-C", directory]);
     const storage = await openDataDirectory(join(directory, "n2"), deps);
-    const disk = storage.state(HOME_GROUP);
+    const disk = storage.state(ROOT_GROUP);
     const { watermark, meta, digest, stateHash, membership } = disk.recovered;
     t.match(meta, { revision: 7, compacted: 3 });
     const state = new Overlay(disk, watermark);

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../src/core/base/ids.ts";
 import { AUDIT_ENTRIES_MIN, LEASE_MS_MIN } from "../../src/core/base/limits.ts";
 import { VERSION } from "../../src/core/base/version.ts";
 import { CLIENT_BYTES, type Command, type Operation } from "../../src/core/kv/command.ts";
@@ -33,7 +33,7 @@ const UNDRAWN: readonly Operation[] = [
 const random = new SeededRandom(1);
 const hot = new HotKeys();
 const draw = new ChangeDraw(random, hot, () => `v${random.below(1000)}`);
-const replica = new LoneReplica(HOME_GROUP, crypto);
+const replica = new LoneReplica(ROOT_GROUP, crypto);
 const batches: string[] = [];
 let sequence = 0;
 let last: Uint8Array | undefined;

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import protobuf from "protobufjs";
-import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
 import { ROLES } from "../../src/core/kv/access/principal.ts";
 import { AUDIT_KINDS } from "../../src/core/kv/audit/entry.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
@@ -49,7 +49,7 @@ export function* storedNames(): Iterable<string> {
 
 /** Executes a log. Each slot gives its operations, and a hash of the very bytes of its rows and its mark. */
 export function storedDigests(batches: readonly string[]): readonly string[] {
-  const replica = new LoneReplica(HOME_GROUP, crypto);
+  const replica = new LoneReplica(ROOT_GROUP, crypto);
   return batches.map((text) => {
     const batch = decodeBatch(new Uint8Array(Buffer.from(text, "base64")));
     if (typeof batch === "string") return batch;
@@ -59,7 +59,7 @@ export function storedDigests(batches: readonly string[]): readonly string[] {
     for (const row of effects.rows) {
       if (row.table === "events") changes.push(...row.events);
       else {
-        const { table, key, value } = stateOperation(crypto, HOME_GROUP, row);
+        const { table, key, value } = stateOperation(crypto, ROOT_GROUP, row);
         rows.set(`${table} ${Buffer.from(key).toString("hex")}`, Buffer.from(value ?? []).toString("hex"));
       }
     }

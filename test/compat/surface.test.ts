@@ -15,7 +15,7 @@ const RELEASED = readFileSync("test/compat/surface-0.8.0.txt", "utf8").trimEnd()
 
 type Paths = Record<string, Record<string, { parameters?: { in: string; name: string }[] }>>;
 
-function* verbLines(
+function* subcommandLines(
   place: string,
   commands: readonly Command[],
   options: readonly string[],
@@ -24,7 +24,7 @@ function* verbLines(
   for (const option of options) yield `option ${place} --${option}`;
   for (const command of commands)
     for (const name of [nameOf(command), ...(command.aliases ?? [])])
-      yield* verbLines(`${place} ${name}`, command.commands ?? [], [
+      yield* subcommandLines(`${place} ${name}`, command.commands ?? [], [
         ...options,
         ...Object.keys(command.options ?? {}),
       ]);
@@ -33,7 +33,7 @@ function* verbLines(
 async function* surface(): AsyncIterable<string> {
   for (const program of [KVD, KVADM, KVCLI, KVLAB]) {
     const { name, commands, options, bareOptions = {} } = program;
-    yield* verbLines(
+    yield* subcommandLines(
       name,
       [...commands, completionCommand(program)],
       ["help", "version", ...Object.keys(options)],

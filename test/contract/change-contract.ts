@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import { HOME_GROUP } from "../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
 import type { Row } from "../../src/core/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/core/kv/state.ts";
@@ -35,8 +35,8 @@ export function changeContract(t: Test, make: MakeStorage): void {
       eventRow(1, changed("e", 12), changed("f", 12)),
       eventRow(2, large),
     ];
-    await flush(first.state(HOME_GROUP), changeFlush(1, rows.slice(0, 2)));
-    await flush(first.state(HOME_GROUP), changeFlush(2, rows.slice(2)));
+    await flush(first.state(ROOT_GROUP), changeFlush(1, rows.slice(0, 2)));
+    await flush(first.state(ROOT_GROUP), changeFlush(2, rows.slice(2)));
     const check = (state: StateStorage): void => {
       const from = (revision: number) => comparable([...state.eventRows(revision)]);
       t.same(from(1), comparable(rows));
@@ -46,10 +46,10 @@ export function changeContract(t: Test, make: MakeStorage): void {
       t.same(from(2 ** 33), comparable(rows.slice(4)));
       t.same(from(2 ** 33 + 1), []);
     };
-    check(first.state(HOME_GROUP));
+    check(first.state(ROOT_GROUP));
     await first.close();
     const second = await subject.open();
-    check(second.state(HOME_GROUP));
+    check(second.state(ROOT_GROUP));
     await second.close();
     await subject.dispose();
   });
@@ -58,15 +58,15 @@ export function changeContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 10);
-    await flush(first.state(HOME_GROUP), changeFlush(1, [tombstone("a", 2 ** 40), tombstone("b", 6)]));
+    await flush(first.state(ROOT_GROUP), changeFlush(1, [tombstone("a", 2 ** 40), tombstone("b", 6)]));
     await flush(
-      first.state(HOME_GROUP),
+      first.state(ROOT_GROUP),
       changeFlush(2, [tombstone("b", undefined), tombstone("c", undefined)]),
     );
-    await flush(first.state(HOME_GROUP), changeFlush(3, [tombstone("a", 2 ** 40 + 1)]));
+    await flush(first.state(ROOT_GROUP), changeFlush(3, [tombstone("a", 2 ** 40 + 1)]));
     await first.close();
     const second = await subject.open();
-    const state = second.state(HOME_GROUP);
+    const state = second.state(ROOT_GROUP);
     t.same(
       ["a", "b", "c"].map((key) => state.tombstone(bytesOf(key))),
       [2 ** 40 + 1, undefined, undefined],
@@ -85,7 +85,7 @@ export function changeContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 20);
-    const state = first.state(HOME_GROUP);
+    const state = first.state(ROOT_GROUP);
     await flush(state, changeFlush(1, backlog()));
     // The tombstone of a key that was recreated and deleted again has the later revision.
     await flush(
@@ -105,7 +105,7 @@ export function changeContract(t: Test, make: MakeStorage): void {
     t.same(keys, [3000, undefined, undefined, 2210]);
     await first.close();
     const second = await subject.open();
-    t.equal(second.state(HOME_GROUP).recovered.watermark, 7, "and what is left is all that there should be");
+    t.equal(second.state(ROOT_GROUP).recovered.watermark, 7, "and what is left is all that there should be");
     await second.close();
     await subject.dispose();
   });
@@ -114,15 +114,15 @@ export function changeContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 10);
-    const state = first.state(HOME_GROUP);
+    const state = first.state(ROOT_GROUP);
     await flush(state, changeFlush(1, [eventRow(0, changed("k", 4, "deleted")), tombstone("k", 4)]));
     await flush(state, changeFlush(2, [eventRow(0, changed("k", 9, "deleted")), tombstone("k", 9)], 4));
     t.equal(state.tombstone(bytesOf("k")), 9);
     t.equal([...state.eventRows(1)].length, 1);
     await first.close();
     const second = await subject.open();
-    t.equal(second.state(HOME_GROUP).tombstone(bytesOf("k")), 9);
-    t.equal(second.state(HOME_GROUP).recovered.watermark, 3);
+    t.equal(second.state(ROOT_GROUP).tombstone(bytesOf("k")), 9);
+    t.equal(second.state(ROOT_GROUP).recovered.watermark, 3);
     await second.close();
     await subject.dispose();
   });

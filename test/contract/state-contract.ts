@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import type { Conflict } from "../../src/core/base/errors.ts";
-import { HOME_GROUP, slot } from "../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
 import type { Principal } from "../../src/core/kv/access/principal.ts";
 import type { Result } from "../../src/core/kv/command.ts";
 import type { KeyRecord } from "../../src/core/kv/key-record.ts";
@@ -28,7 +28,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     const lease: Lease = { ttlMs: 30_000, expiresMs: 1_700_000_030_000 };
     const ttl: Expiry = { kind: "ttl", expiresMs: 1_700_000_000_100 };
     const leased: Expiry = { kind: "lease", leaseId: 300 };
@@ -49,7 +49,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     await flush(state, { ...flushOf(2, 3, removed, 0), meta: countsOf(2, 2) });
     await storage.close();
     const second = await subject.open();
-    const { recovered } = second.state(HOME_GROUP);
+    const { recovered } = second.state(ROOT_GROUP);
     t.same(recovered.meta, countsOf(2, 2));
     t.same(comparable([...recovered.leases()]), [
       { id: 300, lease: { ...lease, owner: "ada" } },
@@ -76,13 +76,13 @@ export function stateContract(t: Test, make: MakeStorage): void {
       { table: "principals", id: "gone", principal: plainOne },
       { table: "principals", id: "ada", principal: plainOne },
     ];
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     await flush(state, { ...flushOf(1, 2, rows, 0), meta: { ...FRESH_META, principalCount: 3 } });
     const removed: Row[] = [{ table: "principals", id: "gone", principal: undefined }];
     await flush(state, { ...flushOf(2, 3, removed, 0), meta: { ...FRESH_META, principalCount: 2 } });
     await storage.close();
     const second = await subject.open();
-    const { recovered } = second.state(HOME_GROUP);
+    const { recovered } = second.state(ROOT_GROUP);
     t.equal(recovered.meta.principalCount, 2);
     t.same(
       comparable([...recovered.principals()]),
@@ -99,7 +99,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     const key = bytesOf("k");
     await flush(state, flushOf(1, 2, [keyRow(key, record(bytesOf("old"), 1))], 1));
     let ended = false;
@@ -144,15 +144,15 @@ export function stateContract(t: Test, make: MakeStorage): void {
     ];
     const lengths = [0, 1, 2027, 4096, 1_048_576];
     const rows = keys.map((key, index) => keyRow(key, record(pattern(lengths[index] ?? 3, index), index)));
-    await flush(first.state(HOME_GROUP), flushOf(1, 4, rows, rows.length));
+    await flush(first.state(ROOT_GROUP), flushOf(1, 4, rows, rows.length));
     await flush(
-      first.state(HOME_GROUP),
+      first.state(ROOT_GROUP),
       flushOf(4, 5, [keyRow(Uint8Array.of(9), undefined)], rows.length - 1),
     );
     await first.close();
 
     const second = await subject.open();
-    const state = second.state(HOME_GROUP);
+    const state = second.state(ROOT_GROUP);
     t.equal(state.recovered.watermark, 5);
     t.same(state.recovered.meta, {
       ...FRESH_META,
@@ -184,7 +184,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     const rows = Array.from({ length: 100 }, (_, at) => keyRow(Uint8Array.of(at), record(pattern(5000, at))));
     await flush(state, flushOf(1, 2, rows, 100));
     for (let round = 0; round < 300; round++) {
@@ -205,12 +205,12 @@ export function stateContract(t: Test, make: MakeStorage): void {
       slot: slot(at),
       records: executedRecords(at),
     }));
-    await flush(first.state(HOME_GROUP), flushOf(1, 8, rows, 0));
+    await flush(first.state(ROOT_GROUP), flushOf(1, 8, rows, 0));
     const gone = [{ table: "executed" as const, slot: slot(5), records: undefined }];
-    await flush(first.state(HOME_GROUP), flushOf(8, 9, gone, 0));
+    await flush(first.state(ROOT_GROUP), flushOf(8, 9, gone, 0));
     await first.close();
     const second = await subject.open();
-    const found = [...second.state(HOME_GROUP).recovered.executed()];
+    const found = [...second.state(ROOT_GROUP).recovered.executed()];
     t.same(comparable(found), comparable([3, 7].map((at) => ({ slot: at, records: executedRecords(at) }))));
     await second.close();
     await subject.dispose();
@@ -221,12 +221,12 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const first = await subject.open();
     await learn(first, 10);
     const rows = [1, 2].map((at) => keyRow(Uint8Array.of(at), record(pattern(50, at))));
-    await flush(first.state(HOME_GROUP), flushOf(1, 5, rows, 2));
+    await flush(first.state(ROOT_GROUP), flushOf(1, 5, rows, 2));
     await first.close();
 
     const second = await subject.open();
-    await subject.damageKey(HOME_GROUP, Uint8Array.of(2));
-    const state = second.state(HOME_GROUP);
+    await subject.damageKey(ROOT_GROUP, Uint8Array.of(2));
+    const state = second.state(ROOT_GROUP);
     t.equal(state.recovered.watermark, 5, "it is found only when it is read");
     t.type(state.get(Uint8Array.of(1)), "object");
     t.throws(() => state.get(Uint8Array.of(2)), /a record fails its checks/);
@@ -234,9 +234,9 @@ export function stateContract(t: Test, make: MakeStorage): void {
     await second.close();
 
     const third = await subject.open();
-    t.equal(third.state(HOME_GROUP).recovered.watermark, 1);
-    t.equal(third.state(HOME_GROUP).get(Uint8Array.of(1)), undefined);
-    t.equal(third.recoverLog(HOME_GROUP).learned, 10, "the log has all that it came from");
+    t.equal(third.state(ROOT_GROUP).recovered.watermark, 1);
+    t.equal(third.state(ROOT_GROUP).get(Uint8Array.of(1)), undefined);
+    t.equal(third.recoverLog(ROOT_GROUP).learned, 10, "the log has all that it came from");
     await third.close();
     await subject.dispose();
   });
@@ -245,7 +245,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     t.throws(() => state.flush(flushOf(2, 3, [], 0), () => t.fail("done")), { name: "AssertionError" });
     t.throws(() => state.flush(flushOf(1, 1, [], 0), () => t.fail("done")), { name: "AssertionError" });
     await flush(state, flushOf(1, 3, [], 0));

@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import { type GroupId, HOME_GROUP, nodeId, type Slot, slot } from "../../src/core/base/ids.ts";
+import { type GroupId, nodeId, ROOT_GROUP, type Slot, slot } from "../../src/core/base/ids.ts";
 import { FRESH_META } from "../../src/core/kv/state.ts";
 import type { LogEntry } from "../../src/core/paxos/log/log-reader.ts";
 import { without } from "../../src/core/paxos/membership/membership-step.ts";
@@ -42,7 +42,7 @@ function identityContract(t: Test, make: MakeStorage): void {
     const storage = await subject.open();
     t.same(comparable(storage.identity), comparable({ ...IDENTITY, startCount: 1 }));
     t.same(storage.peers, []);
-    const log = storage.recoverLog(HOME_GROUP);
+    const log = storage.recoverLog(ROOT_GROUP);
     t.same(comparable({ ...log, damaged: [...log.damaged] }), {
       promised: 0,
       acceptedMax: 0,
@@ -53,8 +53,8 @@ function identityContract(t: Test, make: MakeStorage): void {
       membership: { since: 1, membership: comparable(IDENTITY.genesis) },
       damaged: [],
     });
-    t.equal(storage.logReader(HOME_GROUP).read(slot(1)), undefined);
-    const { recovered } = storage.state(HOME_GROUP);
+    t.equal(storage.logReader(ROOT_GROUP).read(slot(1)), undefined);
+    const { recovered } = storage.state(ROOT_GROUP);
     t.equal(recovered.watermark, 1);
     t.same(recovered.meta, FRESH_META);
     t.equal(recovered.stateHash, 0);
@@ -93,7 +93,7 @@ function identityContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     t.same(comparable(second.peers), expected);
-    t.equal(second.recoverLog(HOME_GROUP).promised, bal(1));
+    t.equal(second.recoverLog(ROOT_GROUP).promised, bal(1));
     await second.close();
     await subject.dispose();
   });
@@ -114,7 +114,7 @@ function logContract(t: Test, make: MakeStorage): void {
     await write(first, learned(3, 12345.5));
     for (const entry of entries) {
       t.same(
-        comparable(first.logReader(HOME_GROUP).read(entry.slot)),
+        comparable(first.logReader(ROOT_GROUP).read(entry.slot)),
         comparable(entry),
         `slot ${entry.slot} before`,
       );
@@ -122,7 +122,7 @@ function logContract(t: Test, make: MakeStorage): void {
     await first.close();
 
     const second = await subject.open();
-    const log = second.recoverLog(HOME_GROUP);
+    const log = second.recoverLog(ROOT_GROUP);
     t.match(log, {
       promised: bal(2),
       acceptedMax: bal(2),
@@ -133,7 +133,7 @@ function logContract(t: Test, make: MakeStorage): void {
     });
     t.same(comparable(acceptedOf(second)), comparable(entries.slice(2)), "from the learned watermark on");
     t.same([...log.damaged], []);
-    const reader = second.logReader(HOME_GROUP);
+    const reader = second.logReader(ROOT_GROUP);
     for (const entry of entries)
       t.same(comparable(reader.read(entry.slot)), comparable(entry), `slot ${entry.slot}`);
     for (const gap of [5, 6, 8]) t.equal(reader.read(slot(gap)), undefined, `slot ${gap} is empty`);
@@ -150,12 +150,12 @@ function logContract(t: Test, make: MakeStorage): void {
     await t.rejects(write(first, promise(1), ...entries, membership), /I11/, "its entry is not learned");
     await first.close();
     const second = await subject.open();
-    t.same(comparable(second.recoverLog(HOME_GROUP).membership.membership), comparable(IDENTITY.genesis));
+    t.same(comparable(second.recoverLog(ROOT_GROUP).membership.membership), comparable(IDENTITY.genesis));
     await write(second, promise(1), ...entries, membership, learned(3));
     await second.close();
     const third = await subject.open();
     t.same(
-      comparable(third.recoverLog(HOME_GROUP).membership),
+      comparable(third.recoverLog(ROOT_GROUP).membership),
       comparable({ since: 3, membership: changed }),
     );
     await t.rejects(write(third, membership), /I11/, "twice");
@@ -173,7 +173,7 @@ function logContract(t: Test, make: MakeStorage): void {
     }
     await first.close();
     const second = await subject.open();
-    const { damaged } = second.recoverLog(HOME_GROUP);
+    const { damaged } = second.recoverLog(ROOT_GROUP);
     const accepted = acceptedOf(second);
     t.same([...damaged], []);
     for (const [index, length] of lengths.entries()) {
@@ -191,7 +191,7 @@ function logContract(t: Test, make: MakeStorage): void {
     for (const [index, length] of lengths.entries()) {
       const round = index + 1;
       await write(first, promise(round), entryWrite(1, pattern(length, round), { round }));
-      const read = first.logReader(HOME_GROUP).read(slot(1));
+      const read = first.logReader(ROOT_GROUP).read(slot(1));
       t.same(comparable(read), comparable(entryAt(1, pattern(length, round), { round })), `${length} bytes`);
     }
     await write(
@@ -204,7 +204,7 @@ function logContract(t: Test, make: MakeStorage): void {
     const second = await subject.open();
     const expected = [entryAt(1, pattern(2500, 5), { round: 5 }), entryAt(2, pattern(5), { round: 9 })];
     t.same(comparable(acceptedOf(second)), comparable(expected));
-    t.equal(second.recoverLog(HOME_GROUP).acceptedMax, bal(9));
+    t.equal(second.recoverLog(ROOT_GROUP).acceptedMax, bal(9));
     await second.close();
     await subject.dispose();
   });
@@ -268,7 +268,7 @@ function commitContract(t: Test, make: MakeStorage): void {
       storage.writeLog([group(promise(1), entryWrite(1, pattern(100)))], () => {
         calls++;
         t.notOk(within, "not within the call");
-        t.type(storage.logReader(HOME_GROUP).read(slot(1)), "object");
+        t.type(storage.logReader(ROOT_GROUP).read(slot(1)), "object");
         resolve();
       });
       within = false;
@@ -292,9 +292,9 @@ function commitContract(t: Test, make: MakeStorage): void {
     });
     await first.close();
     const second = await subject.open();
-    t.match(second.recoverLog(HOME_GROUP), { learned: 51, end: 51, digest: 51 * 31, damaged: { length: 0 } });
+    t.match(second.recoverLog(ROOT_GROUP), { learned: 51, end: 51, digest: 51 * 31, damaged: { length: 0 } });
     t.same(
-      comparable(second.logReader(HOME_GROUP).read(slot(50))),
+      comparable(second.logReader(ROOT_GROUP).read(slot(50))),
       comparable(entryAt(50, pattern(600, 50))),
     );
     await second.close();
@@ -328,12 +328,12 @@ function truncateContract(t: Test, make: MakeStorage): void {
       bytesMax = Math.max(bytesMax, first.logBytes());
     }
     t.ok(bytesMax < 2000 * 900 * 0.9, `never more than ${bytesMax} bytes`);
-    t.equal(first.logReader(HOME_GROUP).read(slot(1)), undefined);
+    t.equal(first.logReader(ROOT_GROUP).read(slot(1)), undefined);
     await first.close();
     const second = await subject.open();
-    const log = second.recoverLog(HOME_GROUP);
+    const log = second.recoverLog(ROOT_GROUP);
     t.match(log, { firstKept: 1601, learned: 2001, end: 2001, damaged: { length: 0 } });
-    const reader = second.logReader(HOME_GROUP);
+    const reader = second.logReader(ROOT_GROUP);
     t.equal(reader.read(slot(1600)), undefined);
     for (const at of [1601, 1777, 2000]) {
       t.same(comparable(reader.read(slot(at))), comparable(entryAt(at, pattern(900, at))), `slot ${at}`);
@@ -344,7 +344,7 @@ function truncateContract(t: Test, make: MakeStorage): void {
 }
 
 async function flushUpTo(storage: Storage, at: number): Promise<void> {
-  const state = storage.state(HOME_GROUP);
+  const state = storage.state(ROOT_GROUP);
   const from = flushed.get(state) ?? state.recovered.watermark;
   await flush(state, flushOf(from, at, [], 0));
   flushed.set(state, slot(at));
@@ -359,34 +359,34 @@ function damageContract(t: Test, make: MakeStorage): void {
     const writes = [1, 2, 3, 4, 5, 6].map((at) => entryWrite(at, pattern(3000, at)));
     await write(first, promise(1), ...writes, learned(4));
     await first.close();
-    await subject.damage(HOME_GROUP, slot(2));
-    await subject.damage(HOME_GROUP, slot(5));
+    await subject.damage(ROOT_GROUP, slot(2));
+    await subject.damage(ROOT_GROUP, slot(5));
 
     const second = await subject.open();
-    const log = second.recoverLog(HOME_GROUP);
+    const log = second.recoverLog(ROOT_GROUP);
     t.same([...log.damaged], [2, 5]);
     t.same(slotsOf(acceptedOf(second)), [4, 6]);
-    t.equal(second.logReader(HOME_GROUP).read(slot(2)), "damaged");
-    t.equal(second.logReader(HOME_GROUP).read(slot(5)), "damaged");
-    t.same(comparable(second.logReader(HOME_GROUP).read(slot(3))), comparable(entryAt(3, pattern(3000, 3))));
+    t.equal(second.logReader(ROOT_GROUP).read(slot(2)), "damaged");
+    t.equal(second.logReader(ROOT_GROUP).read(slot(5)), "damaged");
+    t.same(comparable(second.logReader(ROOT_GROUP).read(slot(3))), comparable(entryAt(3, pattern(3000, 3))));
     await second.close();
 
     const third = await subject.open();
-    t.same([...third.recoverLog(HOME_GROUP).damaged], [2, 5], "a restart forgets no damage");
+    t.same([...third.recoverLog(ROOT_GROUP).damaged], [2, 5], "a restart forgets no damage");
     await write(third, entryWrite(7, pattern(10, 7)));
     await third.close();
     const fourth = await subject.open();
-    t.same([...fourth.recoverLog(HOME_GROUP).damaged], [2, 5], "nor does a write beside it");
+    t.same([...fourth.recoverLog(ROOT_GROUP).damaged], [2, 5], "nor does a write beside it");
     await write(fourth, entryWrite(2, pattern(100, 2), { chosen: true }));
     await write(fourth, entryWrite(5, pattern(8000, 5)));
-    t.same(comparable(fourth.logReader(HOME_GROUP).read(slot(5))), comparable(entryAt(5, pattern(8000, 5))));
+    t.same(comparable(fourth.logReader(ROOT_GROUP).read(slot(5))), comparable(entryAt(5, pattern(8000, 5))));
     await fourth.close();
 
     const fifth = await subject.open();
-    t.same([...fifth.recoverLog(HOME_GROUP).damaged], [], "healed");
+    t.same([...fifth.recoverLog(ROOT_GROUP).damaged], [], "healed");
     t.same(slotsOf(acceptedOf(fifth)), [4, 5, 6, 7]);
     const healed = entryAt(2, pattern(100, 2), { chosen: true });
-    t.same(comparable(fifth.logReader(HOME_GROUP).read(slot(2))), comparable(healed));
+    t.same(comparable(fifth.logReader(ROOT_GROUP).read(slot(2))), comparable(healed));
     await write(fifth, learned(8));
     await fifth.close();
     await subject.dispose();

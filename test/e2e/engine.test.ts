@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { present } from "../../src/core/base/assert.ts";
-import { whyUnmended } from "../../src/system/io/lmdb-engine.ts";
+import { whyUnpatched } from "../../src/system/io/lmdb-engine.ts";
 import { PUBLISHED_ENGINE } from "../checks/engine/stress.ts";
 import { withCluster } from "../framework/clusters/with-cluster.ts";
 import { runAt } from "../framework/processes/run-at.ts";
@@ -19,7 +19,7 @@ t.test("a real node and its engine", { timeout: 300_000 }, (t) =>
     await client.put("large", value, { timeoutMs: 60_000 });
 
     await t.test("it names its engine, and warns of an unmended one", async (t) => {
-      t.equal(await engine(), whyUnmended === undefined ? "mended" : "unmended");
+      t.equal(await engine(), whyUnpatched === undefined ? "mended" : "unmended");
       process.env["LMDB_PREBUILD"] = PUBLISHED_ENGINE;
       await cluster.restart("n1").finally(() => delete process.env["LMDB_PREBUILD"]);
       t.equal(await engine(), "unmended");

@@ -6,7 +6,7 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../src/core/base/ids.ts";
 import type { Address } from "../../src/core/base/seams.ts";
 import { FAULT_FILES } from "../../src/node/daemon/fault-file.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../../src/node/storage/format/record.ts";
@@ -38,7 +38,7 @@ async function falsify(path: string): Promise<void> {
     tables: STATE_TABLES,
     mode: "write",
   });
-  const key = groupKey(HOME_GROUP);
+  const key = groupKey(ROOT_GROUP);
   const record = present(environment.get("meta", key), "the state has a mark");
   const mark = decodeStateMark(
     present(openRecord(crypto, RECORD_TYPE.stateMeta, key, record), "it is sound"),
@@ -47,7 +47,7 @@ async function falsify(path: string): Promise<void> {
   const body = encodeStateMark({ ...mark, machine });
   const five = { value: Uint8Array.of(0x35), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
   await environment.commit([
-    stateOperation(crypto, HOME_GROUP, { table: "keys", key: new TextEncoder().encode("n"), record: five }),
+    stateOperation(crypto, ROOT_GROUP, { table: "keys", key: new TextEncoder().encode("n"), record: five }),
     { table: "meta", key, value: makeRecord(crypto, RECORD_TYPE.stateMeta, key, body) },
   ]);
   await environment.close();

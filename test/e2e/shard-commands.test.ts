@@ -6,7 +6,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { openClient } from "../../src/client/open.ts";
 import { present } from "../../src/core/base/assert.ts";
-import { type GroupId, HOME_GROUP, nodeId } from "../../src/core/base/ids.ts";
+import { type GroupId, nodeId, ROOT_GROUP } from "../../src/core/base/ids.ts";
 import { textBytes } from "../../src/core/kv/key-text.ts";
 import { ALL_HOME } from "../../src/core/kv/shards/map.ts";
 import { markQuarantined } from "../../src/node/storage/directory/directory-contents.ts";
@@ -173,7 +173,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
 
   await t.test("the snapshot of one group is not restored", async (t) => {
     const address = present(cluster.addresses()[0], "n1");
-    const refusals = [HOME_GROUP, 1 as GroupId].map(async (group) => {
+    const refusals = [ROOT_GROUP, 1 as GroupId].map(async (group) => {
       const operator = admin.shards.operator(group);
       const raw = await operator.snapshot(address, { least: await operator.watermarkAt(address) });
       await writeSnapshot(

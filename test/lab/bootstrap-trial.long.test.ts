@@ -1,5 +1,5 @@
 import t from "tap";
-import { FoundingTrial } from "../../src/lab/bootstrap-trial.ts";
+import { BootstrapTrial } from "../../src/lab/bootstrap-trial.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 
 /** `SEEDS=from..to`, both included. */
@@ -7,7 +7,7 @@ const { SEEDS = "1..40" } = process.env;
 const [FROM, TO] = SEEDS.split("..").map(Number) as [number, number];
 const crypto = new SystemCrypto();
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
-const trial = (seed: number) => new FoundingTrial({ seed, crypto, settle }).run();
+const trial = (seed: number) => new BootstrapTrial({ seed, crypto, settle }).run();
 
 t.test(`a cluster is founded once, whichever members are wiped (seeds ${FROM}..${TO})`, async (t) => {
   const counts = { founded: 0, wiped: 0, unfounded: 0 };

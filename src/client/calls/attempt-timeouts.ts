@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Call, CallPhase } from "./call.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import type { Links } from "./links.ts";
@@ -53,7 +53,7 @@ export class AttemptTimeouts {
    * other case an early retry would only add to the load.
    */
   #isHeldUpByLag({ options, group }: Call, { node, id, token }: Sent, nowMs: number): boolean {
-    if (options.target.kind !== "replica" || options.waitMs || group !== HOME_GROUP) return false;
+    if (options.target.kind !== "replica" || options.waitMs || group !== ROOT_GROUP) return false;
     if (node.repliedAfterId < id || node.applied >= token) return false;
     if (this.#directory.nextToOpen(nowMs) !== undefined) return true;
     return [...this.#directory.nodes()].some((other) => other !== node && other.phase.kind === "up");

@@ -1,7 +1,7 @@
 import { costOf, isUrgent } from "../../core/admission/cost.ts";
 import { FairQueue, type JobHandler } from "../../core/admission/fair-queue.ts";
 import type { Failure } from "../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
 import type { Attempt, Call } from "./call.ts";
@@ -54,7 +54,7 @@ export class Backlog {
   }
 
   noteWait(sender: string, waitedMs: number): void {
-    this.#queueOf(HOME_GROUP).noteWait(sender, waitedMs);
+    this.#queueOf(ROOT_GROUP).noteWait(sender, waitedMs);
   }
 
   /** Starts the calls that fit into the window now. */

@@ -2,7 +2,7 @@ import type { Job, Ticket } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
 import { doubledPauseMs } from "../../core/base/back-off.ts";
 import { ANSWERS_OF_THE_LOG, type ErrorCode, type Failure } from "../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Random } from "../../core/base/seams.ts";
 import type { CallRecord, CallTerms } from "../../core/calls/call.ts";
 import type { IdOptions } from "../../core/calls/request-id.ts";
@@ -75,7 +75,7 @@ export function newCall(options: CallOptions): Call {
   return {
     options,
     phase: PARKED,
-    group: HOME_GROUP,
+    group: ROOT_GROUP,
     retries: 0,
     redirects: 0,
     isDoubtful: false,

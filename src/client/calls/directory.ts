@@ -1,6 +1,6 @@
 import { unreachable } from "../../core/base/assert.ts";
 import type { GroupId, Slot } from "../../core/base/ids.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { decodeShape } from "../../core/base/shape.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -174,11 +174,11 @@ export class Directory {
   }
 
   leaderOf(group: GroupId): KnownNode | undefined {
-    return group === HOME_GROUP ? this.leader : this.#groupLeaders.get(group);
+    return group === ROOT_GROUP ? this.leader : this.#groupLeaders.get(group);
   }
 
   setLeader(group: GroupId, node: KnownNode | undefined): void {
-    if (group === HOME_GROUP) this.leader = node;
+    if (group === ROOT_GROUP) this.leader = node;
     else this.#groupLeaders.set(group, node);
   }
 
@@ -197,14 +197,14 @@ export class Directory {
 
   /** Forgets the node as the leader of every group. */
   depose(node: KnownNode): void {
-    for (const group of [HOME_GROUP, ...this.#groupLeaders.keys()])
+    for (const group of [ROOT_GROUP, ...this.#groupLeaders.keys()])
       if (this.leaderOf(group) === node) this.setLeader(group, undefined);
   }
 
   /** Chooses a node for `target`. It takes `avoid` only when no other is available. */
-  choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = HOME_GROUP): Choice {
+  choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = ROOT_GROUP): Choice {
     // Most nodes of a large cluster would only relay a read of another group, so its leader is asked.
-    if (target.kind === "replica" && group !== HOME_GROUP && this.leaderOf(group) !== avoid)
+    if (target.kind === "replica" && group !== ROOT_GROUP && this.leaderOf(group) !== avoid)
       return this.choose({ kind: "leader" }, avoid, nowMs, group);
     switch (target.kind) {
       case "node":

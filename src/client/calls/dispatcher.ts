@@ -3,7 +3,7 @@ import { assert, unreachable } from "../../core/base/assert.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import { failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { Pauses, pauseMsOf } from "../../core/base/pauses.ts";
 import type { Address, Random } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
@@ -151,7 +151,7 @@ export class Dispatcher implements Calls, LinksHandler {
     const call = this.#attempts.get(reply.id);
     const current = call?.phase.kind === "sent" && call.phase.id === reply.id ? call.phase : undefined;
     // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
-    if (reply.applied > 0) this.directory.learnLeader(HOME_GROUP, reply, node);
+    if (reply.applied > 0) this.directory.learnLeader(ROOT_GROUP, reply, node);
     else if (call && current) this.directory.learnLeader(call.group, reply, node);
     if (call === undefined) return;
     if (current && wasServed(reply)) this.#backlog.leave(call, bytes);
@@ -348,7 +348,7 @@ export class Dispatcher implements Calls, LinksHandler {
     if (refusal.code === "overloaded") return this.#retryLater(call, refusal);
     if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
     // If no node reaches the group, the map may have changed, so fetch it again.
-    if (call.group !== HOME_GROUP && call.retries > 0) this.#maps.fetch(nowMs);
+    if (call.group !== ROOT_GROUP && call.retries > 0) this.#maps.fetch(nowMs);
     const leader = this.directory.leaderOf(call.group);
     if (
       refusal.code === "not_leader" &&

@@ -1,6 +1,6 @@
 import { compareBytes, prefixEnd } from "../../core/base/bytes.ts";
 import type { GroupId } from "../../core/base/ids.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
@@ -47,7 +47,7 @@ export function sectionsOf(
 
 /** Divides a section among the groups that serve it. */
 export function sharesOf(map: ShardMap, { start, end, scope }: Section): readonly Share[] {
-  if (scope === undefined) return [{ start, end, group: HOME_GROUP }];
+  if (scope === undefined) return [{ start, end, group: ROOT_GROUP }];
   const { prefix } = scope;
   return [...shardsByGroup(entryFor(map.prefixes, prefix)?.owners ?? ALL_HOME)]
     .map(([group, owned]) => ({ start, end, group, scope: { prefix, shards: owned & scope.shards } }))

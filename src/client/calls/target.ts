@@ -1,5 +1,5 @@
 import type { GroupId } from "../../core/base/ids.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { invalidAddressReason } from "../../core/base/text/endpoint-text.ts";
 import type { Operation } from "../../core/kv/command.ts";
@@ -29,7 +29,7 @@ export type Target = (
 export const LEADER: Target = { kind: "leader" };
 export const REPLICA: Target = { kind: "replica" };
 
-export function groupOfTarget({ group = HOME_GROUP }: Target, map: ShardMap): GroupId {
+export function groupOfTarget({ group = ROOT_GROUP }: Target, map: ShardMap): GroupId {
   return typeof group === "number" ? group : group(map);
 }
 
@@ -44,11 +44,11 @@ export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Ui
  */
 export function executorOf(operation: Operation): Target {
   const group = (map: ShardMap): GroupId => {
-    if (map.prefixes.length === 0) return HOME_GROUP;
+    if (map.prefixes.length === 0) return ROOT_GROUP;
     const location = locateTogether(map.prefixes, keysOfOperation(operation));
     return "shard" in location
-      ? (entryFor(map.prefixes, location.prefix)?.owners[location.shard] ?? HOME_GROUP)
-      : HOME_GROUP;
+      ? (entryFor(map.prefixes, location.prefix)?.owners[location.shard] ?? ROOT_GROUP)
+      : ROOT_GROUP;
   };
   return { kind: "leader", group };
 }

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { misuse, shown } from "../arguments/misuse.ts";
 
 /** The text of more spans might not fit into a command line. */
@@ -21,7 +21,7 @@ export class RevisionSet {
     set.#spans = String(text)
       .split(",")
       .map((part) => {
-        const [, group = HOME_GROUP, first, last = first] = SPAN.exec(part.trim()) ?? [];
+        const [, group = ROOT_GROUP, first, last = first] = SPAN.exec(part.trim()) ?? [];
         const span = { group: Number(group), first: Number(first), last: Number(last) };
         if (span.first <= span.last) return span;
         throw misuse(`only is ${shown(text)}; expected revisions such as 42-45,47`);
@@ -48,7 +48,7 @@ export class RevisionSet {
   get text(): string | undefined {
     if (this.#spans.length === 0 || this.#spans.length > SPANS_MAX) return undefined;
     const textOf = ({ group, first, last }: Span): string =>
-      `${group === HOME_GROUP ? "" : `${group}=`}${first}${last === first ? "" : `-${last}`}`;
+      `${group === ROOT_GROUP ? "" : `${group}=`}${first}${last === first ? "" : `-${last}`}`;
     return this.#spans.map(textOf).join(",");
   }
 }

@@ -1,5 +1,5 @@
 import { keyAfter } from "../../core/base/bytes.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
@@ -29,7 +29,7 @@ export async function countKeys(caller: Caller, options: CountOptions): Promise<
     // Home refuses this with the reason: each group counts its own revisions.
     const isRefused = namesRevision && locate(map.prefixes, rest).kind === "spread";
     const [section = rest, following] = isRefused ? [] : sectionsOf(map.prefixes, rest);
-    const shares = isRefused ? [{ ...rest, group: HOME_GROUP }] : sharesOf(map, section);
+    const shares = isRefused ? [{ ...rest, group: ROOT_GROUP }] : sharesOf(map, section);
     parts.push(...(await Promise.all(shares.map((share) => countShare(caller, share, options)))));
     return following?.start;
   };

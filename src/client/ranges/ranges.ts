@@ -1,6 +1,6 @@
 import { compareBytes, keyAfter } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import { pause } from "../../core/calls/pause.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
@@ -72,7 +72,7 @@ export async function rangePage(caller: Caller, options: RangeOptions): Promise<
   const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
   if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
     try {
-      const reply = await read({ ...interval, group: HOME_GROUP }, size, options);
+      const reply = await read({ ...interval, group: ROOT_GROUP }, size, options);
       return { items: reply.body.items, more: reply.body.more, ...answeredAs(reply, options) };
     } catch (error) {
       if (!hasCode(error, "moved")) throw error;

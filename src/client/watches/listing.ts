@@ -1,6 +1,6 @@
 import { keyAfter } from "../../core/base/bytes.ts";
 import { compacted, hasCode, KvdError } from "../../core/base/errors.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
 import { groupOf } from "../../core/kv/shards/map.ts";
@@ -55,7 +55,7 @@ async function readPage(
   try {
     return (await source.ask({ kind: "replica", ...routing }, question, { timeoutMs, signal })).body;
   } catch (error) {
-    const isRemoved = routing.group !== HOME_GROUP && groupOf(source.map, routing.group) === undefined;
+    const isRemoved = routing.group !== ROOT_GROUP && groupOf(source.map, routing.group) === undefined;
     const hasMoved = isRemoved || hasCode(error, "moved") || hasCode(error, "cross_shard");
     throw hasMoved ? new KvdError(compacted(from - 1, from)) : error;
   }

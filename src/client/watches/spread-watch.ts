@@ -1,6 +1,6 @@
 import { equalBytes } from "../../core/base/bytes.ts";
 import { compacted, failure, hasCode, KvdError } from "../../core/base/errors.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../core/base/limits.ts";
 import { pause } from "../../core/calls/pause.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
@@ -144,7 +144,7 @@ export class SpreadWatch {
     if (sharded !== undefined && !this.#needsCursor) this.#refuseForeignRevision(map, sharded.prefix);
     this.#needsCursor ||= sharded !== undefined;
     this.#position = marks;
-    const gone = marks.find(({ group }) => group !== HOME_GROUP && groupOf(map, group) === undefined);
+    const gone = marks.find(({ group }) => group !== ROOT_GROUP && groupOf(map, group) === undefined);
     if (gone !== undefined) throw forgotten(map, gone);
     const starting = marks.filter(({ from }) => from === 0);
     return lanesOf(map, starting.length > 0 ? starting : marks);
@@ -155,7 +155,7 @@ export class SpreadWatch {
     const before = this.#position
       .filter(({ from }) => from > 1)
       .map((mark) => ({ ...mark, from: mark.from - 1 }));
-    if (placedMarks(map, before).every(({ group }) => group === HOME_GROUP)) return;
+    if (placedMarks(map, before).every(({ group }) => group === ROOT_GROUP)) return;
     const message = `${shownKey(prefix)} is sharded, and each group counts its own revisions: resume from the cursor of a watch, not from a revision`;
     throw new KvdError(failure("cross_shard", "not_applied", message));
   }

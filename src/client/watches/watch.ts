@@ -1,5 +1,5 @@
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { WatchEvent } from "../replies.ts";
@@ -75,7 +75,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** For `CurrentWatch`: the keys as of the last reported revision. A sharded watch has its own for each group. */
   static list(watch: Watch, revision: number, keysOnly: boolean): Listing {
     const { start, end } = watch.#plan;
-    const lanes = watch.#spread?.marks ?? [{ start, end, from: revision + 1, group: HOME_GROUP }];
+    const lanes = watch.#spread?.marks ?? [{ start, end, from: revision + 1, group: ROOT_GROUP }];
     return listLanes(watch.#source, lanes, { ...watch.#plan, keysOnly, signal: watch.#stop.signal });
   }
 

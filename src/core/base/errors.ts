@@ -116,7 +116,7 @@ export const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 /** The refusal of a change of which an earlier attempt may have been executed. */
-export function afterDoubt(refusal: Failure): Failure {
+export function afterUnknownOutcome(refusal: Failure): Failure {
   return ANSWERS_OF_THE_LOG.has(refusal.code) ? refusal : { ...refusal, outcome: "unknown" };
 }
 

@@ -24,7 +24,7 @@ const NODES_PER_ROUND = NODE_ID_MAX + 1;
 export const ROUND_LIMIT = 2 ** 43;
 
 export const NOBODY = 0 as NodeId;
-export const HOME_GROUP = 0 as GroupId;
+export const ROOT_GROUP = 0 as GroupId;
 /** Smaller than every ballot that a node can use. It stands for "nothing promised" and "nothing accepted". */
 export const BALLOT_ZERO = 0 as Ballot;
 

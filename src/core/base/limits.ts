@@ -112,12 +112,12 @@ export const PREFIX_BYTES_MAX = 256;
 /** Finished moves that are remembered, so that a watch can follow a shard. Older changes count as compacted. */
 export const PAST_MOVES_MAX = 256;
 /** While there are groups, home stamps a batch at least this often. */
-export const HOME_STAMP_MS = 5_000;
+export const ROOT_STAMP_MS = 5_000;
 /**
  * A node serves shards only while its copy of home is younger than this. The limit bounds how long a revoked principal
  * is served, and how far a group's time is ahead of home's after a restart of all nodes.
  */
-export const HOME_AGE_MS_MAX = 10_000;
+export const ROOT_AGE_MS_MAX = 10_000;
 
 /** Slots and bytes that a group may have proposed and not yet chosen. */
 export const IN_FLIGHT_SLOTS_MAX = 64;

@@ -1,8 +1,8 @@
 // A call is one caller's request through all its attempts. Its final failure tells whether a change may have been executed.
 // The library's dispatcher and the front's port both decide that here.
 
-import { afterDoubt, type ErrorCode, type Failure, failure } from "../base/errors.ts";
-import { type GroupId, HOME_GROUP } from "../base/ids.ts";
+import { afterUnknownOutcome, type ErrorCode, type Failure, failure } from "../base/errors.ts";
+import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 import type { Request } from "../wire/request-messages.ts";
 
 export const SHARDED =
@@ -61,7 +61,7 @@ export interface CallRecord {
 export function verdict(call: CallRecord, refusal: Failure): Failure {
   // A read changes nothing, so its outcome is never unknown.
   if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
-  return call.isDoubtful ? afterDoubt(refusal) : refusal;
+  return call.isDoubtful ? afterUnknownOutcome(refusal) : refusal;
 }
 
 /** The final failure of a call whose caller has lost interest. */
@@ -80,7 +80,7 @@ export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failu
   const isDoubtful = call.isDoubtful || isSent;
   const within = `within ${Math.round(call.options.timeoutMs)} ms`;
   const last = call.lastFailure;
-  const isGroupSilent = call.group !== HOME_GROUP && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
+  const isGroupSilent = call.group !== ROOT_GROUP && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
   const hint = isGroupSilent
     ? `; if group ${call.group} has lost its majority, kvadm doctor names the way out`
     : "";

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { RESULT_GRACE_MS } from "../base/limits.ts";
 
-interface Doubtful {
+interface InDoubt {
   readonly sequence: number;
   readonly deadlineMs: number;
 }
@@ -16,7 +16,7 @@ export class SequenceWindow {
   #acknowledged = 0;
   /** Finished sequences that cannot be acknowledged yet, because an earlier one is unfinished. */
   readonly #finished = new Set<number>();
-  #doubtful: Doubtful[] = [];
+  #doubtful: InDoubt[] = [];
 
   get acknowledged(): number {
     return this.#acknowledged;
@@ -47,7 +47,7 @@ export class SequenceWindow {
 
   /** Finishes the doubtful requests that no node can execute or remember at cluster time `timeMs`. */
   expire(timeMs: number): void {
-    const kept: Doubtful[] = [];
+    const kept: InDoubt[] = [];
     for (const entry of this.#doubtful) {
       if (timeMs > entry.deadlineMs + RESULT_GRACE_MS) this.finish(entry.sequence);
       else kept.push(entry);

@@ -8,7 +8,7 @@ import {
 } from "../base/cluster-version.ts";
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
-import { BALLOT_ZERO, type Ballot, HOME_GROUP, type Slot } from "../base/ids.ts";
+import { BALLOT_ZERO, type Ballot, ROOT_GROUP, type Slot } from "../base/ids.ts";
 import { DEFAULT_LEADER_POLICY, isDefaultPolicy, type LeaderPolicy } from "../base/leader-policy.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
@@ -110,7 +110,7 @@ export class Machine {
     reader: MachineReader,
     recovered: RecoveredMachine,
     crypto: Pick<Crypto, "crc32">,
-    group: GroupId = HOME_GROUP,
+    group: GroupId = ROOT_GROUP,
   ) {
     this.ownedShards = new OwnedShards(group, recovered.meta.sharding);
     this.#reader = reader;
@@ -467,7 +467,7 @@ export class Machine {
     const { group } = this.ownedShards;
     for (const act of declarationOf(operation).acts?.(operation, result) ?? []) {
       const note = { ...act, who: author.kind === "principal" ? author.id : "", source, wallMs };
-      if (group === HOME_GROUP) this.#audit.add(note);
+      if (group === ROOT_GROUP) this.#audit.add(note);
       else if (act.deleted) this.#notes.push({ ...note, deleted: { ...act.deleted, revision: 0 } });
       else this.#notes.push({ ...note, detail: `${act.detail} in group ${group}` });
     }

@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 
 /** `critical`: data is at risk, and only an operator can end that. `warning`: any other problem. */
 export type AlarmSeverity = "critical" | "warning";
@@ -96,7 +96,7 @@ const OLDER_TEXTS: readonly (readonly [AlarmKind, RegExp])[] = [
 ];
 
 function olderAlarm(member: string, text: string): Alarm {
-  const [label = "", group = HOME_GROUP] = /^group (\d+): /.exec(text) ?? [];
+  const [label = "", group = ROOT_GROUP] = /^group (\d+): /.exec(text) ?? [];
   const kind = OLDER_TEXTS.find(([, words]) => words.test(text.slice(label.length)))?.[0] ?? "other";
   return { kind, member, group: Number(group) as GroupId, severity: ALARM_KINDS[kind], text };
 }

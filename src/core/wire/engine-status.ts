@@ -2,7 +2,7 @@ import { figureOf } from "../base/figures.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
 /** What the log and `kvadm doctor` say about an engine without kvd's patch. */
-export const UNMENDED_ENGINE = {
+export const UNPATCHED_ENGINE = {
   consequence:
     "after a large delete a commit can fail, which ends the node and may end the other members too",
   remedy:

@@ -7,7 +7,7 @@ import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
-import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Clock, MessageStream, Random, Timer, Timers } from "../../core/base/seams.ts";
 import { SerialMap } from "../../core/base/serial-map.ts";
 import {
@@ -121,7 +121,7 @@ export class CallStream {
     const call = {
       options,
       id: 0,
-      group: HOME_GROUP,
+      group: ROOT_GROUP,
       isSent: false,
       isCancelled: false,
       isDoubtful: false,
@@ -155,7 +155,7 @@ export class CallStream {
       return this.#sweepBy(nowMs + SWEEP_MS);
     }
     if (this.#stream.unsentBytes > UNSENT_BYTES_MAX) return this.#fail(call, verdict(call, FULL));
-    call.group = request.group ?? HOME_GROUP;
+    call.group = request.group ?? ROOT_GROUP;
     call.isSent = true;
     const head = encodeCallHead({
       timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX),

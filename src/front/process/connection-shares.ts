@@ -1,4 +1,4 @@
-import type { FrontSetup } from "../../node/daemon/gateway-messages.ts";
+import type { GatewayProcessSetup } from "../../node/daemon/gateway-messages.ts";
 
 /** The limits that apply however many descriptors there are, because even an idle connection costs about 10 KB. */
 const CONNECTIONS_MAX = {
@@ -17,7 +17,7 @@ export type ConnectionShares = typeof CONNECTIONS_MAX;
 
 /** Divides the front's descriptors, so that the clients of one port leave some for the others, and for the front's own work. */
 export function connectionShares(
-  { etcd, http }: Pick<FrontSetup, "etcd" | "http">,
+  { etcd, http }: Pick<GatewayProcessSetup, "etcd" | "http">,
   descriptorsMax = Number.POSITIVE_INFINITY,
 ): ConnectionShares {
   let left = descriptorsMax - DESCRIPTORS_KEPT;

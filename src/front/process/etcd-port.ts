@@ -2,15 +2,15 @@ import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { EtcdConfig } from "../../node/settings/etcd-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { memoryUsage } from "../../system/io/memory-usage.ts";
-import { DoorServer } from "../etcd/server/etcd-server.ts";
+import { EtcdServer } from "../etcd/server/etcd-server.ts";
 import { bindFailure, type Front, type Port } from "./port.ts";
-import { doorProcessMetrics } from "./process-metrics.ts";
+import { etcdProcessMetrics } from "./process-metrics.ts";
 import { snapshotMethod } from "./snapshot-service.ts";
 
 /** Opens the etcd door. Throws a ProgramError if a port is unavailable. */
-export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
+export async function openEtcdApi(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
   const { setup, node, intake, onFault } = front;
-  const server = new DoorServer(front, {
+  const server = new EtcdServer(front, {
     ...config,
     hasKeys: setup.key !== undefined,
     tls,
@@ -20,7 +20,7 @@ export async function openDoor(config: EtcdConfig, tls: TlsPair | undefined, fro
     onSurplus: () => front.onSurplus("door"),
     onFault,
     snapshot: snapshotMethod(setup, front.timers),
-    processMetrics: doorProcessMetrics,
+    processMetrics: etcdProcessMetrics,
   });
   const { listen, metricsListen } = config;
   await server.listen(listen, config.hosts).catch(bindFailure(listen, "etcd's clients", "etcd.listen"));

@@ -9,12 +9,12 @@ import type { Timer } from "../../core/base/seams.ts";
 import { VERSION } from "../../core/base/version.ts";
 import {
   type Answers,
-  type FromFront,
-  type FrontAlarm,
-  type FrontSetup,
+  type FromGateway,
+  type GatewayAlarm,
+  type GatewayProcessSetup,
   OTHER_VERSION,
   STREAM_DESCRIPTOR,
-  type ToFront,
+  type ToGateway,
   type Topic,
 } from "../../node/daemon/gateway-messages.ts";
 import { paceCollections } from "../../node/daemon/memory.ts";
@@ -46,7 +46,7 @@ const system = {
 };
 const ports: Port[] = [];
 /** By subject. */
-const alarms = new Map<string, FrontAlarm>();
+const alarms = new Map<string, GatewayAlarm>();
 /** Those who wait for the node's answer on each topic. They share one question. */
 const askers: { readonly [Wanted in Topic]: ((answer: Answers[Wanted]) => void)[] } = {
   view: [],
@@ -56,7 +56,7 @@ const askers: { readonly [Wanted in Topic]: ((answer: Answers[Wanted]) => void)[
 const node = new LocalNode(() => ask("view"), system.clock);
 
 /** If the node is gone, the message is lost, and `disconnect` ends this process. */
-const send = (message: FromFront): unknown => process.send?.(message, undefined, undefined, () => {});
+const send = (message: FromGateway): unknown => process.send?.(message, undefined, undefined, () => {});
 const log: Log = (...line) => void send({ kind: "log", line });
 
 function report(): void {
@@ -75,7 +75,7 @@ function onAnswer<Wanted extends Topic>(topic: Wanted, answer: Answers[Wanted]):
 }
 
 /** A port's code is loaded only if that port is on. */
-async function open(setup: FrontSetup): Promise<void> {
+async function open(setup: GatewayProcessSetup): Promise<void> {
   const { etcd, http, address } = setup;
   // Operators' scripts find the door by this title.
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
@@ -97,8 +97,8 @@ async function open(setup: FrontSetup): Promise<void> {
   };
   node.catchUp();
   if (etcd !== undefined) {
-    const { openDoor } = await import("./etcd-port.ts");
-    await openPort("etcd", etcd, openDoor, shared);
+    const { openEtcdApi } = await import("./etcd-port.ts");
+    await openPort("etcd", etcd, openEtcdApi, shared);
   }
   if (http !== undefined) {
     const { openHttp } = await import("./http-port.ts");
@@ -159,7 +159,7 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
   });
 }
 
-async function onMessage(message: ToFront): Promise<unknown> {
+async function onMessage(message: ToGateway): Promise<unknown> {
   switch (message.kind) {
     case "open":
       if (message.version !== VERSION) return send({ kind: "failed", code: "http", reason: OTHER_VERSION });
@@ -214,4 +214,4 @@ separateFromNode();
 for (const signal of ["SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"]) process.on(signal, () => {});
 process.on("SIGTERM", () => void close());
 process.on("disconnect", () => process.exit(0));
-process.on("message", (message: ToFront) => void onMessage(message));
+process.on("message", (message: ToGateway) => void onMessage(message));

@@ -4,7 +4,7 @@ import type { Figure } from "../../core/base/figures.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
-import type { Answers, FrontSetup, Topic } from "../../node/daemon/gateway-messages.ts";
+import type { Answers, GatewayProcessSetup, Topic } from "../../node/daemon/gateway-messages.ts";
 import type { Log } from "../../node/runtime/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";
@@ -13,7 +13,7 @@ import type { ConnectionShares } from "./connection-shares.ts";
 
 /** What the ports of a front share. */
 export interface Front {
-  readonly setup: FrontSetup;
+  readonly setup: GatewayProcessSetup;
   /** The door asks its node through the first, and HTTP through the second. */
   readonly port: NodePort;
   readonly client: Client;

@@ -26,7 +26,7 @@ function numberAfter(title: string, text: string, unit = 1): number | undefined 
 }
 
 /** Prometheus' usual series of a process, for the etcd door. They are the front's, since it holds the connections. */
-export async function doorProcessMetrics(): Promise<readonly Metric[]> {
+export async function etcdProcessMetrics(): Promise<readonly Metric[]> {
   return usualMetrics("the door", performance.timeOrigin, await kernelFigures("self"));
 }
 

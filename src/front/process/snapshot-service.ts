@@ -13,7 +13,7 @@ import { type Buckets, boltSnapshot } from "../../tools/migration/bolt/bolt-writ
 import { etcdBuckets, refuseSharded } from "../../tools/migration/snapshot/kvd-to-etcd.ts";
 import { receivedStream } from "../../tools/migration/snapshot/row-pages.ts";
 import { ScratchFile } from "../../tools/migration/snapshot/scratch-file.ts";
-import type { DoorCall, Service } from "../etcd/services/service.ts";
+import type { EtcdCall, Service } from "../etcd/services/service.ts";
 
 /** For each request. A chunk may come from a busy disk. */
 const TIMEOUT_MS = 30_000;
@@ -62,7 +62,7 @@ export function snapshotMethod(
 async function convert(
   pulled: PulledSnapshot,
   dataDirectory: string,
-  call: DoorCall,
+  call: EtcdCall,
   files: OpenFiles,
 ): Promise<Buckets> {
   const crypto = new SystemCrypto();
@@ -90,7 +90,7 @@ async function convert(
   return (await etcdBuckets(stream, scratch, job)).buckets;
 }
 
-async function askNode(servedBy: string, call: DoorCall, timers: Timers): Promise<PulledSnapshot> {
+async function askNode(servedBy: string, call: EtcdCall, timers: Timers): Promise<PulledSnapshot> {
   const port = call.port.with({ signal: call.signal, timeoutMs: TIMEOUT_MS });
   // After a linearizable read the node has every write. As in etcd, a member without a quorum saves what it has.
   await port

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { answerText, requestText } from "../../node/recorder/call-text.ts";
 import { type Capture, captureTime, disclosed, type Part, recordsOf } from "../../node/recorder/capture.ts";
@@ -36,7 +36,7 @@ export function* protocolLines(
       if (line !== undefined)
         yield withLeaseLeft({ ...line, at, input: { ...line.input, ...named } }, replicaMs);
       otherTicks = 0;
-    } else if (record.type === "step" && record.group === HOME_GROUP && record.input.kind === "tick") {
+    } else if (record.type === "step" && record.group === ROOT_GROUP && record.input.kind === "tick") {
       if (++otherTicks === QUIESCENT_TICKS) yield { type: "event", at, who: node, kind: "rests", detail: "" };
     }
   }

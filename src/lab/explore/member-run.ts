@@ -2,9 +2,9 @@ import { present, unreachable } from "../../core/base/assert.ts";
 import {
   BALLOT_ZERO,
   formatBallot,
-  HOME_GROUP,
   type NodeId,
   nodeOf,
+  ROOT_GROUP,
   type Slot,
   slot,
 } from "../../core/base/ids.ts";
@@ -320,7 +320,7 @@ export class MemberRun {
   #give(input: Input): Effects {
     const effects = this.#replica.step(input, this.#nowMs);
     const view = this.#replica.view(this.#nowMs);
-    this.onStep?.({ group: HOME_GROUP, nowMs: this.#nowMs, input, effects, view });
+    this.onStep?.({ group: ROOT_GROUP, nowMs: this.#nowMs, input, effects, view });
     for (const { to, message } of effects.messages) for (const node of to) this.#send(node, message);
     this.#rules.onStep({ input, effects, view, entryAt: (at) => this.#replica.read(at) });
     for (const { slot: at, value } of effects.chosen) {

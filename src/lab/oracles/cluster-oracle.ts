@@ -1,4 +1,4 @@
-import { HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { type NodeId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Value } from "../../core/paxos/value.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
@@ -153,7 +153,7 @@ export class ClusterOracle {
     const name = this.#options.names[index] ?? "";
     const state = this.#options.stateOf(index);
     if (state === undefined) return;
-    const { learned } = this.#options.diskOf(index).log(HOME_GROUP).summary;
+    const { learned } = this.#options.diskOf(index).log(ROOT_GROUP).summary;
     demand(
       state.watermark <= learned,
       "I14 no state is ahead of its log",

@@ -1,7 +1,7 @@
 import { present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP, type NodeId, type Slot, slot } from "../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP, type Slot, slot } from "../../core/base/ids.ts";
 import { equalValues } from "../../core/paxos/value.ts";
-import type { FoundingIdentity } from "../../node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../node/storage/format/identity-record.ts";
 import type { LogWrite, Storage } from "../../node/storage/storage.ts";
 import { LogImage } from "./log-image.ts";
 import { demand } from "./violation.ts";
@@ -13,16 +13,16 @@ const MARKS = ["promised", "acceptedMax", "firstKept", "learned", "digest", "end
  * exactly this, with or without the commit that was under way.
  */
 export class DiskRecord {
-  readonly identity: FoundingIdentity;
+  readonly identity: InitialIdentity;
   startCount = 0;
   /** The members that it has met. */
   readonly peers = new Set<NodeId>();
   readonly stateWatermarks = new Map<GroupId, Slot>();
-  readonly #logs = new Map([[HOME_GROUP, new LogImage()]]);
+  readonly #logs = new Map([[ROOT_GROUP, new LogImage()]]);
   readonly #removedLogs = new Map<GroupId, LogImage>();
   #pending: readonly LogWrite[] = [];
 
-  constructor(identity: FoundingIdentity) {
+  constructor(identity: InitialIdentity) {
     this.identity = identity;
   }
 
@@ -37,7 +37,7 @@ export class DiskRecord {
 
   /** The watermark of home's state. */
   get stateWatermark(): Slot {
-    return this.stateWatermarks.get(HOME_GROUP) ?? slot(1);
+    return this.stateWatermarks.get(ROOT_GROUP) ?? slot(1);
   }
 
   get groups(): readonly GroupId[] {
@@ -46,9 +46,9 @@ export class DiskRecord {
 
   /** The most that home's log may hold. */
   get logAtMost(): LogImage {
-    const log = new LogImage(this.log(HOME_GROUP));
+    const log = new LogImage(this.log(ROOT_GROUP));
     for (const write of this.#pending)
-      if (write.kind === "group" && write.group === HOME_GROUP) log.apply(write.writes);
+      if (write.kind === "group" && write.group === ROOT_GROUP) log.apply(write.writes);
     return log;
   }
 
@@ -80,7 +80,7 @@ export class DiskRecord {
     const difference = this.#differenceTo(storage);
     demand(difference === undefined, "I8 a start finds every durable commit", () => `${name} ${difference}`);
     this.startCount = storage.identity.startCount;
-    for (const group of [HOME_GROUP, ...storage.groups]) {
+    for (const group of [ROOT_GROUP, ...storage.groups]) {
       // A crash has cut short the addition or the removal of this group.
       if (!this.#logs.has(group)) this.#logs.set(group, imageOf(storage, group));
       const { damaged } = storage.recoverLog(group);
@@ -98,7 +98,7 @@ export class DiskRecord {
     const peer = [...this.peers].find((id) => !storage.peers.some(({ node }) => node === id));
     if (peer !== undefined) return `has forgotten member ${peer}`;
     for (const [group, log] of this.#logs) {
-      if (group !== HOME_GROUP && !storage.groups.includes(group)) return `has lost group ${group}`;
+      if (group !== ROOT_GROUP && !storage.groups.includes(group)) return `has lost group ${group}`;
       const difference = differenceOf(imageOf(storage, group), log);
       if (difference !== undefined) return `has ${difference} in the log of group ${group}`;
     }

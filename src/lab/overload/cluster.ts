@@ -44,7 +44,7 @@ type SlowClusterOptions = Pick<MemberOptions, "onStep" | "keeping"> &
 /** A principal's id, from which its key follows, or other credentials. */
 export type Principal = string | Extract<Credentials, { kind: "principal" }>;
 
-export interface SlowFront {
+export interface SlowGateway {
   readonly client: Client;
   /** Makes a call for a request that arrives now, once the intake lets it begin. As in HTTP, each route has a line. */
   serve(route: string, call: () => Promise<unknown>): Promise<unknown>;
@@ -135,7 +135,7 @@ export class SlowCluster {
   }
 
   /** A member's front. Unlike the clients, it needs time for its work. */
-  front({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowFront {
+  front({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowGateway {
     const host = clientHost("f", this.scheduler, this.random.fork());
     host.start(() => undefined);
     const stream = present(this.#fronts.get(memberHost), "the member has started");
@@ -143,7 +143,7 @@ export class SlowCluster {
     const seams = { clock: host, timers: host, random: this.random.fork() };
     const client = libraryOn(new CallStream(stream, seams, renewRights), address, seams);
     const intake = new Intake(host);
-    const serve: SlowFront["serve"] = (route, call) =>
+    const serve: SlowGateway["serve"] = (route, call) =>
       new Promise((resolve) =>
         host.soon(() =>
           intake.add("request", route, () => {

@@ -7,7 +7,7 @@ import { credentialsOf, FOUNDER, openEndpoint } from "../world/encrypted-transpo
 import type { Member } from "../world/member.ts";
 import type { SeededRun } from "../world/scheduler.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
-import { failureOf, SlowCluster, type SlowFront } from "./cluster.ts";
+import { failureOf, SlowCluster, type SlowGateway } from "./cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**
@@ -44,7 +44,7 @@ export class OverloadTrial {
   readonly #aborts: AbortController[] = [];
   /** Ends every loop of the trial. */
   #isOver = false;
-  #front: SlowFront | undefined;
+  #front: SlowGateway | undefined;
 
   constructor(run: SeededRun) {
     this.#run = run;

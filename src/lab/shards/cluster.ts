@@ -1,6 +1,6 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
@@ -91,7 +91,7 @@ export class ShardedCluster {
       scheduler.after(random.below(300), () => member.start());
       return member;
     });
-    this.#watch(HOME_GROUP, genesis);
+    this.#watch(ROOT_GROUP, genesis);
   }
 
   /** The newest membership that any node has. */
@@ -165,7 +165,7 @@ export class ShardedCluster {
       for (const { id, members } of this.ledger.map.groups)
         if (!this.#protocols.has(id)) this.#watch(id, fixedMembership(members));
     }
-    if (step.group !== HOME_GROUP || step.view.epoch <= this.#membership.epoch) return;
+    if (step.group !== ROOT_GROUP || step.view.epoch <= this.#membership.epoch) return;
     const before = this.present;
     this.#membership = member.groups[0]?.consensus.membership ?? this.#membership;
     for (const left of before.filter((one) => !this.present.includes(one))) {

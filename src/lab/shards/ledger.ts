@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { dooms } from "../../core/kv/clearings.ts";
@@ -62,7 +62,7 @@ export class Ledger {
   }
 
   get map(): ShardMap {
-    return this.replicaOf(HOME_GROUP).machine.ownedShards.map;
+    return this.replicaOf(ROOT_GROUP).machine.ownedShards.map;
   }
 
   /** The chosen slots of all groups. */

@@ -1,5 +1,5 @@
 import type { GroupId, NodeId } from "../../core/base/ids.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { ShardedPrefix, ShardGroup, ShardMap } from "../../core/kv/shards/map.ts";
 import { ALL_HOME, hasSwitched, misplacedCount, shardsByGroup } from "../../core/kv/shards/map.ts";
@@ -45,7 +45,7 @@ export function checkSpread(sharded: ShardedPrefix, count: number): void {
   const groups = [...new Set(sharded.targets)];
   const shares = groups.map((id) => countIn(sharded.targets, id));
   const isEven =
-    groups.length === count && !groups.includes(HOME_GROUP) && Math.max(...shares) - Math.min(...shares) <= 1;
+    groups.length === count && !groups.includes(ROOT_GROUP) && Math.max(...shares) - Math.min(...shares) <= 1;
   demand(
     isEven,
     "a spread is balanced",

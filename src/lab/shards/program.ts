@@ -2,7 +2,7 @@ import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import { present } from "../../core/base/assert.ts";
 import { hasCode } from "../../core/base/errors.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history/history.ts";
@@ -151,7 +151,7 @@ export class ShardProgram implements ClientProgram {
     const { past, groups } = cluster.ledger.map;
     const group = random.isLucky(0.5)
       ? past.at(-1)?.to
-      : random.pick([HOME_GROUP, ...groups.map(({ id }) => id)]);
+      : random.pick([ROOT_GROUP, ...groups.map(({ id }) => id)]);
     return sent.send(
       random,
       cluster.present.map(({ address }) => address),

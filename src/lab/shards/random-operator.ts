@@ -1,5 +1,5 @@
 import type { Client } from "../../client/client.ts";
-import { HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
+import { type NodeId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { textBytes } from "../../core/kv/key-text.ts";
 import { ALL_HOME } from "../../core/kv/shards/map.ts";
 import type { MapChange } from "../../core/kv/shards/map-change.ts";
@@ -69,7 +69,7 @@ export class RandomOperator {
       {
         kind: "assign",
         prefix,
-        targets: targets.with(shardOf(textBytes(family), prefix), random.pick([HOME_GROUP, ...groups])),
+        targets: targets.with(shardOf(textBytes(family), prefix), random.pick([ROOT_GROUP, ...groups])),
       },
     ];
   }

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
-import { type GroupId, HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { misplacedCount } from "../../core/kv/shards/map.ts";
 import { placementPlan } from "../../core/kv/shards/placement.ts";
@@ -65,7 +65,7 @@ export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
   await awaitRule(cluster, "idle groups quiesce", () =>
     cluster.present.flatMap((member) =>
       (member.status()?.groups ?? [])
-        .filter(({ id, resting }) => id !== HOME_GROUP && !resting)
+        .filter(({ id, resting }) => id !== ROOT_GROUP && !resting)
         .map(({ id }) => `group ${id} at ${member.name}`),
     ),
   );
@@ -107,7 +107,7 @@ function confirmService({ programs, cluster }: ShardWorld): void {
 function laggards({ present, ledger }: ShardedCluster): readonly string[] {
   return present.flatMap(({ id: node, name, groups }) => {
     const own = ledger.map.groups.filter(({ members, isRetired }) => !isRetired && members.includes(node));
-    return [HOME_GROUP, ...own.map(({ id }) => id)]
+    return [ROOT_GROUP, ...own.map(({ id }) => id)]
       .filter(
         (id) =>
           groups.find((group) => group.id === id)?.state.applied !== ledger.replicaOf(id).rows.watermark,

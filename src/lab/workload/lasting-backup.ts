@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { copyChanges, HistoryGap, presentPosition } from "../../tools/backup/run/change-feed.ts";
 import { HistoryHolds } from "../../tools/backup/run/history-holds.ts";
 import type { Program } from "./program.ts";
@@ -27,7 +27,7 @@ export class LastingBackup {
     const { client, context } = this.#program;
     const start = await this.#holds.begin(undefined);
     const target = Number(await presentPosition(client, this.#job.signal));
-    const markedAt = start.revisions.get(HOME_GROUP) ?? 0;
+    const markedAt = start.revisions.get(ROOT_GROUP) ?? 0;
     if (this.#from === undefined) this.#markedAt = markedAt;
     const from = this.#from ?? target;
     const feed = { client, job: this.#job, write: async () => undefined, corrected: (ms: number) => ms };

@@ -1,5 +1,5 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
@@ -48,7 +48,7 @@ export class RepeatedChanges implements ClientListener {
     random: SeededRandom,
     members: readonly Address[],
     deps: ClientSystem,
-    group = HOME_GROUP,
+    group = ROOT_GROUP,
   ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();
     const command = random.pick(this.#answered);
@@ -56,7 +56,7 @@ export class RepeatedChanges implements ClientListener {
   }
 
   /** Like `send`, with this change and this member. */
-  sendTo(member: Address, command: Uint8Array, deps: ClientSystem, group = HOME_GROUP): Promise<void> {
+  sendTo(member: Address, command: Uint8Array, deps: ClientSystem, group = ROOT_GROUP): Promise<void> {
     const client = new NodeClient(member, deps);
     const request: NodeCall["request"] = (id, timeoutMs) => ({
       kind: "mutate",

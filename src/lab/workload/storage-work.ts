@@ -1,7 +1,7 @@
 import { present } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../core/base/cluster-version.ts";
-import { BALLOT_ZERO, ballot, HOME_GROUP, roundOf, type Slot, slot } from "../../core/base/ids.ts";
+import { BALLOT_ZERO, ballot, ROOT_GROUP, roundOf, type Slot, slot } from "../../core/base/ids.ts";
 import type { Crypto, Timers } from "../../core/base/seams.ts";
 import { CLIENT_BYTES, type Operation } from "../../core/kv/command.ts";
 import { encodeBindings, FINGERPRINT_BYTES } from "../../core/kv/exactly-once/bindings.ts";
@@ -51,20 +51,20 @@ export class StorageWork {
     this.#random = deps.random;
     this.#timers = deps.timers;
     this.#record = record;
-    this.#replica = new LoneReplica(HOME_GROUP, deps.crypto);
+    this.#replica = new LoneReplica(ROOT_GROUP, deps.crypto);
   }
 
   /** Works until the process ends. */
   begin(storage: Storage): void {
     [this.unfinished, this.isEnding] = [4, false];
     this.#repeat((done) =>
-      storage.writeLog([{ kind: "group", group: HOME_GROUP, writes: this.#drawWrites(storage) }], done),
+      storage.writeLog([{ kind: "group", group: ROOT_GROUP, writes: this.#drawWrites(storage) }], done),
     );
     this.#repeat((done) => this.#flush(storage, done));
     this.#repeat((done) => {
       const draw = this.#random.below(10);
-      if (draw === 0) storage.snapshots(HOME_GROUP).write(done);
-      else if (draw === 1) storage.shrinkState(HOME_GROUP, this.#shrink(done));
+      if (draw === 0) storage.snapshots(ROOT_GROUP).write(done);
+      else if (draw === 1) storage.shrinkState(ROOT_GROUP, this.#shrink(done));
       else done();
     });
     this.#repeat((done) => (this.#random.isLucky(0.1) ? storage.shrinkLog(this.#shrink(done)) : done()));
@@ -94,7 +94,7 @@ export class StorageWork {
   }
 
   #drawWrites(storage: Storage): Write[] {
-    const { summary, entries } = this.#record.log(HOME_GROUP);
+    const { summary, entries } = this.#record.log(ROOT_GROUP);
     const promised = ballot(roundOf(summary.promised) + 1, storage.identity.node);
     const writes: Write[] = [{ kind: "promised", ballot: promised }];
     let learned = summary.learned;
@@ -106,16 +106,16 @@ export class StorageWork {
     }
     // From then on a start has to build a damaged state from the snapshot.
     const covered = Math.min(
-      storage.snapshots(HOME_GROUP).latest?.watermark ?? 1,
+      storage.snapshots(ROOT_GROUP).latest?.watermark ?? 1,
       this.#record.stateWatermark,
     );
     return [...writes, { kind: "truncate", below: slot(covered) }];
   }
 
   #flush(storage: Storage, done: () => void): void {
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     const from = this.#record.stateWatermark;
-    const { learned } = this.#record.log(HOME_GROUP).summary;
+    const { learned } = this.#record.log(ROOT_GROUP).summary;
     if (this.#random.isLucky(0.2) && state.trim?.(done) === true) return;
     if (from === learned) return done();
     const to = slot(this.#random.between(from + 1, learned));

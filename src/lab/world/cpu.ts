@@ -8,7 +8,7 @@ type Action = () => void;
  * Makes work take virtual time. While it is busy, events wait as in Node's event loop: each pass takes some inputs, and
  * then the timers and callbacks that are due. A processor that is never charged runs every event at once.
  */
-export class Processor {
+export class Cpu {
   /** All that was charged so far. */
   usedMs = 0;
   readonly #scheduler: Scheduler;

@@ -1,5 +1,5 @@
 import { unreachable } from "../../core/base/assert.ts";
-import { HOME_GROUP, slot } from "../../core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../core/base/ids.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { damageEntry, damageLog, damageState } from "./disk-damage.ts";
 import type { Member } from "./member.ts";
@@ -237,9 +237,9 @@ export class DiskNemesis {
       for (const other of members) if (!holders.includes(other)) this.#cut(holder, other);
     }
     faulty.kill();
-    const { learned, end } = faulty.disk.log(HOME_GROUP).summary;
+    const { learned, end } = faulty.disk.log(ROOT_GROUP).summary;
     const from = Math.max(learned, end - random.pick([1, 2, 64]));
-    for (let at = from; at < end; at++) damageEntry(faulty.storage, HOME_GROUP, slot(at), this.#context);
+    for (let at = from; at < end; at++) damageEntry(faulty.storage, ROOT_GROUP, slot(at), this.#context);
     scheduler.after(random.below(50), () => faulty.start());
     scheduler.after(LEADER_LOST_MS_MIN + this.#drawMs(), () => {
       trace.add("net", "healed");
@@ -258,7 +258,7 @@ export class DiskNemesis {
   /** A cluster that loses a founder's disk before this can never serve, by design. The founding trial covers that. */
   get #isFounded(): boolean {
     return this.#context.members.some(
-      (member) => member !== this.#faulty && member.disk.log(HOME_GROUP).summary.learned > 1,
+      (member) => member !== this.#faulty && member.disk.log(ROOT_GROUP).summary.learned > 1,
     );
   }
 

@@ -1,5 +1,5 @@
 import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
-import { Processor } from "./cpu.ts";
+import { Cpu } from "./cpu.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
@@ -57,7 +57,7 @@ export interface HostOptions {
 /** One machine with one process: its clocks, its timers, and the ways to kill or stop the process. */
 export class Host implements Clock, Timers {
   readonly name: string;
-  readonly processor: Processor;
+  readonly processor: Cpu;
   readonly #options: HostOptions;
   readonly #startMs: number;
   #state: HostState = "down";
@@ -83,7 +83,7 @@ export class Host implements Clock, Timers {
 
   constructor(options: HostOptions) {
     this.name = options.name;
-    this.processor = new Processor(options.scheduler);
+    this.processor = new Cpu(options.scheduler);
     this.#options = options;
     this.#startMs = options.random.below(1_000_000);
     this.#wallMs = 1_700_000_000_000 + options.random.below(60_000);

@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../core/base/cluster-version.ts";
-import { BALLOT_ZERO, ballot, HOME_GROUP, slot } from "../../core/base/ids.ts";
+import { BALLOT_ZERO, ballot, ROOT_GROUP, slot } from "../../core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
 import type { Address, Crypto, Network, Random } from "../../core/base/seams.ts";
 import type { Message } from "../../core/paxos/messages.ts";
@@ -109,8 +109,8 @@ function attacksOf({ node, genesis }: Identity): readonly Uint8Array[] {
   ];
   const everything = { start: EMPTY_BYTES, end: undefined, limit: HIGH, bytesMax: HIGH, keysOnly: false };
   return [
-    ...messages.map((message) => encodePeer(HOME_GROUP, message)),
-    encodeSnapshotMessage(HOME_GROUP, { kind: "snapshot-ask", least: first, hash: undefined }),
+    ...messages.map((message) => encodePeer(ROOT_GROUP, message)),
+    encodeSnapshotMessage(ROOT_GROUP, { kind: "snapshot-ask", least: first, hash: undefined }),
     encodeAnnouncement({ membership: { ...genesis, epoch: HIGH }, settled: true }),
     encodeRequest({ kind: "range", id: 1, timeoutMs: HIGH, consistency: STALE, ...everything }),
   ];

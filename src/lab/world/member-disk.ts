@@ -1,11 +1,11 @@
 import { assert, present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Crypto, DiskSpace } from "../../core/base/seams.ts";
 import { initDataDirectory, openDataDirectory } from "../../node/storage/data-directory.ts";
 import type { StorageDeps } from "../../node/storage/deps.ts";
 import { DataDirectoryError } from "../../node/storage/directory/data-directory-error.ts";
 import { type Environment, PAGE_BYTES } from "../../node/storage/disk.ts";
-import type { FoundingIdentity } from "../../node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../node/storage/format/identity-record.ts";
 import { DATA_FILE, LOG_DIRECTORY, STATE_TABLES } from "../../node/storage/format/schema.ts";
 import { groupsOnDisk } from "../../node/storage/group-directory.ts";
 import { SIZES, type Sizes } from "../../node/storage/sizes.ts";
@@ -56,7 +56,7 @@ export class MemberDisk {
   readonly #options: MemberDiskOptions;
   /** It stays as it is once the disk is replaced. */
   readonly record: DiskRecord;
-  #identity: FoundingIdentity;
+  #identity: InitialIdentity;
   /** Undefined until the first start has made the data directory. */
   volume: Volume | undefined;
   /** The storage of the present process, once it is open. */
@@ -84,7 +84,7 @@ export class MemberDisk {
   /** How the log was damaged on purpose. Only damage outside of its entries may keep the node from starting. */
   logDamage: "entries" | "anywhere" | undefined;
 
-  constructor(identity: FoundingIdentity, options: MemberDiskOptions) {
+  constructor(identity: InitialIdentity, options: MemberDiskOptions) {
     this.#identity = identity;
     this.#options = options;
     this.record = new DiskRecord(identity);
@@ -110,7 +110,7 @@ export class MemberDisk {
 
   /** Reads home's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
   readState(): StateRows | undefined {
-    const state = this.#storage?.state(HOME_GROUP);
+    const state = this.#storage?.state(ROOT_GROUP);
     const isDamaged = this.environments("state").some(([, file]) => file.isDamaged);
     return state instanceof GroupState && !isDamaged
       ? StateRows.of(state, state.mark.watermark, state.mark.machine)

@@ -54,7 +54,7 @@ export interface MemberOptions extends WorldContext {
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
   readonly sizes?: Sizes;
   /** Makes the node's end of the stream to its front, if it has one. */
-  readonly openFront?: (host: Host) => NodeDeps["frontStream"];
+  readonly openFront?: (host: Host) => NodeDeps["gatewayStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
   /** Called when the process is gone, whatever ended it. */
@@ -294,7 +294,7 @@ export class Member {
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,
-        frontStream: this.#options.openFront?.(host),
+        gatewayStream: this.#options.openFront?.(host),
         isSameHost: isLoopback,
         disk: () => this.storage.space(),
         processorMs: () => host.processor.usedMs,

@@ -1,4 +1,4 @@
-import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Write } from "../../core/paxos/effects.ts";
 import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
 import type { SnapshotReceiver } from "../../node/storage/snapshot.ts";
@@ -60,11 +60,11 @@ export function observeStorage(storage: Storage, observer: StorageObserver): voi
 }
 
 function observeLog(storage: Storage, { pass, onLearned, mayBeDamaged, record }: StorageObserver): void {
-  let { learned } = storage.recoverLog(HOME_GROUP);
+  let { learned } = storage.recoverLog(ROOT_GROUP);
   const report = (writes: readonly Write[]): void => {
     const written = new Map<Slot, LogEntry>();
     const read = (at: Slot) => {
-      const entry = written.get(at) ?? storage.logReader(HOME_GROUP).read(at);
+      const entry = written.get(at) ?? storage.logReader(ROOT_GROUP).read(at);
       demand(
         typeof entry === "object" || mayBeDamaged(),
         "I16 a durable entry can be read",
@@ -87,7 +87,7 @@ function observeLog(storage: Storage, { pass, onLearned, mayBeDamaged, record }:
     (writeLog) => (writes, done) =>
       passing(pass, partsOf(writes), done, (passed) => {
         report(
-          writes.flatMap((part) => (part.kind === "group" && part.group === HOME_GROUP ? part.writes : [])),
+          writes.flatMap((part) => (part.kind === "group" && part.group === ROOT_GROUP ? part.writes : [])),
         );
         record?.onSubmitted(writes);
         writeLog(writes, () => {

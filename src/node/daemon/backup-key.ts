@@ -81,7 +81,7 @@ async function register(node: KvdNode, id: string, verifier: Uint8Array): Promis
 
 /** A restored cluster still has the backup principals of the lost machines, and their keys can read everything. */
 async function revokeOrphans(node: KvdNode, clusterId: Uint8Array): Promise<void> {
-  const { members } = node.forDoor();
+  const { members } = node.forEtcdApi();
   // A member whose disk is not in the membership may own any of them.
   if (members.some(({ incarnation }) => incarnation.length === 0)) return;
   const owned = members.map((member) => backupPrincipalOf(member, clusterId));

@@ -12,10 +12,10 @@ import type { HttpConfig } from "../settings/http-config.ts";
 /** The front's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
 export const STREAM_DESCRIPTOR = 4;
 
-export type FrontAlarm = Pick<Alarm, "kind" | "text">;
+export type GatewayAlarm = Pick<Alarm, "kind" | "text">;
 
 /** At least one of `http` and `etcd` is set. */
-export interface FrontSetup {
+export interface GatewayProcessSetup {
   readonly http: HttpConfig | undefined;
   readonly etcd: EtcdConfig | undefined;
   /** The node's name, and its UDP address. */
@@ -33,7 +33,7 @@ export const OTHER_VERSION =
 /** How often the node sends a `pulse`, which the front answers with a `report`. So each notices when the other is frozen. */
 export const PULSE_MS = 1_000;
 
-export interface DoorMember {
+export interface EtcdApiMember {
   readonly id: number;
   readonly name: string;
   /** Its UDP address, `HOST:PORT`. */
@@ -46,7 +46,7 @@ export interface DoorMember {
 /** What a node tells its front. */
 export interface NodeView {
   readonly status: NodeStatus;
-  readonly members: readonly DoorMember[];
+  readonly members: readonly EtcdApiMember[];
   /** Whether it would refuse a write for lack of space. */
   readonly isFull: boolean;
   /** Whether its disk keeps it from following the others. */
@@ -85,16 +85,16 @@ export interface Answers {
 
 export type Topic = keyof Answers;
 
-export type ToFront =
+export type ToGateway =
   /** An upgrade may have replaced the front's files. So every release has to understand `open`, `same-version` and `failed`. */
-  | { readonly kind: "open"; readonly version: string; readonly setup: FrontSetup }
+  | { readonly kind: "open"; readonly version: string; readonly setup: GatewayProcessSetup }
   | { readonly kind: "answer"; readonly topic: Topic; readonly answer: Answers[Topic] }
   /** The last view is out of date. The front then asks for a new one, because only its own clock can tell that one's age. */
   | { readonly kind: "news" }
   | { readonly kind: "pulse" }
   | { readonly kind: "close" };
 
-export type FromFront =
+export type FromGateway =
   | { readonly kind: "same-version" }
   | { readonly kind: "listening" }
   | { readonly kind: "failed"; readonly code: string; readonly reason: string }
@@ -103,6 +103,6 @@ export type FromFront =
   | {
       readonly kind: "report";
       readonly figures: Figures;
-      readonly alarms: ReadonlyMap<string, FrontAlarm>;
+      readonly alarms: ReadonlyMap<string, GatewayAlarm>;
     }
   | { readonly kind: "log"; readonly line: Parameters<Log> };

@@ -14,13 +14,13 @@ import type { Log } from "../runtime/log.ts";
 import type { KvdNode } from "../runtime/node.ts";
 import {
   type Answers,
-  type FromFront,
-  type FrontAlarm,
-  type FrontSetup,
+  type FromGateway,
+  type GatewayAlarm,
+  type GatewayProcessSetup,
   OTHER_VERSION,
   PULSE_MS,
   STREAM_DESCRIPTOR,
-  type ToFront,
+  type ToGateway,
   type Topic,
 } from "./gateway-messages.ts";
 
@@ -63,23 +63,23 @@ interface Attached {
 }
 
 /** Keeps the front running, and answers its questions about the node. */
-export class FrontSupervisor {
+export class GatewaySupervisor {
   /** Carries the requests of whichever process is running. */
   readonly stream = new SocketStream();
-  readonly #setup: FrontSetup;
+  readonly #setup: GatewayProcessSetup;
   readonly #timers: Timers;
   readonly #log: Log;
   #node: Attached | undefined;
   #life: Life | undefined;
   /** Watches the running process, or waits to start the next one. */
   #timer: Timer | undefined;
-  #alarms: ReadonlyMap<string, FrontAlarm> = new Map();
+  #alarms: ReadonlyMap<string, GatewayAlarm> = new Map();
   #restarts = 0;
   #restartMs = RESTART_MS_MIN;
   /** Set while `open` or `close` waits. The process is then not started again when it ends. */
   #waiter: { readonly onListening?: () => void; readonly onEnd: (problem: ProgramError) => void } | undefined;
 
-  constructor(setup: FrontSetup, timers: Timers, log: Log) {
+  constructor(setup: GatewayProcessSetup, timers: Timers, log: Log) {
     this.#setup = setup;
     this.#timers = timers;
     this.#log = log;
@@ -161,7 +161,7 @@ export class FrontSupervisor {
     child.stderr?.on("data", (chunk) => {
       lastWords = `${lastWords}${chunk}`.slice(-LAST_WORDS_MAX);
     });
-    child.once("message", (message: FromFront) => this.#onFirstMessage(life, message));
+    child.once("message", (message: FromGateway) => this.#onFirstMessage(life, message));
     child.on("error", (error) => {
       lastWords = machineLimitOf(error) ?? error.message;
     });
@@ -180,7 +180,7 @@ export class FrontSupervisor {
   }
 
   /** The node reads nothing else from a front of another release, because a message that it cannot decode would end it. */
-  #onFirstMessage(life: Life, { kind }: FromFront): void {
+  #onFirstMessage(life: Life, { kind }: FromGateway): void {
     const { child } = life;
     if (kind !== "same-version") {
       this.#showAlarms(new Map([["front", { kind: "restart_needed", text: OTHER_VERSION }]]));
@@ -188,10 +188,10 @@ export class FrontSupervisor {
     }
     const socket = child.stdio[STREAM_DESCRIPTOR];
     if (socket instanceof Socket) this.stream.attach(socket);
-    child.on("message", (message: FromFront) => this.#onMessage(life, message));
+    child.on("message", (message: FromGateway) => this.#onMessage(life, message));
   }
 
-  #onMessage(life: Life, message: FromFront): void {
+  #onMessage(life: Life, message: FromGateway): void {
     life.heardSeconds = life.seconds;
     switch (message.kind) {
       case "same-version":
@@ -214,7 +214,7 @@ export class FrontSupervisor {
     }
   }
 
-  #showAlarms(lasting: ReadonlyMap<string, FrontAlarm>): void {
+  #showAlarms(lasting: ReadonlyMap<string, GatewayAlarm>): void {
     const alarms = this.#node?.node.alarms;
     for (const [subject, { kind }] of this.#alarms) if (!lasting.has(subject)) alarms?.clear(kind, subject);
     for (const [subject, { kind, text }] of lasting) alarms?.raise(kind, text, subject);
@@ -258,7 +258,7 @@ function isFrozen({ isListening, seconds, heardSeconds }: Life): boolean {
 
 /** Leaves out the principals if this process has them already. */
 function viewOf(node: KvdNode, life: Life): Answers["view"] {
-  const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forDoor();
+  const { members, principals, clusterKeys, isFull, isLeftBehind } = node.forEtcdApi();
   const { changes } = principals;
   const isKnown = life.sent?.principals === principals && life.sent.changes === changes;
   life.sent = { principals, changes };
@@ -277,7 +277,7 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
 }
 
 /** A message to a process that has ended is lost, and its `close` event follows. */
-function send({ child }: Life, message: ToFront): void {
+function send({ child }: Life, message: ToGateway): void {
   if (child.connected) child.send(message, () => {});
 }
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
 import type { Figures } from "../../core/base/figures.ts";
-import { whyUnmended } from "../../system/io/lmdb-engine.ts";
+import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import type { LoopDelays } from "../../system/io/loop-delays.ts";
 import type { UdpNetwork } from "../../system/io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../system/io/udp-network.ts";
@@ -26,7 +26,7 @@ export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Fig
       ["process_rss_bytes", rss],
       ["process_heap_bytes", heapUsed],
       ["loop_delay_ms", loop.longestMs],
-      ["engine_mended", Number(whyUnmended === undefined)],
+      ["engine_mended", Number(whyUnpatched === undefined)],
       ["admin_directory", Number(existsSync(ADMIN_DIRECTORY))],
       ["host_load", loadavg()[0] ?? 0],
       ["host_processors", availableParallelism()],

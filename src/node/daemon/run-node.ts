@@ -1,7 +1,7 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import type { Figure, Figures } from "../../core/base/figures.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Fatal, Random } from "../../core/base/seams.ts";
@@ -10,11 +10,11 @@ import { VERSION } from "../../core/base/version.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
-import { UNMENDED_ENGINE } from "../../core/wire/engine-status.ts";
+import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
 import { diskGauge, diskIdFigures } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
-import { whyUnmended } from "../../system/io/lmdb-engine.ts";
+import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
@@ -40,7 +40,7 @@ import type { NodeDeps, Retire } from "../runtime/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import { writeContact } from "../settings/contact.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";
-import { doorUrlOf, etcdOf, withOwnHost } from "../settings/etcd-config.ts";
+import { etcdOf, etcdUrlOf, withOwnHost } from "../settings/etcd-config.ts";
 import { httpOf } from "../settings/http-config.ts";
 import { parseMoved } from "../settings/moved-text.ts";
 import { formatNodeKeys } from "../settings/node-keys-text.ts";
@@ -56,8 +56,8 @@ import type { Storage } from "../storage/storage.ts";
 import { backupKeyRevoker, provideBackupKey } from "./backup-key.ts";
 import { findPageDamage } from "./census-thread.ts";
 import { DirectorySize, directoryBytes } from "./directory-size.ts";
-import type { FrontSetup } from "./gateway-messages.ts";
-import { FrontSupervisor } from "./gateway-supervisor.ts";
+import type { GatewayProcessSetup } from "./gateway-messages.ts";
+import { GatewaySupervisor } from "./gateway-supervisor.ts";
 import { keyLogger } from "./key-log.ts";
 import { openLog } from "./log-lines.ts";
 import { LogOutput } from "./log-output.ts";
@@ -134,12 +134,12 @@ export async function runNode(
   const figures = () => new Map([...machine(), ...ofStart(), ...doorPorts(etcd), ...(front?.figures ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
-    { ...config, version: VERSION, moved, settings, doorUrl: etcd && doorUrlOf(etcd, member.address) },
+    { ...config, version: VERSION, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
     {
       storage,
       marks: openMarks(config.data_dir),
       network,
-      frontStream: front?.stream,
+      gatewayStream: front?.stream,
       onNews: () => onNews(),
       lookup: systemLookup(network.families),
       openTransport: transportOf(config, log),
@@ -178,7 +178,7 @@ export async function runNode(
 
 function newsHandler(
   node: KvdNode,
-  front: FrontSupervisor | undefined,
+  front: GatewaySupervisor | undefined,
   leaveContact: ReturnType<typeof contactWriter>,
 ): () => void {
   const revokeBackupKeys = backupKeyRevoker(node);
@@ -279,12 +279,12 @@ function storageNotices(log: Log): Pick<StorageDeps, "onStateLost" | "onRepair" 
 }
 
 function warnOfEngine(log: Log): void {
-  if (whyUnmended !== undefined)
-    log("warning", "engine_unmended", { reason: whyUnmended, ...UNMENDED_ENGINE });
+  if (whyUnpatched !== undefined)
+    log("warning", "engine_unmended", { reason: whyUnpatched, ...UNPATCHED_ENGINE });
 }
 
 function warnOfDamage(log: Log, storage: Storage): void {
-  for (const group of [HOME_GROUP, ...storage.groups]) {
+  for (const group of [ROOT_GROUP, ...storage.groups]) {
     const { damaged } = storage.recoverLog(group);
     const advice = "check the disk; if no other member has these slots, see kvadm recover";
     const [first] = damaged;
@@ -341,7 +341,7 @@ async function openDirectory({ data_dir: path, diskTimeoutMs }: Config, deps: St
 /** This node's current membership entry. It may have moved since its directory was created. */
 function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
   const made = ownMember(storage.identity);
-  const member = memberOf(storage.recoverLog(HOME_GROUP).membership.membership, made.id) ?? made;
+  const member = memberOf(storage.recoverLog(ROOT_GROUP).membership.membership, made.id) ?? made;
   return { ...member, address: placeOf(member, moved) };
 }
 
@@ -395,11 +395,11 @@ function reachable({ host, port }: Address): Address {
 
 /** Starts the front, unless all its ports are off. Any failure occurs before the node has sent a message. */
 async function openFront(
-  setup: FrontSetup,
+  setup: GatewayProcessSetup,
   { storage, network, log }: Pick<NodeDeps, "storage" | "network" | "log">,
-): Promise<FrontSupervisor | undefined> {
+): Promise<GatewaySupervisor | undefined> {
   if (setup.http === undefined && setup.etcd === undefined) return undefined;
-  const front = new FrontSupervisor(setup, new SystemTimers(), log);
+  const front = new GatewaySupervisor(setup, new SystemTimers(), log);
   try {
     await front.open();
     return front;
@@ -470,7 +470,7 @@ function quarantining(lastWords: LastWords, directory: string): NodeDeps["quaran
   const end = failStop(lastWords);
   return (reason, group) => {
     markQuarantined(groupPath(directory, group), reason);
-    const which = group === HOME_GROUP ? "" : ` --group ${group}`;
+    const which = group === ROOT_GROUP ? "" : ` --group ${group}`;
     return end(`${reason}: this node is fenced from its next start on; kvadm refetch${which}`);
   };
 }

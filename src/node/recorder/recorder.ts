@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { CHUNK_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Clock, Crypto } from "../../core/base/seams.ts";
 import type { Replica } from "../../core/paxos/replica.ts";
@@ -82,7 +82,7 @@ export class Recorder implements NodeRecorder {
       made,
     );
     this.#groups.add(group);
-    if (group === HOME_GROUP) this.#firstGroup = replica;
+    if (group === ROOT_GROUP) this.#firstGroup = replica;
     return replica;
   }
 
@@ -111,7 +111,7 @@ export class Recorder implements NodeRecorder {
     const head = this.#head();
     const part = { head, readAtMs: head.wallMs, blocks: this.#mapBlocks(({ bytes }) => bytes) };
     const fromMs = captureTime(part, this.#protocolTape.blocks[0]?.fromMs ?? head.nowMs);
-    return { fromMs, toMs: head.wallMs, group: HOME_GROUP, keys: {}, parts: [part], missing: [] };
+    return { fromMs, toMs: head.wallMs, group: ROOT_GROUP, keys: {}, parts: [part], missing: [] };
   }
 
   #head(): RecorderHead {

@@ -1,6 +1,6 @@
 import { assert } from "../../core/base/assert.ts";
 import { failure } from "../../core/base/errors.ts";
-import { HOME_GROUP, type Slot } from "../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { CommandOutcome } from "../../core/kv/outcome.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { GroupContext } from "./group-context.ts";
@@ -103,7 +103,7 @@ export class Applier {
     const { ownedShards, revision, principals } = state.machine;
     if (principals.changes !== this.#principalChanges) this.#context.onNews?.();
     this.#principalChanges = principals.changes;
-    if (ownedShards.group === HOME_GROUP) replies.head.applied = state.applied;
+    if (ownedShards.group === ROOT_GROUP) replies.head.applied = state.applied;
     replies.head.revision = revision;
   }
 }

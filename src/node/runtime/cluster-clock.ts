@@ -1,5 +1,5 @@
 import type { Ballot } from "../../core/base/ids.ts";
-import { HOME_AGE_MS_MAX } from "../../core/base/limits.ts";
+import { ROOT_AGE_MS_MAX } from "../../core/base/limits.ts";
 import type { Clock } from "../../core/base/seams.ts";
 import { ClusterTimeEstimate, LeaderClock } from "../../core/kv/cluster-time.ts";
 import type { Batch } from "../../core/kv/command.ts";
@@ -65,7 +65,7 @@ export class ClusterClock {
 
   /** Whether this node has applied a recent batch of home. Meaningful only while there are other groups. */
   get isCurrent(): boolean {
-    return this.#isInformed && this.timeMs - this.#state.machine.timeMs < HOME_AGE_MS_MAX;
+    return this.#isInformed && this.timeMs - this.#state.machine.timeMs < ROOT_AGE_MS_MAX;
   }
 
   get canStamp(): boolean {

@@ -1,5 +1,5 @@
 import { assert } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import { LEASE_MS_MAX } from "../../core/base/limits.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
@@ -40,7 +40,7 @@ export class Consensus implements LogReader {
         windowSlots,
         electionTimeoutMs,
         // Any other group stops its heartbeats altogether when it has no work.
-        maySlowDown: group === HOME_GROUP,
+        maySlowDown: group === ROOT_GROUP,
         isRestarted: storage.identity.startCount > 1,
       },
       { random, crypto, log: storage.logReader(group), codec: MEMBERSHIP_CODEC },

@@ -1,5 +1,5 @@
 import { copyBytes } from "../../core/base/bytes.ts";
-import { HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
+import { type NodeId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../core/base/limits.ts";
 import type { AcceptMessage, ChosenMessage, Message } from "../../core/paxos/messages.ts";
 import type { LinkId } from "../../core/transport/service.ts";
@@ -93,7 +93,7 @@ export class Demultiplexer {
   /** Takes only the answers to the root group's catch-up (I51). */
   #onStranger(from: NodeId, payload: Uint8Array): undefined {
     const decoded = payloadKind(payload) === "peer" ? decodePeer(payload) : decodeSnapshotMessage(payload);
-    const message = typeof decoded !== "string" && decoded.group === HOME_GROUP ? decoded.message : undefined;
+    const message = typeof decoded !== "string" && decoded.group === ROOT_GROUP ? decoded.message : undefined;
     if (message?.kind === "chosen") this.#onPeerMessage(from, payload);
     else if (message?.kind === "snapshot-offer" || message?.kind === "chunk")
       this.#groups.home.snapshots.onMessage(from, message, this.#context.clock.nowMs());
@@ -124,13 +124,13 @@ export class Demultiplexer {
   #onLeadMoved(payload: Uint8Array): undefined {
     const decoded = decodeLeadMove(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
-    this.#groups.get(decoded.group)?.steering.onMoved(decoded);
+    this.#groups.get(decoded.group)?.placement.onMoved(decoded);
   }
 
   #onShrinking(from: NodeId, payload: Uint8Array): undefined {
     const decoded = decodeShrink(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
-    this.#groups.shrinker.turns.onHeard(from, decoded.phase);
+    this.#groups.defragmenter.turns.onHeard(from, decoded.phase);
   }
 
   #onPeerMessage(from: NodeId, payload: Uint8Array): Haste {
@@ -138,7 +138,7 @@ export class Demultiplexer {
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     const { founding, disks } = this.#members;
     const { message } = decoded;
-    const isHome = decoded.group === HOME_GROUP;
+    const isHome = decoded.group === ROOT_GROUP;
     const hosted = this.#groups.touch(decoded.group);
     const group = isHome ? this.#groups.home : hosted?.group;
     // Members learn at different times that a group was added or dropped.

@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { SnapshotStorage } from "../storage/snapshot.ts";
 import type { GroupClock } from "./cluster-clock.ts";
 import type { Consensus } from "./consensus.ts";
@@ -39,7 +39,7 @@ export function groupContext(node: NodeContext, core: GroupCore): GroupContext {
     ...core,
     group,
     groupRoster:
-      group === HOME_GROUP ? roster : { members: membership.members, nameOf: (id) => roster.nameOf(id) },
+      group === ROOT_GROUP ? roster : { members: membership.members, nameOf: (id) => roster.nameOf(id) },
     alarms: alarms.of(group),
     replies: new Replies(node, core.head),
     proposals: new Proposals(),

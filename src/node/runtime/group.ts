@@ -1,6 +1,6 @@
 import { assert } from "../../core/base/assert.ts";
 import { failure } from "../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../core/base/ids.ts";
+import { type GroupId, NOBODY, type NodeId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import { HEARTBEAT_MS } from "../../core/base/limits.ts";
 import type { Effects, Input, Write } from "../../core/paxos/effects.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
@@ -12,7 +12,7 @@ import { type GroupContext, type GroupCore, groupContext } from "./group-context
 import { LagAlarm } from "./health/lag-alarm.ts";
 import { Notices } from "./health/notices.ts";
 import { Reclaimer } from "./health/reclaimer.ts";
-import { Steering } from "./leading/leader-placement.ts";
+import { LeaderPlacement } from "./leading/leader-placement.ts";
 import { Agreement } from "./members/agreement.ts";
 import { PeerSender } from "./members/peer-sender.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -47,7 +47,7 @@ export class Group {
   readonly queries: Queries;
   readonly snapshots: Snapshots;
   readonly reclaimer: Reclaimer;
-  readonly steering: Steering;
+  readonly placement: LeaderPlacement;
   readonly peerSender: PeerSender;
   readonly electionEntries = new ElectionEntries();
   /** The reads and writes that this node has taken for the group. */
@@ -82,8 +82,8 @@ export class Group {
     this.replies = context.replies;
     this.#agreement = new Agreement(context);
     this.#notices = new Notices(context);
-    this.steering = new Steering(context, this.#notices, (input) => this.step(input));
-    this.#lag = this.id === HOME_GROUP ? new LagAlarm(context.alarms) : undefined;
+    this.placement = new LeaderPlacement(context, this.#notices, (input) => this.step(input));
+    this.#lag = this.id === ROOT_GROUP ? new LagAlarm(context.alarms) : undefined;
     this.peerSender = new PeerSender(context, this.#agreement);
     this.writes = new Writes(context);
     this.reclaimer = new Reclaimer(context);
@@ -182,7 +182,7 @@ export class Group {
       this.electionEntries.onHeartbeat(message);
     }
     // If the operator has named this node, its present cost becomes the measure for later.
-    if (message.kind === "hand-over" && this.id === HOME_GROUP) this.context.survey.beginRound();
+    if (message.kind === "hand-over" && this.id === ROOT_GROUP) this.context.survey.beginRound();
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -197,7 +197,7 @@ export class Group {
     const { chosen, digest } = this.consensus.view;
     if (message.kind === "heartbeat" && (message.chosen !== chosen || message.digest !== digest)) return;
     if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs()))
-      this.steering.handOver();
+      this.placement.handOver();
   }
 
   /** Passes one input to the protocol, and performs its effects. */
@@ -249,7 +249,7 @@ export class Group {
     if (readId !== undefined) this.step({ kind: "read", id: readId });
     const isBehind = this.#applier.run(groups);
     this.#followLease();
-    this.steering.run(this.#disk.fitness);
+    this.placement.run(this.#disk.fitness);
     this.#propose();
     return this.queries.run() || isBehind;
   }
@@ -304,7 +304,7 @@ export class Group {
     const { role, settled, epoch } = this.consensus.view;
     // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
     if (role === "follower") this.writes.stopLeading();
-    if (this.id === HOME_GROUP && this.context.roster.update(this.consensus.membership, settled === epoch))
+    if (this.id === ROOT_GROUP && this.context.roster.update(this.consensus.membership, settled === epoch))
       this.#noteLeader();
   }
 

@@ -99,10 +99,10 @@ export class Loop {
   }
 
   start(): void {
-    const { network, frontStream } = this.#context;
+    const { network, gatewayStream } = this.#context;
     network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
-    frontStream?.onMessage((message) => this.#onFrontMessage(message));
-    frontStream?.onDrain?.(() => this.#parts.router.admission.awaitsFront && this.#iterations.schedule());
+    gatewayStream?.onMessage((message) => this.#onFrontMessage(message));
+    gatewayStream?.onDrain?.(() => this.#parts.router.admission.awaitsFront && this.#iterations.schedule());
     this.#iterations.schedule();
   }
 
@@ -266,8 +266,8 @@ export class Loop {
    * iteration without another pass of the event loop, unless requests are gathering, which more datagrams could join.
    */
   #answerFirst(): void {
-    const { frontStream, transport, clock } = this.#context;
-    frontStream?.flush();
+    const { gatewayStream, transport, clock } = this.#context;
+    gatewayStream?.flush();
     transport.flush(clock.nowMs());
     this.#logWriter.begin();
     if (this.#iterations.isScheduled || this.#isStopped) return;
@@ -291,7 +291,7 @@ export class Loop {
   /** Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it. */
   #send(): void {
     this.#context.transport.flush(this.#context.clock.nowMs());
-    this.#context.frontStream?.flush();
+    this.#context.gatewayStream?.flush();
     this.#logWriter.begin();
     this.#planTick();
   }

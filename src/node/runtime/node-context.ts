@@ -9,7 +9,7 @@ import type { LinkSources } from "./access/link-sources.ts";
 import type { NodeKeyring } from "./access/node-keyring.ts";
 import type { Refusals } from "./access/refusals.ts";
 import type { CommitQueue } from "./commit-queue.ts";
-import type { HomeQuiescence } from "./groups/root-quiescence.ts";
+import type { RootQuiescence } from "./groups/root-quiescence.ts";
 import type { Alarms } from "./health/alarms.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Load } from "./health/load.ts";
@@ -34,7 +34,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly roster: Roster;
   readonly transport: TransportService;
   readonly commits: CommitQueue;
-  readonly quiescence: HomeQuiescence;
+  readonly quiescence: RootQuiescence;
   /** Undefined when links are plain. */
   readonly keyring: NodeKeyring | undefined;
   readonly survey: Survey;
@@ -63,7 +63,7 @@ export interface MembersView {
     readonly clusterVersion: ClusterVersion;
     readonly commonVersion: ClusterVersion;
     incarnationOf(node: NodeId): Uint8Array | undefined;
-    doorUrlOf(node: NodeId): string | undefined;
+    etcdUrlOf(node: NodeId): string | undefined;
     onOpened(group: GroupId, view: ReplicaView): void;
   };
   readonly vouching: { readonly mayVote: boolean };

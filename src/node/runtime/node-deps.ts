@@ -43,7 +43,7 @@ export interface NodeDeps {
   readonly marks?: DirectoryMarks;
   readonly network: Network;
   /** Leads to the front process. Absent if the node has no TCP port. */
-  readonly frontStream?: MessageStream | undefined;
+  readonly gatewayStream?: MessageStream | undefined;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;
   readonly openTransport: TransportFactory;

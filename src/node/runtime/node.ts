@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
 import type { PrincipalTable } from "../../core/kv/access/principal.ts";
 import type { Principals } from "../../core/kv/access/principals.ts";
@@ -21,7 +21,7 @@ import { CommitQueue } from "./commit-queue.ts";
 import { Consensus } from "./consensus.ts";
 import { Group } from "./group.ts";
 import { Groups } from "./groups/groups.ts";
-import { HomeQuiescence } from "./groups/root-quiescence.ts";
+import { RootQuiescence } from "./groups/root-quiescence.ts";
 import { type AlarmScope, Alarms } from "./health/alarms.ts";
 import { Counters } from "./health/counters.ts";
 import { Load } from "./health/load.ts";
@@ -66,9 +66,9 @@ export class KvdNode {
     const { storage, clock, crypto, log, keys } = deps;
     const { identity } = storage;
     const health = openHealth(options, deps);
-    const consensus = new Consensus(HOME_GROUP, deps, options);
+    const consensus = new Consensus(ROOT_GROUP, deps, options);
     const roster = new Roster(identity, consensus.membership, options.moved);
-    const state = new State(HOME_GROUP, { storage, crypto, log: consensus }, consensus.view.chosen);
+    const state = new State(ROOT_GROUP, { storage, crypto, log: consensus }, consensus.view.chosen);
     const time = new ClusterClock(clock, state);
     const leader = roster.hintOf(consensus.view.leader);
     const home = {
@@ -95,7 +95,7 @@ export class KvdNode {
       commits: new CommitQueue(clock),
       auditNotes: new AuditNotes({ ...deps, ...health }, home),
       homeState: state,
-      quiescence: new HomeQuiescence(consensus.clock, roster, log),
+      quiescence: new RootQuiescence(consensus.clock, roster, log),
     };
     const members = new Members(base, home);
     const { peers, trust, disks, vouching, founding } = members;
@@ -138,7 +138,7 @@ export class KvdNode {
     );
     this.#loop.wake();
     if (led.length > 0) {
-      const lengthsMs = led.map(({ id }) => this.#groups.wake(id)?.steering.handOver() ?? 0);
+      const lengthsMs = led.map(({ id }) => this.#groups.wake(id)?.placement.handOver() ?? 0);
       this.#loop.scheduleIteration();
       await this.#until(() => !led.some(({ isLeading }) => isLeading), Math.max(...lengthsMs));
     }
@@ -147,7 +147,7 @@ export class KvdNode {
     const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
     this.#members.peers.closeAll();
     transport.flush(clock.nowMs());
-    this.#context.frontStream?.flush();
+    this.#context.gatewayStream?.flush();
     network.close();
     // A disk that still writes is left to the end of the process: recovery takes a commit whole or not at all.
     if (isClosable) await storage.close();
@@ -239,7 +239,7 @@ export class KvdNode {
   }
 
   /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
-  forDoor(): {
+  forEtcdApi(): {
     readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
     readonly principals: Pick<Principals, "rows" | "changes">;
     readonly clusterKeys: readonly Uint8Array[] | undefined;
@@ -249,7 +249,7 @@ export class KvdNode {
     const { roster } = this.#context;
     const { disks } = this.#members;
     return {
-      members: roster.members.map((member) => ({ ...member, doorUrl: disks.doorUrlOf(member.id) })),
+      members: roster.members.map((member) => ({ ...member, doorUrl: disks.etcdUrlOf(member.id) })),
       principals: this.#groups.home.state.machine.principals,
       clusterKeys: this.#context.keyring?.clusterKeys,
       isLeftBehind: this.#isLeftBehind(),
@@ -262,7 +262,7 @@ export class KvdNode {
   }
 
   #isFull(): boolean {
-    return this.#context.space.refusal(HOME_GROUP)?.code === "no_space";
+    return this.#context.space.refusal(ROOT_GROUP)?.code === "no_space";
   }
 
   #openTransport(
@@ -332,7 +332,7 @@ function openHealth(
   const counters = new Counters();
   const alarms = new Alarms(ownMember(storage.identity).name, log);
   const space = new Space(options.space, clock, alarms, disk);
-  const measures = new Measures(deps, space, storage.snapshots(HOME_GROUP), options.settings ?? new Map());
+  const measures = new Measures(deps, space, storage.snapshots(ROOT_GROUP), options.settings ?? new Map());
   return {
     counters,
     alarms,

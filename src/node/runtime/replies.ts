@@ -8,7 +8,7 @@ import { OWN_LINK } from "./access/link-rights.ts";
 import type { Meter } from "./health/load.ts";
 import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
-import type { FrontCall } from "./requests/gateway-port.ts";
+import type { GatewayCall } from "./requests/gateway-port.ts";
 
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {
@@ -21,7 +21,7 @@ export interface Origin {
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
   /** Set if the front has asked. It takes the answer. */
-  readonly call?: FrontCall | undefined;
+  readonly call?: GatewayCall | undefined;
   /** If this is set, events leave only after it has reported that the asker still has the right to them. */
   readonly confirmRights?: (report: (refusal: Failure | undefined) => void) => void;
   /** Set once a read has the state that it needs, and only waits for this node's time. */

@@ -121,7 +121,7 @@ export function withOwnHost(config: EtcdConfig, member: Address): EtcdConfig {
 }
 
 /** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */
-export function doorUrlOf({ listen, advertise, tls }: EtcdConfig, member: Address): string {
+export function etcdUrlOf({ listen, advertise, tls }: EtcdConfig, member: Address): string {
   const host = ["0.0.0.0", "::"].includes(listen.host) ? member.host : listen.host;
   return `${tls === undefined ? "http" : "https"}://${formatEndpoint(advertise ?? { host, port: listen.port })}`;
 }

@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Crypto, Fatal } from "../../core/base/seams.ts";
 import type { GroupDeps, StorageDeps } from "./deps.ts";
 import {
@@ -18,7 +18,7 @@ import {
 import { AMPLE_BYTES } from "./directory/files.ts";
 import { replaceFile, writeSecrets } from "./directory/text-files.ts";
 import type { Disk } from "./disk.ts";
-import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
+import { encodeIdentity, type InitialIdentity } from "./format/identity-record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
 import {
   CERTIFICATE_FILE,
@@ -35,7 +35,7 @@ import { GroupDirectory, groupPaths, removeOtherGroups } from "./group-directory
 import { COMMIT_FAILED, commitNew } from "./lmdb/failed-commits.ts";
 import { removeCopy } from "./lmdb/file-copy.ts";
 import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
-import { patientDisk } from "./lmdb/retrying-disk.ts";
+import { retryingDisk } from "./lmdb/retrying-disk.ts";
 import { SYSTEM_DISK } from "./lmdb/system-disk.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
@@ -55,7 +55,7 @@ import { openRepairedLog } from "./log/log-repair.ts";
 import type { StateMark } from "./snapshot.ts";
 import { removeUnfinishedSnapshots } from "./snapshots/snapshot-directory.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
-import { emptyState, type FoundingState } from "./state/initial-state.ts";
+import { emptyState, type InitialState } from "./state/initial-state.ts";
 import { createStateDirectory, removeUnfinishedStates } from "./state/state-directory.ts";
 import type { Identity, Storage } from "./storage.ts";
 
@@ -65,7 +65,7 @@ const INCARNATION_BYTES = 16;
 /** The content of a new data directory, besides its identity. */
 export interface InitialContent {
   /** By default an empty state. */
-  readonly founding?: FoundingState;
+  readonly founding?: InitialState;
   /** The text for `writeSecrets`. By default there are no secrets. */
   readonly secrets?: string | undefined;
   /** The text of CERTIFICATE_FILE. By default there is no such file. */
@@ -83,7 +83,7 @@ export interface InitialContent {
  */
 export async function initDataDirectory(
   directory: string,
-  identity: FoundingIdentity,
+  identity: InitialIdentity,
   crypto: Crypto,
   {
     founding = emptyState(identity.genesis),
@@ -177,7 +177,7 @@ async function createLog(
     metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
     countOperation(crypto, RECORD_TYPE.startCount, START_COUNT_KEY, 0),
     journalOperation(crypto, NO_JOURNAL),
-    ...newLogOperations(crypto, HOME_GROUP, mark),
+    ...newLogOperations(crypto, ROOT_GROUP, mark),
   ]);
   await environment.close();
   disk.sync(join(path, DATA_FILE));
@@ -199,7 +199,7 @@ function syncParents(path: string, firstMade: string | undefined, disk: Disk): v
  */
 export async function openDataDirectory(directory: string, given: StorageDeps): Promise<Storage> {
   const path = resolve(directory);
-  const { crypto, disk = patientDisk(SYSTEM_DISK, given.timers) } = given;
+  const { crypto, disk = retryingDisk(SYSTEM_DISK, given.timers) } = given;
   const deps = { ...given, disk, fatal: namingFullDisk(path, disk, given.fatal) };
   checkDataDirectory(path, "start", disk);
   const lock = await freeSpace(path, disk)

@@ -15,7 +15,7 @@ export interface StorageDeps extends GuardDeps {
   /** Without it, no pages of the state are prefetched. */
   readonly watchDiskReads?: () => () => boolean;
   /** Called when a state is not usable. An operator should look at the disk then. */
-  readonly onStateLost?: (reason: string, remedy: StateRemedy) => void;
+  readonly onStateLost?: (reason: string, remedy: StateRepair) => void;
   /** Called before a file is repaired, which takes as long as a copy of it. */
   readonly onRepair?: (reason: string) => void;
   /** Takes the census of an open environment, at the commit that is the last one when it is called. Resolves to its damage. */
@@ -41,7 +41,7 @@ export function detached<Result>(
  * `rebuilt`: made again from the whole log, or from a snapshot and the log. `fetched`: only another member
  * can provide it.
  */
-type StateRemedy = "rebuilt" | "fetched";
+type StateRepair = "rebuilt" | "fetched";
 
 /** What the states and snapshots of one group share. */
 export interface GroupDeps extends StorageDeps {

@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { assert, present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { detached, type GroupDeps } from "./deps.ts";
 import { liftQuarantine, quarantineOf } from "./directory/directory-contents.ts";
 import type { Files } from "./disk.ts";
@@ -32,12 +32,12 @@ interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
 
 /** The directory with a group's states and snapshots. Home's is the data directory itself. */
 export function groupPath(root: string, group: GroupId): string {
-  return group === HOME_GROUP ? root : join(root, GROUPS_DIRECTORY, String(group));
+  return group === ROOT_GROUP ? root : join(root, GROUPS_DIRECTORY, String(group));
 }
 
 /** The directories of home and of all other groups that have one. */
 export function groupPaths(root: string, files: Files): string[] {
-  return [HOME_GROUP, ...groupsOnDisk(root, files)].map((group) => groupPath(root, group));
+  return [ROOT_GROUP, ...groupsOnDisk(root, files)].map((group) => groupPath(root, group));
 }
 
 export function groupsOnDisk(root: string, files: Files): GroupId[] {
@@ -76,7 +76,7 @@ export class GroupDirectory {
     const { identity, identityBody } = shared.log;
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
     // Only home changes its members.
-    const genesis = group === HOME_GROUP ? identity.genesis : log.membership.membership;
+    const genesis = group === ROOT_GROUP ? identity.genesis : log.membership.membership;
     const quarantine = quarantineOf(path, shared.disk);
     const use = { clusterId: identity.clusterId, learned: log.learned, stateNumber };
     const found = await openSnapshots(deps, use);

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { assert, present } from "../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP, type Slot } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
 import type { Timer } from "../../core/base/seams.ts";
 import type { MachineMeta } from "../../core/kv/state.ts";
@@ -104,7 +104,7 @@ export class LmdbStorage implements Storage {
   }
 
   get groups(): readonly GroupId[] {
-    return [...this.#groups.keys()].filter((group) => group !== HOME_GROUP);
+    return [...this.#groups.keys()].filter((group) => group !== ROOT_GROUP);
   }
 
   addGroup(group: GroupId, membership: Membership, done: (limit?: string) => void): void {
@@ -113,7 +113,7 @@ export class LmdbStorage implements Storage {
   }
 
   removeGroup(group: GroupId, done: () => void): void {
-    assert(group !== HOME_GROUP, "home is never removed");
+    assert(group !== ROOT_GROUP, "home is never removed");
     this.#regroup(group, this.#remove(group), done);
   }
 
@@ -249,7 +249,7 @@ export class LmdbStorage implements Storage {
     this.#censuses.set(group, "running");
     const files = [this.#directory(group).verifyPages()];
     // A log that is being copied may change its file at any moment, and gets a new list of free pages anyway.
-    if (group === HOME_GROUP && this.#logCopy === undefined)
+    if (group === ROOT_GROUP && this.#logCopy === undefined)
       files.push(verifyPages(this.#parts, join(this.#parts.root, LOG_DIRECTORY), this.#log.environment));
     void detached(
       this.#parts,

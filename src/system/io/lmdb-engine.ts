@@ -24,16 +24,16 @@ const CHOICE_KEY = "kvd-engine";
 const load = createRequire(import.meta.url);
 
 interface Choice {
-  readonly whyUnmended: string | undefined;
+  readonly whyUnpatched: string | undefined;
 }
 
 // A build may add or remove the binary while a node runs. So a thread follows the choice of the thread that has started it.
-const choice = (getEnvironmentData(CHOICE_KEY) as Choice | undefined) ?? { whyUnmended: findObstacle() };
+const choice = (getEnvironmentData(CHOICE_KEY) as Choice | undefined) ?? { whyUnpatched: findObstacle() };
 setEnvironmentData(CHOICE_KEY, choice);
 
 /** Why lmdb runs on another binary than the mended one. Undefined if the engine is mended. */
-export const { whyUnmended } = choice;
-export const lmdb = whyUnmended === undefined ? loadMended() : (load("lmdb") as LmdbModule);
+export const { whyUnpatched } = choice;
+export const lmdb = whyUnpatched === undefined ? loadPatched() : (load("lmdb") as LmdbModule);
 
 function findObstacle(): string | undefined {
   if (process.env["LMDB_PREBUILD"]) return "the variable LMDB_PREBUILD names another binary";
@@ -41,7 +41,7 @@ function findObstacle(): string | undefined {
     // Loading a damaged binary could end the process by a signal.
     const hash = createHash("sha256").update(readFileSync(BINARY)).digest("hex");
     if (hash !== readFileSync(`${BINARY}.sha256`, "utf8")) return `${BINARY} is damaged`;
-    loadMended();
+    loadPatched();
     return undefined;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
@@ -49,7 +49,7 @@ function findObstacle(): string | undefined {
   }
 }
 
-function loadMended(): LmdbModule {
+function loadPatched(): LmdbModule {
   const mended: unknown = load(BINARY);
   process.env["LMDB_PREBUILD"] = FOLDER;
   const loaded = load("lmdb") as LmdbModule;

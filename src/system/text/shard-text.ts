@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import { groupOf, type ShardMap } from "../../core/kv/shards/map.ts";
 import { type Scope, SHARD_COUNT, type ShardSet, shardBit, shardsIn } from "../../core/kv/shards/shard.ts";
@@ -35,13 +35,13 @@ export function showScope({ prefix, shards }: Scope): string {
 
 /** Reads the number of a group, or `home`. Throws a usage error. */
 export function parseGroup(text: string): GroupId {
-  if (text === "home") return HOME_GROUP;
+  if (text === "home") return ROOT_GROUP;
   if (/^\d{1,9}$/.test(text)) return Number(text) as GroupId;
   throw usageError(`'${text}' is not a group: write its number from kvadm shard ls, or home`);
 }
 
 /** Throws a usage error unless the map has this group. */
 export function knownGroup(map: ShardMap, id: GroupId): GroupId {
-  if (id === HOME_GROUP || groupOf(map, id) !== undefined) return id;
+  if (id === ROOT_GROUP || groupOf(map, id) !== undefined) return id;
   throw usageError(`there is no group ${id}: kvadm shard ls lists the groups`);
 }

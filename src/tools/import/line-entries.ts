@@ -23,7 +23,7 @@ export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
     const [whole = "", key, written = ""] = setting;
     const [remainder] = matchAt(COMMENT, text, at + whole.length) ?? [];
     if (key !== undefined) {
-      refuseDoubtfulEnd(whole, written, { remainder, where });
+      refuseUncertainEnd(whole, written, { remainder, where });
       if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
       // A shell ends an assignment at a blank beside its `=`.
       const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
@@ -48,7 +48,7 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | u
 }
 
 /** `remainder` is the blanks and the comment after the value, or undefined if something else follows it. */
-function refuseDoubtfulEnd(
+function refuseUncertainEnd(
   setting: string,
   written: string,
   { remainder, where }: { readonly remainder: string | undefined; readonly where: string },

@@ -3,12 +3,12 @@ import { KvdError } from "../../core/base/errors.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
-import { type Sickness, sickMembers, sicknessFinding } from "./degraded-members.ts";
+import { type Degradation, degradationFinding, degradedMembers } from "./degraded-members.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
 import { groupFindings } from "./group-findings.ts";
 import { type GroupPoll, pollGroups } from "./group-poll.ts";
 import { frontFindings, nodeFindings } from "./node-findings.ts";
-import { commonEnd, hasDoubtfulPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
+import { commonEnd, hasSuspectPath, leaderPathFindings, pathFindings } from "./path-findings.ts";
 import { MEASURING_MS, NODE_TIMEOUT_MS, type PolledMember, pollAgain, pollMembers } from "./poll.ts";
 
 /** This key exists from the first write of `kvadm import-etcd` until its copy is final. */
@@ -27,7 +27,7 @@ export interface ClusterProbe {
 export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
   const members = await pollMembers(client, timeoutMs);
   const groups = await pollGroups(client, members);
-  const paths = await doubtfulPathFindings(client, members);
+  const paths = await suspectPathFindings(client, members);
   const others = [...answeredOf(members).flatMap(frontFindings), ...(await endpointFindings(client))];
   const findings = [
     ...diagnose(members),
@@ -38,11 +38,11 @@ export async function checkCluster(client: Client, timeoutMs: number): Promise<C
   return { members, groups, findings: worstFirst(findings) };
 }
 
-async function doubtfulPathFindings(
+async function suspectPathFindings(
   client: Client,
   members: readonly PolledMember[],
 ): Promise<readonly Finding[]> {
-  if (!hasDoubtfulPath(members)) return [];
+  if (!hasSuspectPath(members)) return [];
   await measurePaths(client, members, MEASURING_MS);
   return leaderPathFindings(members, await pollAgain(client, members));
 }
@@ -102,7 +102,7 @@ export function findingsOf(
   }));
   return worstFirst([
     ...diagnose(members),
-    ...sick.map((one) => sicknessFinding(one, answered)),
+    ...sick.map((one) => degradationFinding(one, answered)),
     ...leaderPathFindings(before, unexplained),
     ...answered.flatMap((member) => nodeFindings(member, causeAt(member.name))),
     ...clusterFindings(answered),
@@ -111,9 +111,12 @@ export function findingsOf(
 }
 
 /** Test packets tell more about a link than the survey does, but a starved process spoils them too. */
-function sicknesses(before: readonly PolledMember[], members: readonly PolledMember[]): readonly Sickness[] {
+function sicknesses(
+  before: readonly PolledMember[],
+  members: readonly PolledMember[],
+): readonly Degradation[] {
   const hasBadPath = pathFindings(before, members).length > 0;
-  const surveyed = sickMembers(answeredOf(members)).filter(({ cause }) => cause !== "loss" || hasBadPath);
+  const surveyed = degradedMembers(answeredOf(members)).filter(({ cause }) => cause !== "loss" || hasBadPath);
   const end = commonEnd(before, members);
   if (end === undefined || surveyed.some(({ name, cause }) => name === end.name && cause === "processor"))
     return surveyed;

@@ -4,13 +4,13 @@
 import type { Answered, Finding } from "./findings.ts";
 import { linkOf } from "./poll.ts";
 
-const SICK_FACTOR = 10;
-const SICK_MS_MIN = 50;
-const SICK_LOSS_MIN = 0.1;
+const DEGRADED_FACTOR = 10;
+const DEGRADED_MS_MIN = 50;
+const DEGRADED_LOSS_MIN = 0.1;
 /** The loss of a quiet link may be old, so it counts only while it delays some exchanges. */
 const LOSSY_MS_MIN = 5;
 
-export interface Sickness {
+export interface Degradation {
   readonly name: string;
   readonly cause: keyof typeof REMEDIES;
   /** A phrase that follows the member's name, with figures. */
@@ -27,16 +27,19 @@ const REMEDIES = {
 };
 
 /** From the members' own surveys. An idle cluster has none. */
-export function sickMembers(members: readonly Answered[]): readonly Sickness[] {
+export function degradedMembers(members: readonly Answered[]): readonly Degradation[] {
   const measured = members.filter(({ status }) => status.leading?.costs !== undefined);
   return measured.flatMap((member) => {
     const others = measured.filter((other) => other !== member);
-    const found = sickMachine(member, others) ?? sickLink(member, others);
+    const found = degradedMachine(member, others) ?? degradedLink(member, others);
     return found === undefined ? [] : [{ name: member.name, ...found }];
   });
 }
 
-export function sicknessFinding({ name, cause, text }: Sickness, members: readonly Answered[]): Finding {
+export function degradationFinding(
+  { name, cause, text }: Degradation,
+  members: readonly Answered[],
+): Finding {
   const own = members.find((member) => member.name === name)?.status;
   const mustStay = own?.role === "leader" && own.leading?.policy.movesForSpeed === false;
   const handOver = mustStay ? "kvadm failover, because speed-moves is off and so it keeps the lead; " : "";
@@ -49,14 +52,17 @@ export function sicknessFinding({ name, cause, text }: Sickness, members: readon
   };
 }
 
-function sickMachine(member: Answered, others: readonly Answered[]): Omit<Sickness, "name"> | undefined {
+function degradedMachine(
+  member: Answered,
+  others: readonly Answered[],
+): Omit<Degradation, "name"> | undefined {
   const outlier = (figure: "diskMs" | "lateMs"): string | undefined => {
     const [own = 0, ...theirs] = [member, ...others].map(
       ({ status }) => status.leading?.costs?.[figure] ?? 0,
     );
     // A disk of 0 ms has not been measured.
     const usual = median(theirs.filter((ms) => figure === "lateMs" || ms > 0));
-    return own >= Math.max(SICK_MS_MIN, SICK_FACTOR * usual) ? own.toFixed(0) : undefined;
+    return own >= Math.max(DEGRADED_MS_MIN, DEGRADED_FACTOR * usual) ? own.toFixed(0) : undefined;
   };
   // A starved process also learns late that a commit has ended.
   const [late, disk] = [outlier("lateMs"), outlier("diskMs")];
@@ -68,7 +74,7 @@ function sickMachine(member: Answered, others: readonly Answered[]): Omit<Sickne
 }
 
 /** Only a sound path between two others shows which end of a bad path is at fault. */
-function sickLink(member: Answered, others: readonly Answered[]): Omit<Sickness, "name"> | undefined {
+function degradedLink(member: Answered, others: readonly Answered[]): Omit<Degradation, "name"> | undefined {
   const own = others.flatMap((other) => pathBetween(member, other));
   const theirs = others.flatMap((one, at) => others.slice(0, at).flatMap((other) => pathBetween(one, other)));
   const least = (figure: "delayMs" | "queueMs" | "loss", paths = own): number =>
@@ -76,7 +82,8 @@ function sickLink(member: Answered, others: readonly Answered[]): Omit<Sickness,
   const [delayMs, loss] = [least("delayMs"), least("loss")];
   if (own.length < 2) return undefined;
   const isQueueing =
-    Math.min(delayMs, least("queueMs")) >= SICK_MS_MIN && delayMs >= SICK_FACTOR * least("delayMs", theirs);
+    Math.min(delayMs, least("queueMs")) >= DEGRADED_MS_MIN &&
+    delayMs >= DEGRADED_FACTOR * least("delayMs", theirs);
   // A thin link drops packets too, but only from a full queue.
   if (isQueueing && !member.status.leading?.costs?.isBusy)
     return {
@@ -84,10 +91,12 @@ function sickLink(member: Answered, others: readonly Answered[]): Omit<Sickness,
       text: `has a thin or overloaded link (messages wait ${delayMs.toFixed(0)} ms)`,
     };
   if (own.every(({ worstDelayMs }) => worstDelayMs < LOSSY_MS_MIN)) return undefined;
-  return loss >= Math.max(SICK_LOSS_MIN, SICK_FACTOR * least("loss", theirs)) ? lossyLink(loss) : undefined;
+  return loss >= Math.max(DEGRADED_LOSS_MIN, DEGRADED_FACTOR * least("loss", theirs))
+    ? lossyLink(loss)
+    : undefined;
 }
 
-export function lossyLink(share: number): Omit<Sickness, "name"> {
+export function lossyLink(share: number): Omit<Degradation, "name"> {
   return { cause: "loss", text: `has a lossy link (${(100 * share).toFixed(0)} % of the packets are lost)` };
 }
 

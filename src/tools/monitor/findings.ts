@@ -1,5 +1,5 @@
 import { equalBytes } from "../../core/base/bytes.ts";
-import { type GroupId, HOME_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../core/base/limits.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
@@ -201,7 +201,7 @@ function quarantined(subject: string, evidence: string, group: GroupId): Finding
     subject,
     evidence,
     consequence: "it votes but serves no clients: reads may fail if another member goes down",
-    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}${group === HOME_GROUP ? "" : ` --group ${group}`}`,
+    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}${group === ROOT_GROUP ? "" : ` --group ${group}`}`,
   };
 }
 

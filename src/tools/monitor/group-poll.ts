@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import type { Operator } from "../../client/operator.ts";
 import type { RequestOptions } from "../../client/options.ts";
 import { KvdError } from "../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, type NodeId } from "../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { groupOf, isInUse, type ShardMap } from "../../core/kv/shards/map.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
 import type { GroupStatus } from "../../core/wire/status-messages.ts";
@@ -45,12 +45,12 @@ export interface AskedGroup {
 
 /** `home` or `group 3`. */
 export function groupName(id: GroupId): string {
-  return id === HOME_GROUP ? "home" : `group ${id}`;
+  return id === ROOT_GROUP ? "home" : `group ${id}`;
 }
 
 /** `home` or `3`, for a table. */
 export function groupCell(id: GroupId): string {
-  return id === HOME_GROUP ? "home" : `${id}`;
+  return id === ROOT_GROUP ? "home" : `${id}`;
 }
 
 /** The members of a group that do not answer and could be started. */
@@ -80,7 +80,7 @@ function dueTo({ prefixes }: ShardMap, id: GroupId): boolean {
 
 /** The groups besides home that have shards or are to get some. */
 export function groupsInUse({ map, groups }: GroupPoll): readonly PolledGroup[] {
-  return groups.filter(({ id }) => id !== HOME_GROUP && isInUse(map, id));
+  return groups.filter(({ id }) => id !== ROOT_GROUP && isInUse(map, id));
 }
 
 /** A group may still list a node that was removed from the cluster, and whose name is forgotten. */
@@ -111,7 +111,7 @@ export async function pollGroups(
 /** Joins the map with the statuses of the nodes. */
 export function groupPoll(view: ShardView, members: readonly PolledMember[]): GroupPoll {
   const { map } = view;
-  const home = { id: HOME_GROUP, names: votersOf(members).map(({ name }) => name) };
+  const home = { id: ROOT_GROUP, names: votersOf(members).map(({ name }) => name) };
   const others = map.groups.map(({ id, members: ids }) => ({
     id,
     names: ids.map((node) => nodeName(view, node)),
@@ -140,7 +140,7 @@ function polledGroup(id: GroupId, names: readonly string[], members: readonly Po
   return {
     id,
     replicas,
-    hasMajority: (id !== HOME_GROUP && names.length === 0) || isMajority(running),
+    hasMajority: (id !== ROOT_GROUP && names.length === 0) || isMajority(running),
     leader: leader?.name,
     best: reports.toSorted((left, right) => right.applied - left.applied)[0],
   };
@@ -153,7 +153,7 @@ export async function askGroup(
   all: readonly PolledMember[],
   timeoutMs?: number,
 ): Promise<AskedGroup> {
-  if (id === HOME_GROUP) return { id, operator: client.operator, members: all };
+  if (id === ROOT_GROUP) return { id, operator: client.operator, members: all };
   const operator = client.shards.operator(id);
   const own = all.filter(({ name }) => replicas.some((replica) => replica.name === name));
   // A node that has not opened the group yet passes the request on to another member.

@@ -1,9 +1,9 @@
 import { allFigures, figureOf, firstClientExpiry, hasFigure } from "../../core/base/figures.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf, shrinkOf } from "../../core/wire/disk-metrics.ts";
-import { UNMENDED_ENGINE } from "../../core/wire/engine-status.ts";
+import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
-import type { Sickness } from "./degraded-members.ts";
+import type { Degradation } from "./degraded-members.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { frontOf } from "./front-state.ts";
 import { compareNames } from "./poll.ts";
@@ -30,7 +30,7 @@ const WASTE_BYTES_MIN = 32 * 1024 * 1024;
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
-const FIRST_MENDED_RELEASE = "0.7.0";
+const FIRST_PATCHED_RELEASE = "0.7.0";
 const DAY_MS = 24 * 3_600_000;
 const EXPIRES_SOON_MS = 30 * DAY_MS;
 /** The warning about an authority comes earlier, because every client needs its new certificate. */
@@ -51,11 +51,11 @@ const EXPIRIES = [
 const DISK_SPACE = { free: "disk_free_bytes", reserve: "disk_reserve_bytes" } as const;
 
 /** Finds the problems that a node's measurements show, if it reports any. It leaves out the signs of a `known` sickness. */
-export function nodeFindings(member: Answered, known?: Sickness["cause"]): readonly Finding[] {
+export function nodeFindings(member: Answered, known?: Degradation["cause"]): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
   return [
-    ...unmendedEngine(member, measures),
+    ...unpatchedEngine(member, measures),
     ...(known === "disk" || known === "processor"
       ? []
       : [...slowDisk(member, measures), ...stalls(member, measures)]),
@@ -74,15 +74,17 @@ export function nodeFindings(member: Answered, known?: Sickness["cause"]): reado
   ];
 }
 
-function unmendedEngine({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
+function unpatchedEngine({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
   const finding = {
-    ...UNMENDED_ENGINE,
+    ...UNPATCHED_ENGINE,
     subject: name,
     evidence: "its storage engine is lmdb's published binary, which has known defects",
   };
   // Only advice, so that a script which asks the doctor between the steps of an upgrade can go on.
-  if (compareNames(status.version, FIRST_MENDED_RELEASE) < 0)
-    return [{ ...finding, severity: "advice", remedy: `upgrade it to kvd ${FIRST_MENDED_RELEASE} or later` }];
+  if (compareNames(status.version, FIRST_PATCHED_RELEASE) < 0)
+    return [
+      { ...finding, severity: "advice", remedy: `upgrade it to kvd ${FIRST_PATCHED_RELEASE} or later` },
+    ];
   return figureOf(measures, "engine_mended") === 0 ? [{ ...finding, severity: "warning" }] : [];
 }
 

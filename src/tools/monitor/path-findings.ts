@@ -1,5 +1,5 @@
 import type { PathStatus, PeerStatus } from "../../core/wire/status-messages.ts";
-import { lossyLink, type Sickness } from "./degraded-members.ts";
+import { type Degradation, lossyLink } from "./degraded-members.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
 import { leaderOf, linkOf, type PolledMember } from "./poll.ts";
 
@@ -29,7 +29,7 @@ export function pathFindings(
 export function commonEnd(
   before: readonly PolledMember[],
   after: readonly PolledMember[],
-): Sickness | undefined {
+): Degradation | undefined {
   const bad = waysOf(before, after).filter((way) => wayFindings(way).length > 0);
   const [end, another] = after.filter(({ name }) =>
     bad.every(({ member, to }) => member.name === name || to === name),
@@ -91,7 +91,7 @@ function wayFindings(way: Way): readonly Finding[] {
 }
 
 /** Whether a path of the leader looks slow or lossy. Only a second poll tells whether it still is. */
-export function hasDoubtfulPath(members: readonly PolledMember[]): boolean {
+export function hasSuspectPath(members: readonly PolledMember[]): boolean {
   const peers = leaderOf(members)?.status?.peers ?? [];
   return peers.some(({ rttMs, loss }) => rttMs > RTT_MS_MAX || loss > LEADER_LOSS_MAX);
 }

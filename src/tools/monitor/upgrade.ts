@@ -10,7 +10,7 @@ import { VERSION } from "../../core/base/version.ts";
 import { compareNames, type PolledMember } from "./poll.ts";
 
 /** Whether a node can return to the release before. */
-export type WayBack =
+export type Downgrade =
   | { readonly kind: "open"; readonly release: string }
   /** No member is ahead of the cluster's rules. */
   | { readonly kind: "none" }
@@ -28,7 +28,7 @@ export interface Upgrade {
   readonly clusterVersion: ClusterVersion | undefined;
   /** The latest release that a member runs. */
   readonly newest: string;
-  readonly wayBack: WayBack;
+  readonly wayBack: Downgrade;
 }
 
 /** A member that lags may not know of a finish yet, so the latest cluster version counts. */
@@ -57,7 +57,7 @@ export function areAllEmpty(members: readonly PolledMember[]): boolean {
   return members.every(({ status }) => status === undefined || status.applied === 0);
 }
 
-function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): WayBack {
+function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): Downgrade {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };

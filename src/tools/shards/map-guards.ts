@@ -1,5 +1,5 @@
 import { hasFigure } from "../../core/base/figures.ts";
-import { HOME_GROUP } from "../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
@@ -44,7 +44,7 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
       throw unsafe(`no answer from ${away}: a new group needs members that answer`);
     if (!hasMajority && moving.includes(id))
       throw unsafe(
-        `${groupName(id)} has no majority, and its move would hold up all others: ${id === HOME_GROUP ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
+        `${groupName(id)} has no majority, and its move would hold up all others: ${id === ROOT_GROUP ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
       );
   }
 }

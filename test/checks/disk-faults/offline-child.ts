@@ -1,4 +1,4 @@
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../../src/node/storage/directory/data-directory-error.ts";
 import type { Storage } from "../../../src/node/storage/storage.ts";
@@ -57,8 +57,8 @@ async function contentOf(directory: string): Promise<Content> {
 }
 
 function logOf(storage: Storage): Pick<Content, "log" | "entries"> {
-  const { promised, acceptedMax, firstKept, learned, digest, end, damaged } = storage.recoverLog(HOME_GROUP);
-  const reader = storage.logReader(HOME_GROUP);
+  const { promised, acceptedMax, firstKept, learned, digest, end, damaged } = storage.recoverLog(ROOT_GROUP);
+  const reader = storage.logReader(ROOT_GROUP);
   const lost = new Set<number>(damaged);
   const entries: string[] = [];
   for (let at = firstKept as number; at < end; at++) {
@@ -69,7 +69,7 @@ function logOf(storage: Storage): Pick<Content, "log" | "entries"> {
 }
 
 function stateOf(storage: Storage): string {
-  const state = storage.state(HOME_GROUP);
+  const state = storage.state(ROOT_GROUP);
   const { watermark, meta, digest } = state.recovered;
   const rows = [...state.range(new Uint8Array(0), undefined)].map((row) => comparable(row));
   const changes = [...state.eventRows(0)].map((row) => comparable(row));
@@ -78,7 +78,7 @@ function stateOf(storage: Storage): string {
 }
 
 function chunksOf(storage: Storage): readonly string[] {
-  const snapshots = storage.snapshots(HOME_GROUP);
+  const snapshots = storage.snapshots(ROOT_GROUP);
   const count = snapshots.latest?.chunks ?? 0;
   return Array.from({ length: count }, (_, index) => {
     const chunk = snapshots.readChunk(index);

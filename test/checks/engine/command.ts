@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { whyUnmended } from "../../../src/system/io/lmdb-engine.ts";
+import { whyUnpatched } from "../../../src/system/io/lmdb-engine.ts";
 import {
   CannotRunError,
   type Faults,
@@ -60,7 +60,7 @@ await runCheck({ usage: USAGE, options, positionalsMax: 5 }, async ({ seed, coun
     ["refill", () => refill(seed, count ?? 10, mb)],
   ]);
   for (const name of names) if (!parts.has(name)) throw new UsageError(`no part is named ${name}`);
-  if (whyUnmended !== undefined) throw new CannotRunError(`the engine is not mended: ${whyUnmended}`);
+  if (whyUnpatched !== undefined) throw new CannotRunError(`the engine is not mended: ${whyUnpatched}`);
   const faults = [];
   for (const [name, part] of parts)
     if (names.length === 0 || names.includes(name)) faults.push(...(await part()));

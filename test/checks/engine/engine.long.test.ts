@@ -1,13 +1,13 @@
 import t from "tap";
-import { DEFECTS, MENDED, MENDED_ENGINE, PUBLISHED_ENGINE, reproduce, stress } from "./stress.ts";
+import { DEFECTS, PATCHED, PATCHED_ENGINE, PUBLISHED_ENGINE, reproduce, stress } from "./stress.ts";
 
 for (const defect of DEFECTS)
   t.test(
     `the published binary has the defect ${defect}, and the mended engine has not`,
-    MENDED,
+    PATCHED,
     async (t) => {
       t.match(await reproduce(defect, PUBLISHED_ENGINE), /MDB_|Assertion|signal/);
-      t.equal(await reproduce(defect, MENDED_ENGINE), undefined);
+      t.equal(await reproduce(defect, PATCHED_ENGINE), undefined);
     },
   );
 
@@ -16,6 +16,6 @@ for (const [load, seeds] of [
   ["rough", 3],
   ["purge", 1],
 ] as const)
-  t.test(`no row and no page is lost under the load ${load}`, MENDED, async (t) => {
+  t.test(`no row and no page is lost under the load ${load}`, PATCHED, async (t) => {
     t.strictSame(await stress(load, 1, seeds), []);
   });

@@ -1,19 +1,19 @@
 import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
-import { whyUnmended } from "../../../src/system/io/lmdb-engine.ts";
+import { whyUnpatched } from "../../../src/system/io/lmdb-engine.ts";
 import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 import { endOf } from "../../framework/processes/programs.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
 import type { LoadName } from "./loads.ts";
 
 export const DEFECTS = ["kept-list", "stale-cursor", "half-changed-tree"];
-export const MENDED_ENGINE = join(REPOSITORY, "build/programs/engine");
+export const PATCHED_ENGINE = join(REPOSITORY, "build/programs/engine");
 /** The folder in which lmdb looks for its binary by default. */
 export const PUBLISHED_ENGINE = join(REPOSITORY, "node_modules/lmdb");
 
 /** The options of a test that needs the mended engine. */
-export const MENDED = {
-  skip: whyUnmended !== undefined && "needs the mended engine, and so a C++ compiler",
+export const PATCHED = {
+  skip: whyUnpatched !== undefined && "needs the mended engine, and so a C++ compiler",
   timeout: 300_000,
 };
 

@@ -113,7 +113,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     breaks: "no moment is mistaken: a restore ignores that changes got wrong times",
     ...BY_CLOCKS,
     apply() {
-      override(roundTimes, "doubtIn", () => () => undefined);
+      override(roundTimes, "uncertaintyIn", () => () => undefined);
     },
   },
   {

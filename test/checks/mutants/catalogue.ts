@@ -2,7 +2,7 @@ import { ANSWER_MUTANTS } from "./answer-mutants.ts";
 import { AUDIT_MUTANTS } from "./audit-mutants.ts";
 import { BACKUP_MUTANTS } from "./backup-mutants.ts";
 import { CREDENTIAL_MUTANTS } from "./credential-mutants.ts";
-import { DOOR_MUTANTS } from "./etcd-api-mutants.ts";
+import { ETCD_API_MUTANTS } from "./etcd-api-mutants.ts";
 import { FILE_TRUST_MUTANTS } from "./file-trust-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
@@ -34,7 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FILE_TRUST_MUTANTS,
   ...AUDIT_MUTANTS,
   ...ANSWER_MUTANTS,
-  ...DOOR_MUTANTS,
+  ...ETCD_API_MUTANTS,
   ...CREDENTIAL_MUTANTS,
   ...LOCK_MUTANTS,
   ...LINK_MUTANTS,

@@ -7,7 +7,7 @@ import { Feed } from "../../../src/front/etcd/services/watch/feed.ts";
 import { Feeds } from "../../../src/front/etcd/services/watch/feeds.ts";
 import { RecentChanges } from "../../../src/front/etcd/services/watch/recent-changes.ts";
 import { NodePort } from "../../../src/front/port/node-port.ts";
-import { FrontCall, FrontPort } from "../../../src/node/runtime/requests/gateway-port.ts";
+import { GatewayCall, GatewayPort } from "../../../src/node/runtime/requests/gateway-port.ts";
 import { Router } from "../../../src/node/runtime/requests/router.ts";
 import { EtcdUpkeep } from "../../../src/node/runtime/requests/writes/etcd-upkeep.ts";
 import * as retention from "../../../src/node/runtime/requests/writes/retention.ts";
@@ -20,7 +20,7 @@ const RIGHTS = { invariants: [49], detectors: [testFile("lab/rights-trial")] };
 const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
 
 /** The promises of the etcd door to watches and leases. */
-export const DOOR_MUTANTS: readonly Mutant[] = [
+export const ETCD_API_MUTANTS: readonly Mutant[] = [
   {
     name: "leases-share-revision",
     breaks: "the leases that expire in one slot end in one revision",
@@ -38,8 +38,8 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
     breaks: "the front gets events before it learns of an earlier change of rights",
     ...RIGHTS,
     apply: () =>
-      override(FrontPort.prototype, "send", (send, port) => (head, body) => {
-        port.context.frontStream?.send(head, body);
+      override(GatewayPort.prototype, "send", (send, port) => (head, body) => {
+        port.context.gatewayStream?.send(head, body);
         send(RIGHTS_CHANGED, EMPTY_BYTES);
       }),
   },
@@ -84,7 +84,7 @@ export const DOOR_MUTANTS: readonly Mutant[] = [
     invariants: [],
     detectors: [testFile("front/port/node-port")],
     apply() {
-      override(FrontCall.prototype, "answer", (answer, call) => (reply, onSent) => {
+      override(GatewayCall.prototype, "answer", (answer, call) => (reply, onSent) => {
         const { request } = call;
         const isSent = answer(reply, onSent);
         call.request = request;

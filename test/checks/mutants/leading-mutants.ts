@@ -8,7 +8,7 @@ import { Leadership } from "../../../src/core/paxos/leader/leadership.ts";
 import * as lease from "../../../src/core/paxos/leader/lease.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
-import { Patience } from "../../../src/node/runtime/leading/transfer-backoff.ts";
+import { TransferBackoff } from "../../../src/node/runtime/leading/transfer-backoff.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -190,21 +190,21 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     breaks: "a move that has not helped does not delay the next one",
     invariants: [50],
     detectors: [testFile("lab/leading-trial.long")],
-    apply: () => override(Patience.prototype, "isOnTrial", () => () => false),
+    apply: () => override(TransferBackoff.prototype, "isOnTrial", () => () => false),
   },
   {
     name: "one-slow-write-moves-the-leader",
     breaks: "a leader hands over at the first advice",
     invariants: [50],
     detectors: [testFile("lab/leading-trial.long")],
-    apply: () => override(Patience.prototype, "weigh", () => () => "move"),
+    apply: () => override(TransferBackoff.prototype, "weigh", () => () => "move"),
   },
   {
     name: "slow-leader-stays",
     breaks: "a leader stays, however slow it is",
     invariants: [50],
     detectors: [testFile("lab/leading-trial.long")],
-    apply: () => override(Patience.prototype, "weigh", () => () => "watch"),
+    apply: () => override(TransferBackoff.prototype, "weigh", () => () => "watch"),
   },
   {
     name: "overtaken-leader-stays",

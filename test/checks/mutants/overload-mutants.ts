@@ -5,7 +5,7 @@ import { Share } from "../../../src/core/admission/share.ts";
 import { Window } from "../../../src/core/admission/window.ts";
 import { LateAccepts } from "../../../src/node/runtime/members/late-accepts.ts";
 import { AdmissionControl } from "../../../src/node/runtime/requests/admission-control.ts";
-import { FrontCall } from "../../../src/node/runtime/requests/gateway-port.ts";
+import { GatewayCall } from "../../../src/node/runtime/requests/gateway-port.ts";
 import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
 import { WaitNotices } from "../../../src/node/runtime/requests/wait-notices.ts";
 import { type Mutant, testFile } from "./mutant.ts";
@@ -90,7 +90,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
     name: "front-call-is-tried-once",
     breaks: "a node passes a refusal on to its front, although a repeat could succeed",
     detectors: [testFile("front/port/call-stream.long")],
-    apply: () => override(FrontCall.prototype, "onRefusal", () => (refusal) => refusal),
+    apply: () => override(GatewayCall.prototype, "onRefusal", () => (refusal) => refusal),
   },
   {
     name: "crowd-is-not-told",

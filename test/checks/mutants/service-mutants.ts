@@ -2,7 +2,7 @@ import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
 import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
-import { Steering } from "../../../src/node/runtime/leading/leader-placement.ts";
+import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
@@ -16,7 +16,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     breaks: "a leader keeps the lead although its disk is full or stalled",
     invariants: [46, 47],
     detectors: [testFile("lab/fitness-trial.long")],
-    apply: () => override(Steering.prototype, "run", () => () => undefined),
+    apply: () => override(LeaderPlacement.prototype, "run", () => () => undefined),
   },
   {
     name: "no-vote-above-a-gap",

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { Directory } from "../../../src/client/calls/directory.ts";
 import { executorOf } from "../../../src/client/calls/target.ts";
 import { present } from "../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { Writer } from "../../../src/core/calls/writer.ts";
 import { Draft } from "../../../src/core/kv/draft.ts";
 import { ExactlyOnce } from "../../../src/core/kv/exactly-once/exactly-once.ts";
@@ -20,7 +20,7 @@ import * as refusals from "../../../src/core/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../../src/node/runtime/cluster-clock.ts";
 import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
 import { Groups } from "../../../src/node/runtime/groups/groups.ts";
-import { Steering } from "../../../src/node/runtime/leading/leader-placement.ts";
+import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
 import * as shardReads from "../../../src/node/runtime/requests/reads/shard-reads.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -52,7 +52,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
       override(
         CommitQueue.prototype,
         "add",
-        (add) => (group, effects) => add(group, effects) && group === HOME_GROUP,
+        (add) => (group, effects) => add(group, effects) && group === ROOT_GROUP,
       );
     },
   },
@@ -259,7 +259,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
     name: "leaders-not-spread",
     breaks: "a leader never hands a group over for balance",
     detectors: [testFile("node/runtime/groups/groups")],
-    apply: () => override(Steering.prototype, "handOver", () => () => 0),
+    apply: () => override(LeaderPlacement.prototype, "handOver", () => () => 0),
   },
   {
     name: "epoch-skipped",

@@ -13,7 +13,7 @@ export interface CrowdResult {
   readonly unserved: number;
   readonly elections: number;
   /** How often a leader gave up its place because its disk was slow. These are not counted as elections. */
-  readonly handOvers: number;
+  readonly transfers: number;
 }
 
 /** Lets `count` clients, each with its own socket, connect at the same moment and put without a pause. */
@@ -30,7 +30,7 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
   const moves = async () => Math.ceil((await sumOf("lead_moved")) / cluster.addresses().length);
   try {
     await observer.put("crowd", "");
-    const before = { candidates: await sumOf("became_candidate"), handOvers: await moves() };
+    const before = { candidates: await sumOf("became_candidate"), transfers: await moves() };
     const startMs = performance.now();
     let connectedMs = 0;
     const isServed = async (client: Client, index: number): Promise<boolean> => {
@@ -43,9 +43,9 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
     };
     const unserved = (await Promise.all(clients.map(isServed))).filter((served) => !served).length;
     const doneMs = performance.now() - startMs;
-    const handOvers = (await moves()) - before.handOvers;
-    const elections = Math.max(0, (await sumOf("became_candidate")) - before.candidates - handOvers);
-    return { connectedMs, doneMs, unserved, elections, handOvers };
+    const transfers = (await moves()) - before.transfers;
+    const elections = Math.max(0, (await sumOf("became_candidate")) - before.candidates - transfers);
+    return { connectedMs, doneMs, unserved, elections, transfers };
   } finally {
     for (const client of [observer, ...clients]) client.close();
   }

@@ -10,10 +10,10 @@ const EVERY_KEY = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const PAUSE_MS = 100;
 const CATCH_UP_MS_MAX = 60_000;
 
-export type DoorCounts = Record<"answers" | "events" | "progress" | "resumed", number>;
+export type EtcdCounts = Record<"answers" | "events" | "progress" | "resumed", number>;
 
 /** Watches every key through the doors, from the first revision on, and keeps asking for progress. */
-export class DoorWatcher {
+export class EtcdWatcher {
   readonly counts = { events: 0, progress: 0, resumed: 0 };
   readonly #history: History;
   readonly #stop = new AbortController();
@@ -123,8 +123,8 @@ export class DoorWatcher {
 }
 
 /** The answered requests of the doors' clients, whose names start with `d`, and the sums of the watchers. */
-export function doorCounts(history: History, watchers: readonly DoorWatcher[]): DoorCounts {
-  const sum = (name: keyof DoorWatcher["counts"]): number =>
+export function doorCounts(history: History, watchers: readonly EtcdWatcher[]): EtcdCounts {
+  const sum = (name: keyof EtcdWatcher["counts"]): number =>
     watchers.reduce((total, { counts }) => total + counts[name], 0);
   const answered = operationsOf(history).filter(
     ({ client, outcome }) => client.startsWith("d") && "revision" in outcome,

@@ -15,7 +15,7 @@ const PAUSE_MS = 100;
 type Setup = Omit<WorkerDeps, "client" | "callers"> & { readonly doors: readonly GrpcClient[] };
 
 /** Like a Worker, but it speaks etcd's protocol to the doors, with single requests and with transactions. */
-export class DoorWorker {
+export class EtcdWorker {
   readonly #setup: Setup;
   #puts = 0;
   #isStopping = false;

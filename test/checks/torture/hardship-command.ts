@@ -87,11 +87,11 @@ async function connections(cluster: DevCluster, count: number): Promise<Faults> 
 }
 
 async function crowd(cluster: DevCluster, count: number): Promise<Faults> {
-  const { connectedMs, doneMs, unserved, elections, handOvers } = await sendCrowd(cluster, count);
+  const { connectedMs, doneMs, unserved, elections, transfers } = await sendCrowd(cluster, count);
   console.log(
     `${count} clients had an answer after ${Math.round(connectedMs)} ms, and were done after ${Math.round(doneMs)} ms`,
   );
-  console.log(`${elections} elections, ${handOvers} hand-overs for speed`);
+  console.log(`${elections} elections, ${transfers} hand-overs for speed`);
   const faults = elections === 0 ? [] : ["there was an election"];
   return unserved === 0 ? faults : [...faults, `${unserved} clients were not served`];
 }

@@ -18,7 +18,7 @@ import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../../framework/clusters/node-caller.ts";
 import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
 import { faultOfCheck } from "../../framework/clusters/replicas.ts";
-import { type DoorCounts, DoorWatcher, doorCounts, operationsOf } from "./etcd-watcher.ts";
+import { doorCounts, type EtcdCounts, EtcdWatcher, operationsOf } from "./etcd-watcher.ts";
 import { unexplainedKeys } from "./exported-history.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
 import { chooseVictims, planRound, type RoundPlan } from "./round-plan.ts";
@@ -62,7 +62,7 @@ export interface TortureSummary {
   /** Groups of shared keys whose every answer was explained. */
   readonly groups: number;
   readonly moves: number;
-  readonly doors: DoorCounts;
+  readonly doors: EtcdCounts;
   /** Ms from the moment when a majority was up to the first write that began later and was acknowledged. */
   readonly serviceBackMs: readonly number[];
   readonly violation: Violation | undefined;
@@ -76,7 +76,7 @@ export class Torture {
   readonly history: History;
   #store: StoreWorkload | undefined;
   #moves: ShardMoves | undefined;
-  #doorWatchers: readonly DoorWatcher[] = [];
+  #doorWatchers: readonly EtcdWatcher[] = [];
   readonly #cluster: DevCluster;
   readonly #names: readonly string[];
   readonly #options: TortureOptions;
@@ -117,7 +117,7 @@ export class Torture {
     this.#store = store;
     const observer = await openClient(cluster.access);
     if (isSharded) this.#moves = new ShardMoves(observer, this.#random.fork());
-    this.#doorWatchers = urls.map((_, first) => new DoorWatcher(doorsOf(cluster), first, this.history));
+    this.#doorWatchers = urls.map((_, first) => new EtcdWatcher(doorsOf(cluster), first, this.history));
     this.#isWatching = true;
     const watching = this.#watchReplicas(observer);
     const stop = async (): Promise<void> =>

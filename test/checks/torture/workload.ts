@@ -6,7 +6,7 @@ import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import { NodeCaller } from "../../framework/clusters/node-caller.ts";
 import { doorsOf } from "../../framework/clusters/packaged-cluster.ts";
-import { DoorWorker } from "./etcd-worker.ts";
+import { EtcdWorker } from "./etcd-worker.ts";
 import { Worker } from "./worker.ts";
 
 export interface WorkloadOptions {
@@ -22,14 +22,14 @@ export interface WorkloadOptions {
 export class Workload {
   readonly keys: KeyRing;
   readonly #workers: readonly Worker[];
-  readonly #doorWorkers: readonly DoorWorker[];
+  readonly #doorWorkers: readonly EtcdWorker[];
   readonly #closeable: readonly { close(): void }[];
   #running: Promise<unknown> = Promise.resolve();
 
   private constructor(
     keys: KeyRing,
     workers: readonly Worker[],
-    doorWorkers: readonly DoorWorker[],
+    doorWorkers: readonly EtcdWorker[],
     closeable: readonly { close(): void }[],
   ) {
     this.#doorWorkers = doorWorkers;
@@ -53,7 +53,7 @@ export class Workload {
     });
     const doors = doorsOf(cluster);
     const doorWorkers = doorNames.map(
-      (name) => new DoorWorker({ name, doors, history, keys, random: random.fork(), thinkMsMax }),
+      (name) => new EtcdWorker({ name, doors, history, keys, random: random.fork(), thinkMsMax }),
     );
     return new Workload(keys, workers, doorWorkers, [...clients, ...callers, ...doors]);
   }

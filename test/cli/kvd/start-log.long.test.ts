@@ -6,7 +6,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVD } from "../../../src/cli/kvd.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { entryKey, LOG_TABLES } from "../../../src/node/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { freePorts } from "../../../src/tools/dev/ports.ts";
@@ -79,7 +79,7 @@ t.test("a damaged record of the log is a warning that says what to do", async (t
   rmSync(path, { recursive: true });
   await makeLeft(path, { node: 1, voters: 1, slots: puts(3), learned: 4, flushed: 2 });
   const environment = new LmdbEnvironment({ path: join(path, "log"), tables: LOG_TABLES, mode: "write" });
-  const key = entryKey(HOME_GROUP, slot(2), 0);
+  const key = entryKey(ROOT_GROUP, slot(2), 0);
   await environment.commit([{ table: "entries", key, value: new Uint8Array(40) }]);
   await environment.close();
   const { log } = await startBelow("true", "--listen", `127.0.0.1:${port}`);

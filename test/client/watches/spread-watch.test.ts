@@ -1,7 +1,7 @@
 import t from "tap";
 import { SpreadWatch } from "../../../src/client/watches/spread-watch.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
-import { type GroupId, HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../../src/core/base/limits.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../src/core/kv/shards/map.ts";
 import { ALL_SHARDS } from "../../../src/core/kv/shards/shard.ts";
@@ -15,7 +15,7 @@ const MOVE = {
   shards: ALL_SHARDS,
   epoch: 2,
   from: 1 as GroupId,
-  to: HOME_GROUP,
+  to: ROOT_GROUP,
   releasedAt: 50,
   adoptedAt: 51,
 };

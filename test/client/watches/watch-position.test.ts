@@ -11,7 +11,7 @@ import {
   placedMarks,
 } from "../../../src/client/watches/watch-position.ts";
 import type { GroupId } from "../../../src/core/base/ids.ts";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { ShardMap } from "../../../src/core/kv/shards/map.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { ALL_SHARDS, isInScope, shardBit } from "../../../src/core/kv/shards/shard.ts";
@@ -27,8 +27,8 @@ const ONE = 1 as GroupId;
 const THERE_AND_BACK: ShardMap = {
   ...EMPTY_MAP,
   past: [
-    { prefix, shards: LOW, epoch: 2, from: HOME_GROUP, to: ONE, releasedAt: 10, adoptedAt: 11 },
-    { prefix, shards: LOW, epoch: 6, from: ONE, to: HOME_GROUP, releasedAt: 50, adoptedAt: 51 },
+    { prefix, shards: LOW, epoch: 2, from: ROOT_GROUP, to: ONE, releasedAt: 10, adoptedAt: 11 },
+    { prefix, shards: LOW, epoch: 6, from: ONE, to: ROOT_GROUP, releasedAt: 50, adoptedAt: 51 },
   ],
 };
 

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { DEFAULT_LEADER_POLICY } from "../../../src/core/base/leader-policy.ts";
 import { Principals } from "../../../src/core/kv/access/principals.ts";
 import { AuditTrail } from "../../../src/core/kv/audit/trail.ts";
@@ -38,7 +38,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     state.keys.set(key, [text(key), record]);
   }
   const draft = new Draft(state, {
-    ownedShards: new OwnedShards(HOME_GROUP, undefined),
+    ownedShards: new OwnedShards(ROOT_GROUP, undefined),
     inheritResults: () => false,
     revision,
     keyCount: revision,

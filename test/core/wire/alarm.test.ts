@@ -1,9 +1,9 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { type Alarm, type AlarmKind, ownAlarmsOf } from "../../../src/core/wire/alarm.ts";
 import { decodeAlarms, encodeAlarms } from "../../../src/core/wire/members/alarm-codec.ts";
 
-const ALARM: Alarm = { kind: "behind", member: "a", group: HOME_GROUP, severity: "warning", text: "fenced" };
+const ALARM: Alarm = { kind: "behind", member: "a", group: ROOT_GROUP, severity: "warning", text: "fenced" };
 
 t.test("only the alarms of an older node are recognised by their texts", async (t) => {
   const alarms = ["group 7: fenced: its hash differs", "group 3 has to wait: no descriptors", "odd"];

@@ -1,5 +1,5 @@
 import type { Target } from "../../../src/client/calls/target.ts";
-import { HOME_GROUP, type Slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../../src/core/base/ids.ts";
 import type { Address } from "../../../src/core/base/seams.ts";
 import type { RequestId } from "../../../src/core/calls/request-id.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
@@ -50,7 +50,7 @@ export class NodeCaller {
     request: (id: number, timeoutMs: number) => Request,
     timeoutMs: number,
     changes = false,
-    group: Target["group"] = HOME_GROUP,
+    group: Target["group"] = ROOT_GROUP,
   ): Promise<Reply> {
     return this.#client.ask({ request, timeoutMs, changes, group });
   }

@@ -24,7 +24,7 @@ let shared: Promise<DevCluster> | undefined;
  * A door on a plain cluster of one node without keys or leases, at any revision. The cluster lives as long as this
  * process, so a test must not stop or reconfigure it.
  */
-export async function sharedDoor(t: Test): Promise<TestDoor> {
+export async function sharedEtcdApi(t: Test): Promise<TestDoor> {
   shared ??= start({ nodes: 1 }, (stop) => process.once("beforeExit", stop));
   const door = await connect(t, await shared);
   const { client } = door;

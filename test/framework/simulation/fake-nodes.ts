@@ -5,7 +5,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { copyBytes } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
 import type { Failure } from "../../../src/core/base/errors.ts";
-import { HOME_GROUP, NOBODY, type NodeId, nodeId, type Slot } from "../../../src/core/base/ids.ts";
+import { NOBODY, type NodeId, nodeId, ROOT_GROUP, type Slot } from "../../../src/core/base/ids.ts";
 import type {
   Address,
   Clock,
@@ -280,7 +280,7 @@ export class FakeNode {
           get events() {
             return world.events;
           },
-          machine: { ownedShards: new OwnedShards(HOME_GROUP, undefined) },
+          machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined) },
         },
         replies: {
           answer: (origin, body) => this.#reply(origin, body),

@@ -22,7 +22,7 @@ import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 import { KvdNode } from "../../../src/node/runtime/node.ts";
 import type { NodeOptions } from "../../../src/node/runtime/node-deps.ts";
-import type { FoundingIdentity } from "../../../src/node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../../src/node/storage/format/identity-record.ts";
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/system/io/principal-token.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
@@ -57,7 +57,7 @@ export class KeyedCluster {
   readonly endpoints: readonly Address[] = genesisOf(3, false).members.map(({ address }) => address);
   readonly clusterKey = this.#random.bytes(32);
   /** For each node, the end of the stream that its door would hold. */
-  readonly frontStreams: MemoryStream[] = [];
+  readonly gatewayStreams: MemoryStream[] = [];
   /** The length of each reliable message over the network. */
   readonly sent: number[] = [];
   readonly nodes: KvdNode[] = [];
@@ -75,7 +75,7 @@ export class KeyedCluster {
   }
 
   /** Starts a new cluster at the same addresses, in the place of the one that was there. `volumeOf` can fill its disks. */
-  found(admin: Token, volumeOf?: (identity: FoundingIdentity) => Promise<Volume>): void {
+  found(admin: Token, volumeOf?: (identity: InitialIdentity) => Promise<Volume>): void {
     for (const host of this.#hosts) host.kill();
     const plain = genesisOf(3, false);
     const pairs = plain.members.map(() => crypto.keyPair(this.#random.bytes(32)));
@@ -108,8 +108,8 @@ export class KeyedCluster {
         snapshotPeriod: LONG,
         ...this.#options,
       };
-      const frontStream = new MemoryStream(host);
-      this.frontStreams[index] = frontStream.other;
+      const gatewayStream = new MemoryStream(host);
+      this.gatewayStreams[index] = gatewayStream.other;
       const start = (): void =>
         host.start(() =>
           disk.open((storage) => {
@@ -119,7 +119,7 @@ export class KeyedCluster {
             this.nodes[index] = new KvdNode(options, {
               ...this.#seams(host, address),
               storage,
-              frontStream,
+              gatewayStream,
               keys: this.#isPlain
                 ? undefined
                 : { pairs: [pairAt(index)], clusterKeys: [this.clusterKey], founder },
@@ -164,7 +164,7 @@ export class KeyedCluster {
 
   /** What the front of a node has. It replaces any earlier front of that node. */
   front(index: number) {
-    const [end, seams] = [present(this.frontStreams[index], "the node exists"), this.seams()];
+    const [end, seams] = [present(this.gatewayStreams[index], "the node exists"), this.seams()];
     end.timers = seams.timers;
     const stream = new CallStream(end, seams);
     const client = libraryOn(stream, present(this.endpoints[index], "the node exists"), seams);

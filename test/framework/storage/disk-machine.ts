@@ -3,7 +3,7 @@ import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_0_2, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { encodeBindings, FINGERPRINT_BYTES } from "../../../src/core/kv/exactly-once/bindings.ts";
@@ -69,7 +69,7 @@ export async function newStorage(t: Test, open = openStateThread) {
 export async function setUp(t: Test, open = openStateThread, clusterVersion: ClusterVersion = CLUSTER_0_2) {
   const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);
-  const state = storage.state(HOME_GROUP);
+  const state = storage.state(ROOT_GROUP);
   const overlay = new Overlay(state, slot(1));
   const machine = new Machine(overlay, state.recovered, crypto);
   const model = new TestState();

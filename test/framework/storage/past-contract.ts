@@ -3,7 +3,7 @@ import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { EventHistory } from "../../../src/core/kv/history/event-history.ts";
 import { PastCount } from "../../../src/core/kv/history/past-count.ts";
@@ -36,7 +36,7 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const storage = await subject.open();
     await learn(storage, 200);
     const random = new SeededRandom(30);
-    const store = new PastStore(storage.state(HOME_GROUP));
+    const store = new PastStore(storage.state(ROOT_GROUP));
     for (let round = 0; round < 150; round++) {
       for (let left = random.between(1, 3); left > 0; left--) {
         const key = random.below(1 + random.below(KEYS));
@@ -60,7 +60,7 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 20);
-    const store = new PastStore(storage.state(HOME_GROUP));
+    const store = new PastStore(storage.state(ROOT_GROUP));
     // One flush trims about 4 MiB, so the first rounds take two more flushes to go.
     for (let round = 0; round < 6; round++) {
       store.plan(put(0, 5, round), put(1, 100, round));
@@ -88,10 +88,10 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const store = await withOldKeysChanged(first, true);
     await first.close();
     const [second, copy] = [await source.open(), await target.open()];
-    store.restartOn(second.state(HOME_GROUP));
+    store.restartOn(second.state(ROOT_GROUP));
     t.doesNotThrow(() => store.check());
     await installFrom(second, copy, await snapshotOf(second));
-    store.restartOn(copy.state(HOME_GROUP));
+    store.restartOn(copy.state(ROOT_GROUP));
     t.doesNotThrow(() => store.check());
     for (const storage of [second, copy]) await storage.close();
     for (const subject of [source, target]) await subject.dispose();
@@ -102,12 +102,12 @@ export function pastContract(t: Test, make: MakeStorage): void {
     const [storage, copy] = [await source.open(), await target.open()];
     const store = await withOldKeysChanged(storage, false);
     const manifest = await snapshotOf(storage);
-    const chunk = present(storage.snapshots(HOME_GROUP).readChunk(0), "it is sound");
+    const chunk = present(storage.snapshots(ROOT_GROUP).readChunk(0), "it is sound");
     const rows = new RowJoiner().add(present(openChunk(crypto, 0, chunk), "it is sound"));
     t.equal(manifest.chunks, 1);
     t.ok(rows.every(({ table }) => ROW_TABLES.indexOf(table) <= ROW_TABLES.indexOf("tombstones")));
     await installFrom(storage, copy, manifest);
-    store.restartOn(copy.state(HOME_GROUP));
+    store.restartOn(copy.state(ROOT_GROUP));
     t.same(store.rangeAt(store.compacted), { kind: "forgotten", since: store.compacted + 1 });
     t.equal(store.countAt(store.compacted), 3, "a count needs no record");
     for (const one of [storage, copy]) await one.close();
@@ -122,7 +122,7 @@ function put(key: number, bytes: number, seed: number): Operation {
 /** Three keys leave the history, and are then overwritten or deleted. */
 async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promise<PastStore> {
   await learn(storage, 10);
-  const store = new PastStore(storage.state(HOME_GROUP));
+  const store = new PastStore(storage.state(ROOT_GROUP));
   store.plan(...VALUE_BYTES.map((bytes, key) => put(key, bytes, 1)));
   store.planCompaction(0);
   store.apply();

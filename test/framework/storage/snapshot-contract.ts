@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import { equalBytes } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_0_5, CLUSTER_0_6 } from "../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../../src/core/kv/history/change-record.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
 import type { MachineMeta } from "../../../src/core/kv/state.ts";
@@ -38,28 +38,28 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const source = await make(t);
     const storage = await source.open();
     await learn(storage, 200);
-    const changes = new Changes(storage.state(HOME_GROUP), 1);
+    const changes = new Changes(storage.state(ROOT_GROUP), 1);
     for (let round = 1; round <= 3; round++) {
       for (let count = 0; count < 20; count++) await changes.flushOne();
       let manifest: SnapshotManifest | undefined;
-      storage.snapshots(HOME_GROUP).write((made) => {
+      storage.snapshots(ROOT_GROUP).write((made) => {
         manifest = made;
       });
-      t.equal(storage.snapshots(HOME_GROUP).isWriting, true);
+      t.equal(storage.snapshots(ROOT_GROUP).isWriting, true);
       // The snapshot may end at any of these watermarks.
-      const contents = new Map([[changes.watermark, contentOf(storage.state(HOME_GROUP))]]);
+      const contents = new Map([[changes.watermark, contentOf(storage.state(ROOT_GROUP))]]);
       while (manifest === undefined) {
         await changes.flushOne();
-        contents.set(changes.watermark, contentOf(storage.state(HOME_GROUP)));
+        contents.set(changes.watermark, contentOf(storage.state(ROOT_GROUP)));
       }
-      t.equal(storage.snapshots(HOME_GROUP).isWriting, false);
-      t.same(comparable(storage.snapshots(HOME_GROUP).latest), comparable(manifest));
+      t.equal(storage.snapshots(ROOT_GROUP).isWriting, false);
+      t.same(comparable(storage.snapshots(ROOT_GROUP).latest), comparable(manifest));
       t.equal(manifest.digest, manifest.watermark * 31);
 
       const target = await make(t);
       const copy = await target.open();
       await installFrom(storage, copy, manifest);
-      const isSame = contentOf(copy.state(HOME_GROUP)) === contents.get(manifest.watermark);
+      const isSame = contentOf(copy.state(ROOT_GROUP)) === contents.get(manifest.watermark);
       t.ok(isSame, `round ${round}: ${contents.size} flushes, ${manifest.chunks} chunks`);
       await copy.close();
       await target.dispose();
@@ -72,18 +72,18 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const source = await make(t);
     const storage = await source.open();
     await learn(storage, 400);
-    const changes = new Changes(storage.state(HOME_GROUP), 2);
+    const changes = new Changes(storage.state(ROOT_GROUP), 2);
     for (let count = 0; count < 40; count++) await changes.flushOne();
     const target = await make(t);
-    const snapshots = storage.snapshots(HOME_GROUP);
+    const snapshots = storage.snapshots(ROOT_GROUP);
     const outline = {
       name: new Uint8Array(32).fill(7),
       watermarkMin: slot(changes.watermark),
       clusterVersion: 0,
     } as const;
     let copy = await target.open();
-    let receiver = copy.snapshots(HOME_GROUP).receive(outline);
-    const contents = new Map([[changes.watermark, contentOf(storage.state(HOME_GROUP))]]);
+    let receiver = copy.snapshots(ROOT_GROUP).receive(outline);
+    const contents = new Map([[changes.watermark, contentOf(storage.state(ROOT_GROUP))]]);
     const writing = snapshotOf(storage);
     let promised = 0;
     for (let { draft } = snapshots; draft !== undefined; { draft } = snapshots) {
@@ -91,20 +91,20 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       for (let index = receiver.nextMissing(0); index < draft.chunks; index++)
         t.ok(receiver.add(index, draft.readChunk(index) ?? new Uint8Array(0), () => undefined));
       await changes.flushOne();
-      contents.set(changes.watermark, contentOf(storage.state(HOME_GROUP)));
+      contents.set(changes.watermark, contentOf(storage.state(ROOT_GROUP)));
     }
     t.ok(receiver.nextMissing(0) > 0, "chunks came before the manifest");
     const manifest = await writing;
     t.ok(manifest.watermark >= promised);
     await copy.close();
     copy = await target.open();
-    receiver = copy.snapshots(HOME_GROUP).receive(outline);
+    receiver = copy.snapshots(ROOT_GROUP).receive(outline);
     t.ok(receiver.nextMissing(0) > 0, "what was built survives a restart");
     const building = new Promise<BuiltState>((resolve) => receiver.build(resolve));
     receiver.describe(manifest);
     await addAll(storage, receiver);
     await install(copy, manifest, await building);
-    t.ok(contentOf(copy.state(HOME_GROUP)) === contents.get(manifest.watermark));
+    t.ok(contentOf(copy.state(ROOT_GROUP)) === contents.get(manifest.watermark));
     await copy.close();
     await target.dispose();
     await storage.close();
@@ -118,17 +118,17 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await write(copy, promise(7), entryWrite(2, pattern(9, 2)), entryWrite(49, pattern(9, 3)));
     await write(copy, entryWrite(50, pattern(9, 4)), entryWrite(60, pattern(3000, 5), { round: 6 }));
     await installFrom(storage, copy, manifest);
-    const { recovered } = copy.state(HOME_GROUP);
+    const { recovered } = copy.state(ROOT_GROUP);
     t.equal(recovered.watermark, 50);
     t.equal(recovered.digest, 50 * 31);
     t.same(comparable(recovered.membership), comparable(IDENTITY.genesis));
-    t.equal(copy.logReader(HOME_GROUP).read(slot(49)), undefined);
-    t.type(copy.logReader(HOME_GROUP).read(slot(60)), "object");
+    t.equal(copy.logReader(ROOT_GROUP).read(slot(49)), undefined);
+    t.type(copy.logReader(ROOT_GROUP).read(slot(60)), "object");
     await write(copy, entryWrite(51, pattern(10, 6), { round: 7 }), learned(51));
-    await flush(copy.state(HOME_GROUP), flushOf(50, 51, [], 20));
+    await flush(copy.state(ROOT_GROUP), flushOf(50, 51, [], 20));
     await copy.close();
     const again = await target.open();
-    const log = again.recoverLog(HOME_GROUP);
+    const log = again.recoverLog(ROOT_GROUP);
     t.match(log, {
       promised: bal(7),
       firstKept: 50,
@@ -138,8 +138,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       damaged: { length: 0 },
     });
     t.same(slotsOf(acceptedOf(again)), [51, 60]);
-    t.equal(again.state(HOME_GROUP).recovered.watermark, 51);
-    t.equal(again.snapshots(HOME_GROUP).latest, undefined, "the chunks were never stored");
+    t.equal(again.state(ROOT_GROUP).recovered.watermark, 51);
+    t.equal(again.snapshots(ROOT_GROUP).latest, undefined, "the chunks were never stored");
     await again.close();
     await target.dispose();
     await storage.close();
@@ -156,7 +156,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const meta = { ...flushed.meta, clusterVersion: CLUSTER_0_6 } as const;
     t.notOk(storage.raiseFormat(meta), "the state has to wait for the format");
     await until("the format is on disk", async () => storage.raiseFormat(meta));
-    await flush(storage.state(HOME_GROUP), { ...flushed, meta });
+    await flush(storage.state(ROOT_GROUP), { ...flushed, meta });
     const target = await make(t);
     const copy = await target.open();
     await installFrom(storage, copy, await snapshotOf(storage));
@@ -175,34 +175,34 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.ok(manifest.chunks > 3);
     const target = await make(t);
     const first = await target.open();
-    const snapshots = first.snapshots(HOME_GROUP);
+    const snapshots = first.snapshots(ROOT_GROUP);
     const parsed = snapshots.manifestOf(manifest.encoded);
     t.same(comparable(parsed), comparable(manifest));
     const receiver = receiveWhole(snapshots, manifest);
     await add(storage, receiver, 0);
     t.ok(
-      receiver.add(2, storage.snapshots(HOME_GROUP).readChunk(2) ?? new Uint8Array(0), () => t.fail("done")),
+      receiver.add(2, storage.snapshots(ROOT_GROUP).readChunk(2) ?? new Uint8Array(0), () => t.fail("done")),
     );
     t.equal(receiver.nextMissing(0), 1);
     t.equal(receiver.nextMissing(2), 3);
     await first.close();
 
     const second = await target.open();
-    const { receiving } = second.snapshots(HOME_GROUP);
+    const { receiving } = second.snapshots(ROOT_GROUP);
     if (receiving === undefined) throw new Error("nothing is being received");
     t.same(comparable(receiving.manifest), comparable(manifest));
     t.same([receiving.nextMissing(0), receiving.nextMissing(2)], [1, 2]);
-    t.equal(receiveWhole(second.snapshots(HOME_GROUP), manifest), receiving, "the same one goes on");
+    t.equal(receiveWhole(second.snapshots(ROOT_GROUP), manifest), receiving, "the same one goes on");
     await addAll(storage, receiving);
     const built = await new Promise((resolve) => receiving.build(resolve));
     t.match(built, { kind: "built" });
     await second.close();
 
     const third = await target.open();
-    t.equal(third.state(HOME_GROUP).recovered.watermark, 1, "nothing was installed");
+    t.equal(third.state(ROOT_GROUP).recovered.watermark, 1, "nothing was installed");
     await installFrom(storage, third, manifest);
-    t.equal(third.state(HOME_GROUP).recovered.watermark, 50);
-    t.equal(third.snapshots(HOME_GROUP).receiving, undefined);
+    t.equal(third.state(ROOT_GROUP).recovered.watermark, 50);
+    t.equal(third.snapshots(ROOT_GROUP).receiving, undefined);
     await third.close();
     await target.dispose();
     await storage.close();
@@ -213,9 +213,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     const target = await make(t);
     const copy = await target.open();
-    const snapshots = copy.snapshots(HOME_GROUP);
+    const snapshots = copy.snapshots(ROOT_GROUP);
     const receiver = receiveWhole(snapshots, manifest);
-    const chunk = storage.snapshots(HOME_GROUP).readChunk(0) ?? new Uint8Array(0);
+    const chunk = storage.snapshots(ROOT_GROUP).readChunk(0) ?? new Uint8Array(0);
     const never = (): void => {
       t.fail("done");
     };
@@ -227,7 +227,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.equal(receiver.add(0, chunk, never), false, "again");
     t.equal(snapshots.manifestOf(new Uint8Array(7)), undefined);
     t.equal(snapshots.manifestOf(manifest.encoded.with(7, 1)), undefined, "of another cluster");
-    await flush(storage.state(HOME_GROUP), flushOf(50, 51, [keyRow(bytesOf("k"), undefined)], 3000));
+    await flush(storage.state(ROOT_GROUP), flushOf(50, 51, [keyRow(bytesOf("k"), undefined)], 3000));
     const next = await snapshotOf(storage);
     const other = receiveWhole(snapshots, next);
     t.equal(other.nextMissing(0), 0);
@@ -242,18 +242,18 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     const target = await make(t);
     const copy = await target.open();
-    const receiver = receiveWhole(copy.snapshots(HOME_GROUP), manifest);
+    const receiver = receiveWhole(copy.snapshots(ROOT_GROUP), manifest);
     const { chunks } = manifest;
-    const rest = Array.from({ length: chunks }, (_, index) => storage.snapshots(HOME_GROUP).readChunk(index));
+    const rest = Array.from({ length: chunks }, (_, index) => storage.snapshots(ROOT_GROUP).readChunk(index));
     // Only the hash shows that the value differs.
     const rows = [keyRow(keyAt(0), record(pattern(300, 77)))];
-    await flush(storage.state(HOME_GROUP), flushOf(50, 51, rows, 3000));
+    await flush(storage.state(ROOT_GROUP), flushOf(50, 51, rows, 3000));
     await snapshotOf(storage);
     await add(storage, receiver, 0);
     for (let index = 1; index < chunks; index++)
       t.ok(receiver.add(index, rest[index] ?? new Uint8Array(0), () => undefined));
     t.same(await new Promise((resolve) => receiver.build(resolve)), { kind: "damaged" });
-    t.equal(copy.snapshots(HOME_GROUP).receiving, undefined, "all of it is dropped");
+    t.equal(copy.snapshots(ROOT_GROUP).receiving, undefined, "all of it is dropped");
     await copy.close();
     await target.dispose();
     await storage.close();
@@ -268,8 +268,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await installFrom(storage, copy, manifest);
     await copy.close();
     const again = await target.open();
-    t.equal(contentOf(again.state(HOME_GROUP)), contentOf(storage.state(HOME_GROUP)));
-    t.equal(again.recoverLog(HOME_GROUP).firstKept, 5);
+    t.equal(contentOf(again.state(ROOT_GROUP)), contentOf(storage.state(ROOT_GROUP)));
+    t.equal(again.recoverLog(ROOT_GROUP).firstKept, 5);
     await again.close();
     await target.dispose();
     await storage.close();
@@ -281,16 +281,16 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const target = await make(t);
     const copy = await target.open();
     await learn(copy, 70);
-    const receiver = receiveWhole(copy.snapshots(HOME_GROUP), manifest);
+    const receiver = receiveWhole(copy.snapshots(ROOT_GROUP), manifest);
     await addAll(storage, receiver);
     const built = await new Promise<BuiltState>((resolve) => receiver.build(resolve));
     if (built.kind !== "built") throw new Error("it was not built");
     const { watermark, digest } = manifest;
     await write(copy, { kind: "install", watermark, digest, state: built.state });
-    t.equal(contentOf(copy.state(HOME_GROUP)), contentOf(storage.state(HOME_GROUP)));
+    t.equal(contentOf(copy.state(ROOT_GROUP)), contentOf(storage.state(ROOT_GROUP)));
     await copy.close();
     const again = await target.open();
-    const { firstKept, learned: learnedNow, damaged } = again.recoverLog(HOME_GROUP);
+    const { firstKept, learned: learnedNow, damaged } = again.recoverLog(ROOT_GROUP);
     t.same([firstKept, learnedNow, damaged], [watermark, 70, []]);
     await again.close();
     await target.dispose();
@@ -301,17 +301,17 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
   t.test("a damaged state is made again of the snapshot and the log above it", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50);
     await flush(
-      storage.state(HOME_GROUP),
+      storage.state(ROOT_GROUP),
       flushOf(50, 60, [keyRow(bytesOf("later"), record(pattern(5)))], 21),
     );
     await write(storage, truncate(50));
     await storage.close();
     const second = await source.open();
-    await source.damageKey(HOME_GROUP, bytesOf("later"));
-    t.throws(() => second.state(HOME_GROUP).get(bytesOf("later")), /a record fails its checks/);
+    await source.damageKey(ROOT_GROUP, bytesOf("later"));
+    t.throws(() => second.state(ROOT_GROUP).get(bytesOf("later")), /a record fails its checks/);
     await second.close();
     const third = await source.open();
-    const state = third.state(HOME_GROUP);
+    const state = third.state(ROOT_GROUP);
     t.equal(state.recovered.watermark, 50);
     t.equal([...state.range(new Uint8Array(0), undefined)].length, 20);
     await flush(state, flushOf(50, 55, [], 20));
@@ -326,23 +326,23 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       const target = await make(t);
       const copy = await target.open();
       await learn(copy, 70);
-      await flush(copy.state(HOME_GROUP), flushOf(1, 55, [keyRow(keyAt(3), record(pattern(9)))], 1));
+      await flush(copy.state(ROOT_GROUP), flushOf(1, 55, [keyRow(keyAt(3), record(pattern(9)))], 1));
       await write(copy, truncate(50), promise(4));
       await copy.close();
       const second = await target.open();
-      await target.damageKey(HOME_GROUP, keyAt(3));
-      t.equal(second.state(HOME_GROUP).isLost, false, "nobody has noticed");
-      t.throws(() => second.state(HOME_GROUP).get(keyAt(3)), /a record fails its checks/);
+      await target.damageKey(ROOT_GROUP, keyAt(3));
+      t.equal(second.state(ROOT_GROUP).isLost, false, "nobody has noticed");
+      t.throws(() => second.state(ROOT_GROUP).get(keyAt(3)), /a record fails its checks/);
       await second.close();
       for (const time of ["once", "again"]) {
         const third = await target.open();
-        const state = third.state(HOME_GROUP);
+        const state = third.state(ROOT_GROUP);
         t.equal(state.isLost, true, time);
         t.equal(state.recovered.watermark, 1);
         t.equal(contentOf(state), contentOf(new AbsentState(IDENTITY.genesis)));
         t.throws(() => state.flush(flushOf(1, 2, [], 0), () => undefined), /I18/);
         t.match(
-          third.recoverLog(HOME_GROUP),
+          third.recoverLog(ROOT_GROUP),
           { promised: bal(4), firstKept: 50, learned: 70 },
           "all of the log",
         );
@@ -350,14 +350,14 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       }
       const last = await target.open();
       await installFrom(storage, last, manifest);
-      const installed = last.state(HOME_GROUP);
+      const installed = last.state(ROOT_GROUP);
       t.equal(installed.isLost, false);
-      t.equal(contentOf(installed), contentOf(storage.state(HOME_GROUP)));
+      t.equal(contentOf(installed), contentOf(storage.state(ROOT_GROUP)));
       await flush(installed, flushOf(60, 65, [], 20));
       await last.close();
       const after = await target.open();
-      t.equal(after.state(HOME_GROUP).recovered.watermark, 65);
-      t.match(after.recoverLog(HOME_GROUP), {
+      t.equal(after.state(ROOT_GROUP).recovered.watermark, 65);
+      t.match(after.recoverLog(ROOT_GROUP), {
         promised: bal(4),
         firstKept: 60,
         learned: 70,
@@ -374,8 +374,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const [source, other] = [await make(t), await make(t)];
     const [storage, twin] = [await source.open(), await other.open()];
     for (const one of [storage, twin]) await learn(one, 1000);
-    const state = storage.state(HOME_GROUP);
-    const [changes, twinChanges] = [new Changes(state, 3), new Changes(twin.state(HOME_GROUP), 3)];
+    const state = storage.state(ROOT_GROUP);
+    const [changes, twinChanges] = [new Changes(state, 3), new Changes(twin.state(ROOT_GROUP), 3)];
     for (const [fits, expected] of [
       [true, "shrunk"],
       [false, "no-space"],
@@ -383,16 +383,16 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     ] as const) {
       for (let count = 0; count < 10; count++) await changes.flushOne();
       const shrink = shrinking(fits);
-      storage.shrinkState(HOME_GROUP, shrink);
+      storage.shrinkState(ROOT_GROUP, shrink);
       while (shrink.outcomes.length === 0 && changes.watermark < 900) await changes.flushOne();
       t.equal(await shrink.ended, expected);
       while (twinChanges.watermark < changes.watermark) await twinChanges.flushOne();
-      t.ok(contentOf(state) === contentOf(twin.state(HOME_GROUP)));
+      t.ok(contentOf(state) === contentOf(twin.state(ROOT_GROUP)));
     }
     await storage.close();
     const again = await source.open();
-    t.equal(again.state(HOME_GROUP).recovered.watermark, changes.watermark);
-    t.ok(contentOf(again.state(HOME_GROUP)) === contentOf(twin.state(HOME_GROUP)));
+    t.equal(again.state(ROOT_GROUP).recovered.watermark, changes.watermark);
+    t.ok(contentOf(again.state(ROOT_GROUP)) === contentOf(twin.state(ROOT_GROUP)));
     for (const one of [again, twin]) await one.close();
     for (const one of [source, other]) await one.dispose();
   });
@@ -405,9 +405,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const append = (): Promise<void> =>
       write(storage, promise(1), entryWrite(end, valueAt(end)), learned(++end));
     while (end < 100) await append();
-    await flush(storage.state(HOME_GROUP), flushOf(1, 90, [], 0));
+    await flush(storage.state(ROOT_GROUP), flushOf(1, 90, [], 0));
     await write(storage, truncate(90));
-    while (!storage.sweepLog(HOME_GROUP, slot(90))) await append();
+    while (!storage.sweepLog(ROOT_GROUP, slot(90))) await append();
     t.ok(storage.logSpareBytes() > 5_000_000);
     for (const [fits, expected] of [
       [false, "no-space"],
@@ -422,9 +422,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await append();
     await storage.close();
     const again = await source.open();
-    t.match(again.recoverLog(HOME_GROUP), { firstKept: 90, learned: end });
+    t.match(again.recoverLog(ROOT_GROUP), { firstKept: 90, learned: end });
     const isKept = (at: number): boolean => {
-      const entry = again.logReader(HOME_GROUP).read(slot(at));
+      const entry = again.logReader(ROOT_GROUP).read(slot(at));
       return typeof entry === "object" && equalBytes(entry.value.bytes, valueAt(at));
     };
     t.ok(Array.from({ length: end - 90 }, (_, index) => 90 + index).every(isKept));
@@ -434,24 +434,24 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
 
   t.test("a storage is closed while its files shrink", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50, 3000);
-    const [content, shrink] = [contentOf(storage.state(HOME_GROUP)), shrinking(true)];
-    storage.shrinkState(HOME_GROUP, shrink);
+    const [content, shrink] = [contentOf(storage.state(ROOT_GROUP)), shrinking(true)];
+    storage.shrinkState(ROOT_GROUP, shrink);
     storage.shrinkLog(shrink);
     await storage.close();
     const again = await source.open();
     t.same(shrink.outcomes, []);
-    t.ok(contentOf(again.state(HOME_GROUP)) === content);
+    t.ok(contentOf(again.state(ROOT_GROUP)) === content);
     await again.close();
     await source.dispose();
   });
 
   t.test("a storage is closed while a snapshot is being written", async (t) => {
     const { source, storage } = await snapshotAt(t, make, 50, 3000);
-    const before = storage.snapshots(HOME_GROUP).latest?.watermark;
-    storage.snapshots(HOME_GROUP).write(() => t.fail("it is given up"));
+    const before = storage.snapshots(ROOT_GROUP).latest?.watermark;
+    storage.snapshots(ROOT_GROUP).write(() => t.fail("it is given up"));
     await storage.close();
     const again = await source.open();
-    t.equal(again.snapshots(HOME_GROUP).latest?.watermark, before, "the one before is still there");
+    t.equal(again.snapshots(ROOT_GROUP).latest?.watermark, before, "the one before is still there");
     t.equal((await snapshotOf(again)).watermark, 50, "and another can be made");
     await again.close();
     await source.dispose();
@@ -460,9 +460,9 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
   t.test("a damaged chunk is not served, and its snapshot is dropped", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     await storage.close();
-    await source.damageChunk(HOME_GROUP, 1);
+    await source.damageChunk(ROOT_GROUP, 1);
     const again = await source.open();
-    const snapshots = again.snapshots(HOME_GROUP);
+    const snapshots = again.snapshots(ROOT_GROUP);
     t.same(comparable(snapshots.latest?.hash), comparable(manifest.hash), "it is found only when it is read");
     t.type(snapshots.readChunk(0), "object");
     t.equal(snapshots.readChunk(1), undefined);
@@ -608,7 +608,7 @@ export async function learn(storage: Storage, end: number): Promise<void> {
 }
 
 export function snapshotOf(storage: Storage): Promise<SnapshotManifest> {
-  return new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
+  return new Promise((resolve) => storage.snapshots(ROOT_GROUP).write(resolve));
 }
 
 /** A storage with a snapshot at the watermark, of `count` keys. */
@@ -617,12 +617,12 @@ async function snapshotAt(t: Test, make: MakeStorage, watermark: number, count =
   const storage = await source.open();
   await learn(storage, 100);
   const rows = Array.from({ length: count }, (_, index) => keyRow(keyAt(index), record(pattern(300, index))));
-  await flush(storage.state(HOME_GROUP), flushOf(1, watermark, rows, count));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, watermark, rows, count));
   return { source, storage, manifest: await snapshotOf(storage) };
 }
 
 function add(from: Storage, receiver: SnapshotReceiver, index: number): Promise<void> {
-  const chunk = from.snapshots(HOME_GROUP).readChunk(index);
+  const chunk = from.snapshots(ROOT_GROUP).readChunk(index);
   return new Promise((resolve, reject) => {
     if (chunk === undefined) reject(new Error(`no chunk ${index}`));
     else if (!receiver.add(index, chunk, resolve)) reject(new Error(`chunk ${index} is not taken`));
@@ -640,7 +640,7 @@ async function addAll(from: Storage, receiver: SnapshotReceiver): Promise<void> 
 
 /** Receives, builds and installs the snapshot, which replaces the state of `to`. */
 export async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
-  const receiver = receiveWhole(to.snapshots(HOME_GROUP), manifest);
+  const receiver = receiveWhole(to.snapshots(ROOT_GROUP), manifest);
   await addAll(from, receiver);
   await install(to, manifest, await new Promise<BuiltState>((resolve) => receiver.build(resolve)));
 }

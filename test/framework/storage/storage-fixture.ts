@@ -1,4 +1,4 @@
-import { type Ballot, ballot, HOME_GROUP, nodeId, type Slot, slot } from "../../../src/core/base/ids.ts";
+import { type Ballot, ballot, nodeId, ROOT_GROUP, type Slot, slot } from "../../../src/core/base/ids.ts";
 import type { Fatal, Timers } from "../../../src/core/base/seams.ts";
 import type { KeyRecord } from "../../../src/core/kv/key-record.ts";
 import { NO_CHANGES } from "../../../src/core/kv/memtable/packed-rows.ts";
@@ -7,7 +7,7 @@ import { FRESH_META } from "../../../src/core/kv/state.ts";
 import type { Write } from "../../../src/core/paxos/effects.ts";
 import type { LogEntry } from "../../../src/core/paxos/log/log-reader.ts";
 import type { ValueKind } from "../../../src/core/paxos/value.ts";
-import type { FoundingIdentity } from "../../../src/node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../../src/node/storage/format/identity-record.ts";
 import {
   outlineOf,
   type SnapshotManifest,
@@ -20,7 +20,7 @@ import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 export const crypto = new SystemCrypto();
 
-export const IDENTITY: FoundingIdentity = {
+export const IDENTITY: InitialIdentity = {
   clusterId: new Uint8Array(32).fill(7),
   node: nodeId(2),
   incarnation: new Uint8Array(16).fill(9),
@@ -96,7 +96,7 @@ export function truncate(at: number): Write {
 }
 
 export function group(...writes: Write[]): LogWrite {
-  return { kind: "group", group: HOME_GROUP, writes };
+  return { kind: "group", group: ROOT_GROUP, writes };
 }
 
 export function write(storage: Storage, ...writes: Write[]): Promise<void> {
@@ -123,7 +123,7 @@ export function flushOf(from: number, to: number, rows: readonly Row[], keyCount
 }
 
 /** The sound entries that the storage has found at and above the learned watermark. */
-export function acceptedOf(storage: Storage, group = HOME_GROUP): LogEntry[] {
+export function acceptedOf(storage: Storage, group = ROOT_GROUP): LogEntry[] {
   const { learned, end } = storage.recoverLog(group);
   const reads = Array.from({ length: end - learned }, (_, index) =>
     storage.logReader(group).read(slot(learned + index)),

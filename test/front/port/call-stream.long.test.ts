@@ -19,7 +19,7 @@ async function openFront() {
   const [follower, other] = [(leader + 1) % 3, (leader + 2) % 3];
   const { client, port } = cluster.front(follower);
   await cluster.ended(client.floor());
-  const stream = present(cluster.frontStreams[follower], "it has a stream");
+  const stream = present(cluster.gatewayStreams[follower], "it has a stream");
   stream.sent.length = 0;
   const ended = <Answer>(call: Promise<Answer>) => cluster.ended(call);
   const failureOf = (call: Promise<unknown>) =>

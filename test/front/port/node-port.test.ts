@@ -1,18 +1,18 @@
 import t from "tap";
 import { KvdError } from "../../../src/core/base/errors.ts";
-import { bytes, SimulatedDoor } from "../etcd/services/simulated-etcd-api.ts";
+import { bytes, SimulatedEtcdApi } from "../etcd/services/simulated-etcd-api.ts";
 
 const PUT = { kind: "put", key: bytes("a"), value: bytes("1"), previous: false } as const;
 
 t.test("a write succeeds once although the front's cluster time is far ahead", async (t) => {
-  const door = await SimulatedDoor.at("follower", t);
+  const door = await SimulatedEtcdApi.at("follower", t);
   const { port, stream, clock } = door.front;
   stream.time.learn(stream.time.at(clock.nowMs()) + 3_600_000, clock.nowMs(), true);
   t.match(await door.wait(port.execute(PUT)), { revision: 2, version: 1 });
 });
 
 t.test("in a plain cluster the port alone refuses what a caller may not do", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   const port = door.front.port.with({ rights: { id: "app", role: "read-write", prefix: bytes("app/") } });
   const all = { start: bytes("a"), end: undefined, previous: false, from: 1, skip: 0, waits: false };
   for (const ask of [
@@ -27,7 +27,7 @@ t.test("in a plain cluster the port alone refuses what a caller may not do", asy
 t.test(
   "a follower of changes gets each one once, although its poll is repeated in an election",
   async (t) => {
-    const door = await SimulatedDoor.at("follower", t);
+    const door = await SimulatedEtcdApi.at("follower", t);
     const { cluster, front } = door;
     const revisions: number[] = [];
     const followed = { start: PUT.key, end: undefined, previous: false, from: 2, skip: 0, waits: true };

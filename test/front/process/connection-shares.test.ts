@@ -1,10 +1,10 @@
 import t from "tap";
 import { connectionShares } from "../../../src/front/process/connection-shares.ts";
-import type { FrontSetup } from "../../../src/node/daemon/gateway-messages.ts";
+import type { GatewayProcessSetup } from "../../../src/node/daemon/gateway-messages.ts";
 
 const listen = { host: "127.0.0.1", port: 1 };
-const etcd = { listen, metricsListen: listen } as FrontSetup["etcd"];
-const http = { listen } as FrontSetup["http"];
+const etcd = { listen, metricsListen: listen } as GatewayProcessSetup["etcd"];
+const http = { listen } as GatewayProcessSetup["http"];
 
 t.test("the ports share the descriptors, and the door gets most of them", async (t) => {
   t.strictSame(connectionShares({ etcd, http }, 65_536), { metrics: 256, door: 8192, http: 16_384 });

@@ -1,7 +1,7 @@
 import { ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { HOME_GROUP, nodeId } from "../../../src/core/base/ids.ts";
+import { nodeId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { Message } from "../../../src/core/paxos/messages.ts";
 import { messageText, slotsText } from "../../../src/lab/report/message-text.ts";
 import { part } from "../../../src/lab/report/record-fields.ts";
@@ -17,7 +17,7 @@ const [STEP] = fc.sample(step, { numRuns: 1, seed: 1 });
 function recorded(message: Message): JsonObject {
   if (STEP === undefined) throw new Error("no step");
   const input = { kind: "received", from: nodeId(2), message } as const;
-  return part(recordStep({ ...STEP, group: HOME_GROUP, input }, 0, OPTIONS).input, "message");
+  return part(recordStep({ ...STEP, group: ROOT_GROUP, input }, 0, OPTIONS).input, "message");
 }
 
 t.test("every message has a short text with its kind and without missing fields", async (t) => {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
-import { BALLOT_ZERO, HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import { encodeBindings } from "../../../src/core/kv/exactly-once/bindings.ts";
 import { textBytes } from "../../../src/core/kv/key-text.ts";
@@ -29,7 +29,7 @@ t.test("a delete is not taken for a step of the range delete that follows it in 
     );
     const commands = made.map(({ bytes }) => bytes);
     const value = { kind: "batch", bytes: encodeBatch({ ...STAMP, bindings }, commands) };
-    ledger.onChosen(HOME_GROUP, { slot: slot(at), value } as ChosenEntry);
+    ledger.onChosen(ROOT_GROUP, { slot: slot(at), value } as ChosenEntry);
   };
   const keys = ["a", "b", "c", "d"].map((name) => textBytes(`c/{1}${name}`));
   choose(
@@ -47,5 +47,5 @@ t.test("a delete is not taken for a step of the range delete that follows it in 
       scope: undefined,
     },
   ]);
-  t.match(ledger.replicaOf(HOME_GROUP).machine.clearings, [{ revision: 6 }]);
+  t.match(ledger.replicaOf(ROOT_GROUP).machine.clearings, [{ revision: 6 }]);
 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { DiskNemesis } from "../../../src/lab/world/disk-nemesis.ts";
 import type { Member } from "../../../src/lab/world/member.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -58,7 +58,7 @@ t.test("a damaged entry is found at the next start", async (t) => {
   nemesis.cause("damage", faulty);
   faulty.kill();
   await world.run(1000, () => faulty.status() !== undefined);
-  t.equal(faulty.disk.log(HOME_GROUP).damaged.size, 1);
+  t.equal(faulty.disk.log(ROOT_GROUP).damaged.size, 1);
   await world.run(3000);
   t.equal(faulty.status()?.damaged, 0, "and healed by the others");
 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { damageEntry, damageState } from "../../../src/lab/world/disk-damage.ts";
 import { LAB_DISK_TIMEOUT_MS } from "../../../src/lab/world/member-disk.ts";
 import { SmallWorld } from "./small-world.ts";
@@ -11,7 +11,7 @@ t.test("a full disk kills every start until there is space, and forgets nothing"
   world.start();
   const leader = await world.elect();
   const { startCount } = leader.disk;
-  const { promised } = leader.disk.log(HOME_GROUP).summary;
+  const { promised } = leader.disk.log(ROOT_GROUP).summary;
   leader.storage.fill(0);
   leader.kill();
   await world.run(3000);
@@ -27,7 +27,7 @@ t.test("a full disk kills every start until there is space, and forgets nothing"
   await world.run(3000);
   t.ok(leader.isUp);
   t.equal(leader.disk.startCount, startCount + 1);
-  t.ok(leader.disk.log(HOME_GROUP).summary.promised >= promised);
+  t.ok(leader.disk.log(ROOT_GROUP).summary.promised >= promised);
 });
 
 t.test("a failed commit ends the process, which recovers at the next start", async (t) => {
@@ -86,7 +86,7 @@ t.test("a state that is lost with a damaged log is fetched from another member",
   await world.run(8000);
   const member = world.members.find((one) => one !== leader) ?? leader;
   member.kill();
-  damageEntry(member.storage, HOME_GROUP, slot(1), world);
+  damageEntry(member.storage, ROOT_GROUP, slot(1), world);
   damageState(member.storage, world.random);
   await world.run(300, () => member.status() !== undefined);
   t.match(member.status(), { applied: 1, revision: 0 }, "it is up, without a state");
@@ -104,7 +104,7 @@ t.test("a single member cannot start with a lost state and a damaged log", async
   await world.run(8000);
   const member = world.member(0);
   member.kill();
-  damageEntry(member.storage, HOME_GROUP, slot(1), world);
+  damageEntry(member.storage, ROOT_GROUP, slot(1), world);
   damageState(member.storage, world.random);
   await world.run(1000);
   t.ok(member.isLost);
@@ -121,7 +121,7 @@ t.test("the disk's content is reported after a crash, unless the disk was replac
   const [crash] = world.crashes;
   t.equal(crash?.node, "n3");
   t.equal(crash?.disk, member.disk);
-  t.ok((crash?.disk.log(HOME_GROUP).summary.promised ?? 0) > 0);
+  t.ok((crash?.disk.log(ROOT_GROUP).summary.promised ?? 0) > 0);
   member.storage.replace(member.storage.copy());
   await world.run(1000);
   member.kill();

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { withLearner, withVote } from "../../../src/core/paxos/membership/membership-step.ts";
 import { SmallWorld } from "./small-world.ts";
 
@@ -38,7 +38,7 @@ t.test("a member killed right after a write has all that it reported on disk", a
     for (const member of world.members) member.arm(point, 1);
     world.start();
     await world.run(5000, () => world.crashes.length > 0);
-    const summary = world.crashes[0]?.disk.log(HOME_GROUP).summary;
+    const summary = world.crashes[0]?.disk.log(ROOT_GROUP).summary;
     t.ok((summary?.promised ?? 0) > 0, point);
     t.equal(summary?.end, point === "entry-committed" ? 2 : 1);
   }

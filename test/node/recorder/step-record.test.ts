@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { type Ballot, ballot, HOME_GROUP, nodeId, slot } from "../../../src/core/base/ids.ts";
+import { type Ballot, ballot, nodeId, ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { recordStep } from "../../../src/node/recorder/step-record.ts";
 import { StepTrace } from "../../../src/node/recorder/step-trace.ts";
 import { parseTraceLine, TRACE_LINE_BYTES_MAX } from "../../../src/node/recorder/trace-line.ts";
@@ -32,7 +32,7 @@ const VIEW: Step["view"] = {
 };
 
 const IDLE: Step = {
-  group: HOME_GROUP,
+  group: ROOT_GROUP,
   nowMs: 10,
   input: { kind: "tick" },
   effects: {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { Applier } from "../../../src/node/runtime/applier.ts";
 import { fakeContext } from "../../framework/fixtures/fake-context.ts";
 
@@ -23,7 +23,7 @@ function slotsPerIteration(slotMs: number, groups = 1, iterationsPerTick = 1): n
       get isBehind() {
         return applied < 100;
       },
-      machine: { notes: [], principals: { changes: 0 }, ownedShards: { group: HOME_GROUP } },
+      machine: { notes: [], principals: { changes: 0 }, ownedShards: { group: ROOT_GROUP } },
     },
     time: { onApplied: ignore },
     proposals: { settle: ignore, batchOf: ignore },

@@ -1,5 +1,5 @@
 import t from "tap";
-import { BALLOT_ZERO, type GroupId, HOME_GROUP, nodeId, slot } from "../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, type GroupId, nodeId, ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Effects, Envelope, Write } from "../../../src/core/paxos/effects.ts";
 import { CommitQueue, logWrites } from "../../../src/node/runtime/commit-queue.ts";
 import type { LogWrite, PeerRecord } from "../../../src/node/storage/storage.ts";
@@ -55,15 +55,15 @@ function harness() {
 
 t.test("writes that arrive during a commit share the next one", async (t) => {
   const { queue, commits, events } = harness();
-  queue.add(HOME_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 1, urgent: true });
+  queue.add(ROOT_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 1, urgent: true });
   queue.start();
-  queue.add(HOME_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 2, urgent: true });
-  queue.add(HOME_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 3, urgent: true });
+  queue.add(ROOT_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 2, urgent: true });
+  queue.add(ROOT_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 3, urgent: true });
   queue.start();
   t.equal(commits.length, 1, "one at a time");
   commits[0]?.done();
   t.equal(commits.length, 2);
-  t.strictSame(commits[1]?.writes, [{ kind: "group", group: HOME_GROUP, writes: [PROMISED, PROMISED] }]);
+  t.strictSame(commits[1]?.writes, [{ kind: "group", group: ROOT_GROUP, writes: [PROMISED, PROMISED] }]);
   commits[1]?.done();
   t.strictSame(events, ["durable 1", "durable 3"]);
   t.equal(queue.isWriting, false);
@@ -71,7 +71,7 @@ t.test("writes that arrive during a commit share the next one", async (t) => {
 
 t.test("a message leaves only after the writes that it stands behind", async (t) => {
   const { queue, commits, events } = harness();
-  queue.add(HOME_GROUP, {
+  queue.add(ROOT_GROUP, {
     ...NONE,
     writes: [PROMISED],
     writeSequence: 1,
@@ -86,13 +86,13 @@ t.test("a message leaves only after the writes that it stands behind", async (t)
 
 t.test("a message without a write of its own still waits for the writes before it", async (t) => {
   const { queue, commits, events } = harness();
-  queue.add(HOME_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 1, urgent: true });
+  queue.add(ROOT_GROUP, { ...NONE, writes: [PROMISED], writeSequence: 1, urgent: true });
   queue.start();
-  queue.add(HOME_GROUP, { ...NONE, messagesAfterWrites: [SPEECH] });
+  queue.add(ROOT_GROUP, { ...NONE, messagesAfterWrites: [SPEECH] });
   t.strictSame(events, [], "the promise that it repeats is still being written");
   commits[0]?.done();
   t.strictSame(events, ["durable 1", "release 1"]);
-  queue.add(HOME_GROUP, { ...NONE, messagesAfterWrites: [SPEECH] });
+  queue.add(ROOT_GROUP, { ...NONE, messagesAfterWrites: [SPEECH] });
   t.strictSame(events, ["durable 1", "release 1", "release 1"], "nothing is under way: at once");
 });
 
@@ -100,7 +100,7 @@ t.test("a message without a write of its own still waits for the writes before i
 // invariant.
 t.test("lazy writes join the next commit, or are committed after a while", async (t) => {
   const { queue, commits, advance } = harness();
-  queue.add(HOME_GROUP, { ...NONE, writes: [LEARNED], writeSequence: 1 });
+  queue.add(ROOT_GROUP, { ...NONE, writes: [LEARNED], writeSequence: 1 });
   queue.start();
   t.equal(commits.length, 0);
   advance(101);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { UNLEARNED_ENTRIES_MAX, WINDOW_SLOTS } from "../../../src/core/base/limits.ts";
 import type { LinkId } from "../../../src/core/transport/service.ts";
 import { encodePeer } from "../../../src/core/wire/members/peer-codec.ts";
@@ -13,7 +13,7 @@ const NOTHING = () => undefined;
 function taken({ entries = 0, isLogOversized = false, isExhausted = false }): boolean[] {
   let isTaken = false;
   const home = {
-    id: HOME_GROUP,
+    id: ROOT_GROUP,
     disk: { storesEntries: !isExhausted },
     consensus: { view: { chosen: CHOSEN } },
     receive: () => {
@@ -49,7 +49,7 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
       chosen: s(at),
       value: batch("v"),
     } as const;
-    demultiplexer.take(1 as LinkId, encodePeer(HOME_GROUP, accept));
+    demultiplexer.take(1 as LinkId, encodePeer(ROOT_GROUP, accept));
     return isTaken;
   });
 }

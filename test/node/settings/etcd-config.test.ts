@@ -1,6 +1,6 @@
 import t from "tap";
 import { loadConfig } from "../../../src/node/settings/config.ts";
-import { doorUrlOf, etcdOf } from "../../../src/node/settings/etcd-config.ts";
+import { etcdOf, etcdUrlOf } from "../../../src/node/settings/etcd-config.ts";
 
 const TLS = { cert: "a.pem", key: "a.pem" };
 const MEMBER = { host: "10.0.0.1", port: 7400 };
@@ -30,14 +30,14 @@ t.test("beyond loopback the door needs principals and TLS", async (t) => {
 t.test("one setting opens the door without TLS, but never without principals", async (t) => {
   const flags = { "etcd.listen": "0.0.0.0:2379", "etcd.plain_http": "on" };
   for (const tls of [undefined, TLS])
-    t.equal(doorUrlOf(etcdOf(settingOf(flags), true, tls)!, MEMBER), "http://10.0.0.1:2379");
+    t.equal(etcdUrlOf(etcdOf(settingOf(flags), true, tls)!, MEMBER), "http://10.0.0.1:2379");
   t.throws(() => etcdOf(settingOf(flags), false, undefined), /only on loopback/);
   t.throws(() => settingOf({ ...flags, "etcd.client_cert": "required" }), /cannot show a certificate/);
 });
 
 t.test("clients are told an address that they can reach", async (t) => {
   const urlOf = (listen: string, more = {}) =>
-    doorUrlOf(etcdOf(settingOf({ "etcd.listen": listen, ...more }), true, TLS)!, MEMBER);
+    etcdUrlOf(etcdOf(settingOf({ "etcd.listen": listen, ...more }), true, TLS)!, MEMBER);
   t.equal(urlOf("0.0.0.0:2379"), "https://10.0.0.1:2379");
   t.equal(urlOf("[::]:2379"), "https://10.0.0.1:2379");
   t.equal(urlOf("[::1]:2379"), "https://[::1]:2379");

@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { Fatal } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
@@ -40,7 +40,7 @@ const disk = modes.includes("nosync") ? UNSYNCED_DISK : SYSTEM_DISK;
 const thread = afterEachPiece(() => undefined, modes.includes("pieces") ? 8 : Number.POSITIVE_INFINITY);
 const storage = await openDataDirectory(directory, { ...threadDeps(thread), fatal, disk });
 const entryBytes = modes.includes("large") ? 140_000 : 3000;
-const { end } = storage.recoverLog(HOME_GROUP);
+const { end } = storage.recoverLog(ROOT_GROUP);
 
 function next(at: number, last: number): void {
   if (at > last) {
@@ -63,7 +63,7 @@ async function flushBatches(last: number): Promise<void> {
     const rows = Array.from({ length: SIZES.smallRowsMax + 1 }, (_, index) =>
       keyRow(bytesOf(`${index}`), record(pattern(20, at), at)),
     );
-    await flush(storage.state(HOME_GROUP), flushOf(at, at + 1, rows, rows.length));
+    await flush(storage.state(ROOT_GROUP), flushOf(at, at + 1, rows, rows.length));
     process.stdout.write(`${at}\n`);
   }
   await storage.close();

@@ -1,7 +1,7 @@
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { STATE_TABLES } from "../../../src/node/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
@@ -32,7 +32,7 @@ async function filled(t: Test) {
   const storage = await openDataDirectory(path, deps);
   await write(storage, promise(1), entryWrite(1, pattern(9)), entryWrite(2, pattern(9)), learned(3));
   const rows = NAMES.map((name) => keyRow(bytesOf(name), record(pattern(40))));
-  await flush(storage.state(HOME_GROUP), flushOf(1, 2, rows, NAMES.length));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, 2, rows, NAMES.length));
   return { path, storage, file: join(path, "state-1", "data.mdb") };
 }
 
@@ -77,7 +77,7 @@ function misreads(state: PinnedState): { wrong: string[]; refused: number } {
 
 t.test("a bit that flips in a key of a running node never gives a wrong answer", async (t) => {
   const { storage, file } = await filled(t);
-  const { mark } = storage.state(HOME_GROUP) as GroupState;
+  const { mark } = storage.state(ROOT_GROUP) as GroupState;
   await storage.close();
   const environment = new LmdbEnvironment({ path: dirname(file), tables: STATE_TABLES, mode: "write" });
   t.teardown(() => environment.close());
@@ -165,7 +165,7 @@ t.test("the scrub finds damage that no read meets", async (t) => {
     [inCount, /it holds 119 keys instead of 120/],
   ] as const) {
     const { storage, file } = await filled(t);
-    const { scrub } = storage.state(HOME_GROUP) as GroupState;
+    const { scrub } = storage.state(ROOT_GROUP) as GroupState;
     scrub.hurry();
     while (scrub.isHurrying) await new Promise(setImmediate);
     for (const [offset, bit] of damage(file)) flip(file, offset, bit);

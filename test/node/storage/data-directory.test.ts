@@ -14,7 +14,7 @@ import {
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { FieldReader, FieldWriter } from "../../../src/core/base/layout.ts";
 import { withLearner } from "../../../src/core/paxos/membership/membership-step.ts";
 import { initDataDirectory, openDataDirectory } from "../../../src/node/storage/data-directory.ts";
@@ -66,7 +66,7 @@ async function filled(t: Test, identity = IDENTITY): Promise<string> {
   const rows = Array.from({ length: 20 }, (_, index) =>
     keyRow(bytesOf(`key ${index}`), record(pattern(300, index))),
   );
-  await flush(storage.state(HOME_GROUP), flushOf(1, 21, rows, 20));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, 21, rows, 20));
   await storage.close();
   return path;
 }
@@ -86,7 +86,7 @@ t.test("a joining node stores the members that added it, apart from the genesis"
   await initDataDirectory(path, { ...IDENTITY, joined }, crypto);
   const storage = await open(path);
   t.match(storage.identity, { genesis: IDENTITY.genesis, joined });
-  t.same(storage.recoverLog(HOME_GROUP).membership, { since: slot(1), membership: IDENTITY.genesis });
+  t.same(storage.recoverLog(ROOT_GROUP).membership, { since: slot(1), membership: IDENTITY.genesis });
   await storage.close();
 });
 
@@ -137,15 +137,15 @@ t.test("a quarantined state is neither read nor made again, start after start", 
   markQuarantined(path, "it differs");
   for (let start = 0; start < 2; start++) {
     const storage = await open(path);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     t.match(state, { isLost: true, quarantine: "it differs" });
     t.same([...state.range(new Uint8Array(0), undefined)], []);
-    t.equal(storage.snapshots(HOME_GROUP).latest, undefined);
+    t.equal(storage.snapshots(ROOT_GROUP).latest, undefined);
     await storage.close();
   }
   liftQuarantine(path, SYSTEM_DISK);
   const storage = await open(path);
-  t.match(storage.state(HOME_GROUP), { isLost: false, quarantine: undefined });
+  t.match(storage.state(ROOT_GROUP), { isLost: false, quarantine: undefined });
   await storage.close();
 });
 
@@ -226,15 +226,15 @@ t.test("a damaged state is rebuilt while the log reaches back to slot 1", async 
     const onStateLost = (reason: string): void => void reasons.push(reason);
     const storage = await openDataDirectory(path, { ...deps, onStateLost });
     t.match(reasons, [why], `${name}: said once, with why`);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     t.equal(state.recovered.watermark, 1, name);
     t.equal(state.get(bytesOf("key 1")), undefined);
-    t.equal(storage.recoverLog(HOME_GROUP).learned, 31, "the log is untouched");
+    t.equal(storage.recoverLog(ROOT_GROUP).learned, 31, "the log is untouched");
     await flush(state, flushOf(1, 2, [keyRow(bytesOf("a"), record(bytesOf("b")))], 1));
     await storage.close();
     t.same(readdirSync(path).sort(), ["log", "state-2"]);
     const again = await openDataDirectory(path, { ...deps, onStateLost });
-    t.equal(again.state(HOME_GROUP).recovered.watermark, 2, "and stays");
+    t.equal(again.state(ROOT_GROUP).recovered.watermark, 2, "and stays");
     t.equal(reasons.length, 1, "and a start with a good state says nothing");
     await again.close();
   }
@@ -249,7 +249,7 @@ t.test("a damaged state with a truncated log must be fetched, so a single node r
   const told: string[][] = [];
   const onStateLost = (...words: string[]): void => void told.push(words);
   const lost = await openDataDirectory(path, { ...deps, onStateLost });
-  t.equal(lost.state(HOME_GROUP).isLost, true);
+  t.equal(lost.state(ROOT_GROUP).isLost, true);
   t.match(told, [[/state-1\/data\.mdb is missing$/, "fetched"]]);
   await lost.close();
 
@@ -268,7 +268,7 @@ t.test("a state that is not of this log is not taken", async (t) => {
   await initDataDirectory(other, { ...IDENTITY, incarnation: new Uint8Array(16) }, crypto);
   copyFileSync(join(other, "state-1", "data.mdb"), join(path, "state-1", "data.mdb"));
   const rebuilt = await open(path);
-  t.equal(rebuilt.state(HOME_GROUP).recovered.watermark, 1, "of another node");
+  t.equal(rebuilt.state(ROOT_GROUP).recovered.watermark, 1, "of another node");
   await rebuilt.close();
 
   const ahead = await filled(t);
@@ -276,11 +276,11 @@ t.test("a state that is not of this log is not taken", async (t) => {
   cpSync(ahead, old, { recursive: true });
   const storage = await open(ahead);
   await write(storage, learned(40));
-  await flush(storage.state(HOME_GROUP), flushOf(21, 40, [], 20));
+  await flush(storage.state(ROOT_GROUP), flushOf(21, 40, [], 20));
   await storage.close();
   copyFileSync(join(ahead, "state-1", "data.mdb"), join(old, "state-1", "data.mdb"));
   const behind = await open(old);
-  t.equal(behind.state(HOME_GROUP).recovered.watermark, 1, "ahead of the log");
+  t.equal(behind.state(ROOT_GROUP).recovered.watermark, 1, "ahead of the log");
   await behind.close();
 });
 
@@ -307,7 +307,7 @@ t.test("state directories that the pointer does not name are removed", async (t)
   cpSync(join(path, "state-1"), join(path, "state-2"), { recursive: true });
   mkdirSync(join(path, "state-7"));
   const storage = await open(path);
-  t.equal(storage.state(HOME_GROUP).recovered.watermark, 21);
+  t.equal(storage.state(ROOT_GROUP).recovered.watermark, 21);
   t.same(
     readdirSync(path).filter((name) => name.startsWith("state")),
     ["state-1"],
@@ -321,7 +321,7 @@ t.test("lmdb's own lock file may be missing or garbage", async (t) => {
   await (await open(path)).close();
   writeFileSync(join(path, "log", "lock.mdb"), pattern(9000));
   const storage = await open(path);
-  t.equal(storage.recoverLog(HOME_GROUP).learned, 31);
+  t.equal(storage.recoverLog(ROOT_GROUP).learned, 31);
   await storage.close();
 });
 
@@ -358,7 +358,7 @@ t.test("a directory of format 12 opens, and has the present format from then on"
   };
   await setFormat(12);
   const storage = await open(path);
-  t.equal(storage.recoverLog(HOME_GROUP).learned, 31);
+  t.equal(storage.recoverLog(ROOT_GROUP).learned, 31);
   await storage.close();
   t.equal(await setFormat(12), FORMAT_VERSION_WRITTEN_MIN);
 });
@@ -399,7 +399,7 @@ t.test("a stopped node's log is read without counting as a start", async (t) => 
   t.equal(await codeOf(t, readIdentity(scratch(t), crypto)), "missing");
   const storage = await open(path);
   t.equal(storage.identity.startCount, 2);
-  t.equal(storage.logReader(HOME_GROUP).read(slot(41)), undefined);
+  t.equal(storage.logReader(ROOT_GROUP).read(slot(41)), undefined);
   await storage.close();
 });
 
@@ -423,7 +423,7 @@ t.test(
 t.test("a state that has applied other slots than the log holds is rebuilt", async (t) => {
   const path = await filled(t);
   const storage = await open(path);
-  await flush(storage.state(HOME_GROUP), { ...flushOf(21, 31, [], 20), digest: 5 });
+  await flush(storage.state(ROOT_GROUP), { ...flushOf(21, 31, [], 20), digest: 5 });
   await storage.close();
   const told: string[][] = [];
   const again = await openDataDirectory(path, {
@@ -431,7 +431,7 @@ t.test("a state that has applied other slots than the log holds is rebuilt", asy
     onStateLost: (...words: string[]) => void told.push(words),
   });
   t.match(told, [["its digest 5 at 31 is not the log's 961", "rebuilt"]]);
-  t.equal(again.state(HOME_GROUP).recovered.watermark, 1);
-  t.match(again.recoverLog(HOME_GROUP), { learned: 31, digest: 961 }, "the log is untouched");
+  t.equal(again.state(ROOT_GROUP).recovered.watermark, 1);
+  t.match(again.recoverLog(ROOT_GROUP), { learned: 31, digest: 961 }, "the log is untouched");
   await again.close();
 });

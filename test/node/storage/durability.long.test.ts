@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { SIZES } from "../../../src/node/storage/sizes.ts";
 import { initialised } from "../../framework/storage/scratch.ts";
@@ -38,10 +38,10 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
     // A checkpoint begins after 128 commits.
     const acknowledged = await commitAndKill(directory, round % 5 === 0 ? 130 : round * 7);
     const storage = await openDataDirectory(directory, deps);
-    const log = storage.recoverLog(HOME_GROUP);
+    const log = storage.recoverLog(ROOT_GROUP);
     t.ok(log.learned > acknowledged, `round ${round}: ${acknowledged} acknowledged, learned ${log.learned}`);
     t.same([...log.damaged], []);
-    const reader = storage.logReader(HOME_GROUP);
+    const reader = storage.logReader(ROOT_GROUP);
     for (let at = 1; at < log.end; at++) {
       const same = isDeepStrictEqual(reader.read(slot(at)), entryAt(at, pattern(3000, at)));
       if (!same) t.fail(`slot ${at} is not as it was written`);
@@ -56,7 +56,7 @@ async function wholeFlush(t: Test, directory: string): Promise<number> {
     ...deps,
     onStateLost: (reason) => void t.fail(reason),
   });
-  const state = storage.state(HOME_GROUP);
+  const state = storage.state(ROOT_GROUP);
   const { watermark } = state.recovered;
   const revisions = [...state.range(new Uint8Array(0), undefined)].map(([, record]) => record.modRevision);
   t.same([revisions.length, ...new Set(revisions)], [SIZES.smallRowsMax + 1, watermark]);
@@ -165,7 +165,7 @@ t.test(
       // strace counts the calls of each thread of the pool by themselves.
       t.ok(said.length < 50, `it stopped after ${said.length} commits`);
       const storage = await openDataDirectory(directory, deps);
-      t.ok(storage.recoverLog(HOME_GROUP).end > (said.at(-1) ?? 0), "what was acknowledged before is there");
+      t.ok(storage.recoverLog(ROOT_GROUP).end > (said.at(-1) ?? 0), "what was acknowledged before is there");
       await storage.close();
     }
   },

@@ -2,7 +2,7 @@ import { cpSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotSpace } from "../../../src/node/storage/snapshot.ts";
 import { deps, receiveWhole } from "../../framework/storage/storage-fixture.ts";
@@ -47,11 +47,11 @@ async function attempt(
 cpSync(source, from, { recursive: true });
 cpSync(target, to, { recursive: true });
 const [maker, taker] = [await openDataDirectory(from, deps), await openDataDirectory(to, deps)];
-const made = maker.snapshots(HOME_GROUP);
+const made = maker.snapshots(ROOT_GROUP);
 
 function receive(space: SnapshotSpace, done: () => void): void {
   const receiver = receiveWhole(
-    taker.snapshots(HOME_GROUP),
+    taker.snapshots(ROOT_GROUP),
     present(made.latest, "a snapshot was made"),
     space,
   );

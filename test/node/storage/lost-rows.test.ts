@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { equalBytes } from "../../../src/core/base/bytes.ts";
-import { BALLOT_ZERO, HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import type { Row } from "../../../src/core/kv/slot-effects.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
@@ -50,13 +50,13 @@ async function tamper(path: string, change: (log: LmdbEnvironment) => RowOperati
 }
 
 function removal(at: number): RowOperation {
-  return { table: "entries", key: entryKey(HOME_GROUP, slot(at), 0), value: undefined };
+  return { table: "entries", key: entryKey(ROOT_GROUP, slot(at), 0), value: undefined };
 }
 
 async function damagedOf(path: string): Promise<number[]> {
   const storage = await openDataDirectory(path, deps);
-  const { damaged } = storage.recoverLog(HOME_GROUP);
-  const reader = storage.logReader(HOME_GROUP);
+  const { damaged } = storage.recoverLog(ROOT_GROUP);
+  const reader = storage.logReader(ROOT_GROUP);
   for (const at of damaged) if (reader.read(at) !== "damaged") throw new Error(`slot ${at} reads as sound`);
   await storage.close();
   return [...damaged];
@@ -68,7 +68,7 @@ t.test("a gap is not damage if no row is missing", async (t) => {
 
 t.test("a lost membership is never taken for one that did not change: the node must not vote", async (t) => {
   const path = await written(t);
-  await tamper(path, () => [{ table: "meta", key: membershipKey(HOME_GROUP), value: undefined }]);
+  await tamper(path, () => [{ table: "meta", key: membershipKey(ROOT_GROUP), value: undefined }]);
   t.equal(await codeOf(t, openDataDirectory(path, deps)), "amnesia");
 });
 
@@ -103,13 +103,13 @@ t.test("a lost row above a gap of any length lets the node start, and the gap is
   const path = await written(t);
   const before = await openDataDirectory(path, deps);
   await write(before, entryWrite(far, pattern(50)), entryWrite(far + 1, pattern(50)));
-  t.equal(before.unlearnedEntries(HOME_GROUP), 7);
+  t.equal(before.unlearnedEntries(ROOT_GROUP), 7);
   await before.close();
   t.same(await damagedOf(path), [], "the gap itself is no damage");
   await tamper(path, () => [removal(far)]);
   const storage = await openDataDirectory(path, deps);
   t.teardown(() => storage.close());
-  const log = new Log(storage.logReader(HOME_GROUP), storage.recoverLog(HOME_GROUP));
+  const log = new Log(storage.logReader(ROOT_GROUP), storage.recoverLog(ROOT_GROUP));
   t.equal(log.damagedCount, far - 8, "slot 6, and those from 10 to the lost one");
   t.same(
     [6, 9, 10, far, far + 1].map((at) => log.read(slot(at)) === "damaged"),
@@ -122,7 +122,7 @@ t.test("a lost row above a gap of any length lets the node start, and the gap is
 t.test("an older version of a row makes the whole part above the learned watermark damaged", async (t) => {
   const path = await written(t);
   let old: Uint8Array = new Uint8Array(0);
-  const key = entryKey(HOME_GROUP, slot(7), 0);
+  const key = entryKey(ROOT_GROUP, slot(7), 0);
   await tamper(path, (log) => {
     old = Uint8Array.from(log.get("entries", key) ?? []);
     return [];
@@ -137,8 +137,8 @@ t.test("an older version of a row makes the whole part above the learned waterma
 t.test("a row under another key is not taken for that slot's", async (t) => {
   const path = await written(t);
   await tamper(path, (log) => {
-    const value = Uint8Array.from(log.get("entries", entryKey(HOME_GROUP, slot(9), 0)) ?? []);
-    return [{ table: "entries", key: entryKey(HOME_GROUP, slot(6), 0), value }, removal(9)];
+    const value = Uint8Array.from(log.get("entries", entryKey(ROOT_GROUP, slot(9), 0)) ?? []);
+    return [{ table: "entries", key: entryKey(ROOT_GROUP, slot(6), 0), value }, removal(9)];
   });
   t.same(await damagedOf(path), [6, 9]);
 });
@@ -162,8 +162,8 @@ t.test(
   "a lost row of the state's changes is noticed at the next start, which rebuilds the state",
   async (t) => {
     const key = new TextEncoder().encode("k");
-    const row = { key: eventKey(HOME_GROUP, 4, 0), table: "events" };
-    const tombstone = { key: userKey(HOME_GROUP, key), table: "tombstones" };
+    const row = { key: eventKey(ROOT_GROUP, 4, 0), table: "events" };
+    const tombstone = { key: userKey(ROOT_GROUP, key), table: "tombstones" };
     for (const lost of [row, tombstone]) {
       const path = await written(t);
       const storage = await openDataDirectory(path, deps);
@@ -172,7 +172,7 @@ t.test(
         { table: "events", revision: 4, part: 0, events },
         { table: "tombstones", key, revision: 4 },
       ];
-      await flush(storage.state(HOME_GROUP), flushOf(1, 2, rows, 0));
+      await flush(storage.state(ROOT_GROUP), flushOf(1, 2, rows, 0));
       await storage.close();
       const state = new LmdbEnvironment({ path: join(path, "state-1"), tables: STATE_TABLES, mode: "write" });
       await state.commit([{ ...lost, value: undefined }]);
@@ -183,7 +183,7 @@ t.test(
         onStateLost: (reason) => void reasons.push(reason),
       });
       t.same(reasons, [`it holds 0 ${lost.table} instead of 1`]);
-      t.equal(again.state(HOME_GROUP).recovered.watermark, 1);
+      t.equal(again.state(ROOT_GROUP).recovered.watermark, 1);
       await again.close();
     }
   },
@@ -202,7 +202,7 @@ t.test("changes that come out of order are never left out silently", async (t) =
   ] as const) {
     const storage = await openDataDirectory(await written(t), deps);
     const flushBatch = flushOf(1, 2, [first, second], 0);
-    t.throws(() => storage.state(HOME_GROUP).flush(flushBatch, () => t.fail("done")), /I18/);
+    t.throws(() => storage.state(ROOT_GROUP).flush(flushBatch, () => t.fail("done")), /I18/);
     await storage.close();
   }
 });
@@ -215,7 +215,7 @@ t.test("a summary that passes its checksum but contradicts the log is amnesia", 
   ] as const) {
     const path = await written(t);
     await tamper(path, (log) => {
-      const [key, found] = [groupKey(HOME_GROUP), recoverGroup(log, crypto, HOME_GROUP)];
+      const [key, found] = [groupKey(ROOT_GROUP), recoverGroup(log, crypto, ROOT_GROUP)];
       Object.assign(found.summary, wrong);
       return [
         {
@@ -255,13 +255,13 @@ t.test("a log is not replaced by a copy that has missed a row", async (t) => {
 t.test("a read that fails ends the process, and is never taken for a missing row", async (t) => {
   const path = await written(t);
   const storage = await openDataDirectory(path, deps);
-  const [state, key] = [storage.state(HOME_GROUP), pattern(1)];
+  const [state, key] = [storage.state(ROOT_GROUP), pattern(1)];
   const failing = (["range", "peek"] as const).map((read) =>
     t.capture(LmdbEnvironment.prototype, read, () => {
       throw new Error("MDB_CORRUPTED");
     }),
   );
-  t.throws(() => storage.logReader(HOME_GROUP).read(slot(2)), /log: slot 2 cannot be read/);
+  t.throws(() => storage.logReader(ROOT_GROUP).read(slot(2)), /log: slot 2 cannot be read/);
   t.throws(() => state.get(key), /state.*it cannot be read/);
   t.throws(() => [...state.range(key, undefined)], /state.*it cannot be read/);
   for (const read of failing) read.restore();

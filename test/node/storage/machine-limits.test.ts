@@ -1,11 +1,11 @@
 // The storage on a disk that refuses some environments, as a process at one of its limits would.
 import { readdirSync } from "node:fs";
 import t from "tap";
-import { type GroupId, HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { Disk } from "../../../src/node/storage/disk.ts";
-import { patientDisk } from "../../../src/node/storage/lmdb/retrying-disk.ts";
+import { retryingDisk } from "../../../src/node/storage/lmdb/retrying-disk.ts";
 import { SYSTEM_DISK } from "../../../src/node/storage/lmdb/system-disk.ts";
 import { initialised } from "../../framework/storage/scratch.ts";
 import { deps } from "../../framework/storage/storage-fixture.ts";
@@ -34,7 +34,7 @@ function refusing(refusal: (path: string) => Error | undefined): Disk {
 t.test("a start that the machine refuses neither blames nor repairs any part of the directory", async (t) => {
   const path = await initialised(t);
   const storage = await openDataDirectory(path, deps);
-  await new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
+  await new Promise((resolve) => storage.snapshots(ROOT_GROUP).write(resolve));
   await storage.close();
   const files = readdirSync(path);
   for (const part of ["log", "state-1", "snapshot-1"])
@@ -56,7 +56,7 @@ t.test("a new group and a snapshot give way to a limit, and succeed once it is l
     new Promise((resolve) => storage.addGroup(5 as GroupId, storage.identity.genesis, resolve));
   const write = () =>
     new Promise((resolve) =>
-      storage.snapshots(HOME_GROUP).write(() => resolve("written"), { fits: () => true, onDropped: resolve }),
+      storage.snapshots(ROOT_GROUP).write(() => resolve("written"), { fits: () => true, onDropped: resolve }),
     );
   limit = NO_MEMORY;
   t.match(await add(), /no more memory/);
@@ -78,5 +78,5 @@ t.test("work in the background waits out a limit, but no other error", async (t)
       return { cancel() {} };
     },
   };
-  await t.rejects(patientDisk(failing, timers).removeInBackground("any"), { code: 13 });
+  await t.rejects(retryingDisk(failing, timers).removeInBackground("any"), { code: 13 });
 });

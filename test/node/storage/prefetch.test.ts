@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { setImmediate as nextPass } from "node:timers/promises";
 import t from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { KEY_BYTES_MAX } from "../../../src/core/base/limits.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { initDataDirectory, openDataDirectory } from "../../../src/node/storage/data-directory.ts";
@@ -19,7 +19,7 @@ t.test("a state asks for the keys only while the disk is being read, and takes a
   });
   const asked: number[] = [];
   for (const call of [1, 2, 3])
-    storage.state(HOME_GROUP).prefetch?.(() => {
+    storage.state(ROOT_GROUP).prefetch?.(() => {
       asked.push(call);
       return [0, 0, KEY_BYTES_MAX, KEY_BYTES_MAX + 1, 5000, 100_000].map((length) => new Uint8Array(length));
     });

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { Timers } from "../../../src/core/base/seams.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import {
@@ -35,14 +35,14 @@ const timers: Timers = {
 const from = await openDataDirectory(source, { ...deps, timers });
 const to = await openDataDirectory(target, { ...deps, timers });
 step();
-const state = from.state(HOME_GROUP);
+const state = from.state(ROOT_GROUP);
 const { watermark: at } = state.recovered;
-const snapshots = from.snapshots(HOME_GROUP);
+const snapshots = from.snapshots(ROOT_GROUP);
 const made = new Promise<NonNullable<typeof snapshots.latest>>((resolve) => snapshots.write(resolve));
 await flush(state, flushOf(at, at + 1, [], state.recovered.meta.keyCount));
 const manifest = await made;
 step();
-const receiver = receiveWhole(to.snapshots(HOME_GROUP), manifest);
+const receiver = receiveWhole(to.snapshots(ROOT_GROUP), manifest);
 for (let index = receiver.nextMissing(0); index < manifest.chunks; index = receiver.nextMissing(index)) {
   const chunk = snapshots.readChunk(index) ?? new Uint8Array(0);
   await new Promise<void>((resolve) => receiver.add(index, chunk, resolve));

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../src/node/storage/snapshot.ts";
@@ -45,18 +45,18 @@ async function filled(t: Test): Promise<string> {
   const writes = Array.from({ length: 99 }, (_, index) => entryWrite(index + 1, pattern(10, index)));
   await write(storage, promise(1), ...writes, learned(100));
   const rows = Array.from({ length: KEYS }, (_, index) => keyRow(keyAt(index), record(pattern(300, index))));
-  await flush(storage.state(HOME_GROUP), flushOf(1, 50, rows, KEYS));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, 50, rows, KEYS));
   await storage.close();
   return path;
 }
 
 function snapshotOf(storage: Storage): Promise<SnapshotManifest> {
-  return new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
+  return new Promise((resolve) => storage.snapshots(ROOT_GROUP).write(resolve));
 }
 
 /** Whether the state has every key with its value. */
 function isFull(storage: Storage): boolean {
-  const rows = [...storage.state(HOME_GROUP).range(new Uint8Array(0), undefined)];
+  const rows = [...storage.state(ROOT_GROUP).range(new Uint8Array(0), undefined)];
   const isRight = rows.every(([, { value }], index) => Buffer.compare(value, pattern(300, index)) === 0);
   return rows.length === KEYS && isRight;
 }
@@ -79,20 +79,20 @@ t.test("a process killed at any step leaves a state and a snapshot that are whol
     if (!isEnded && run.signal !== "SIGKILL") throw new Error(`step ${step}: ${run.stderr}`);
 
     const left = await openDataDirectory(from, deps);
-    const { latest } = left.snapshots(HOME_GROUP);
+    const { latest } = left.snapshots(ROOT_GROUP);
     const chunks = Array.from({ length: latest?.chunks ?? 0 }, (_, index) =>
-      left.snapshots(HOME_GROUP).readChunk(index),
+      left.snapshots(ROOT_GROUP).readChunk(index),
     );
     t.ok(isFull(left) && !chunks.includes(undefined), `step ${step}: the source`);
     t.ok(directories(from, "snapshot").length <= 1, "no remains of a snapshot");
     await left.close();
 
     const right = await openDataDirectory(to, { ...deps, onStateLost: (reason) => t.fail(reason) });
-    const { watermark } = right.state(HOME_GROUP).recovered;
+    const { watermark } = right.state(ROOT_GROUP).recovered;
     watermarks.add(watermark);
-    t.equal(right.recoverLog(HOME_GROUP).learned, watermark);
+    t.equal(right.recoverLog(ROOT_GROUP).learned, watermark);
     t.ok(watermark === 1 || isFull(right), `step ${step}: the target at ${watermark}`);
-    const resumable = right.snapshots(HOME_GROUP).receiving === undefined ? 0 : 1;
+    const resumable = right.snapshots(ROOT_GROUP).receiving === undefined ? 0 : 1;
     t.same([directories(to, "state").length, directories(to, "snapshot")], [1 + resumable, []], "no remains");
     if (resumable > 0) resumed++;
     await right.close();
@@ -130,7 +130,7 @@ t.test("flipped bits in a snapshot are found or without effect, and end no proce
 async function outcomeOf(path: string, manifest: SnapshotManifest): Promise<string> {
   const storage = await openDataDirectory(path, deps);
   try {
-    const snapshots = storage.snapshots(HOME_GROUP);
+    const snapshots = storage.snapshots(ROOT_GROUP);
     if (snapshots.latest === undefined) return "gone";
     if (JSON.stringify(comparable(snapshots.latest)) !== JSON.stringify(comparable(manifest))) return "wrong";
     for (let index = 0; index < manifest.chunks; index++) {
@@ -154,7 +154,7 @@ t.test("a truncated, empty or missing snapshot is ignored, and the node starts",
     if (harm === "missing") writeFileSync(join(whole, "snapshot-900"), "no directory");
     else truncateSync(file, harm === "cut" ? 40_960 : 0);
     const again = await openDataDirectory(whole, deps);
-    t.equal(again.snapshots(HOME_GROUP).latest !== undefined, harm === "missing", harm);
+    t.equal(again.snapshots(ROOT_GROUP).latest !== undefined, harm === "missing", harm);
     await again.close();
     t.equal(existsSync(join(whole, "snapshot-900")), false);
   }
@@ -164,10 +164,10 @@ t.test("a newer snapshot takes the place of the one before", async (t) => {
   const path = await filled(t);
   const storage = await openDataDirectory(path, deps);
   const first = await snapshotOf(storage);
-  await flush(storage.state(HOME_GROUP), flushOf(50, 51, [], KEYS));
+  await flush(storage.state(ROOT_GROUP), flushOf(50, 51, [], KEYS));
   const second = await snapshotOf(storage);
   t.same([first.watermark, second.watermark], [50, 51]);
-  t.same(comparable(storage.snapshots(HOME_GROUP).latest), comparable(second));
+  t.same(comparable(storage.snapshots(ROOT_GROUP).latest), comparable(second));
   await storage.close();
   t.equal(directories(path, "snapshot").length, 1);
 });
@@ -175,8 +175,8 @@ t.test("a newer snapshot takes the place of the one before", async (t) => {
 t.test("a snapshot that was not finished is given up when the storage is closed", async (t) => {
   const path = await filled(t);
   const storage = await openDataDirectory(path, deps);
-  storage.snapshots(HOME_GROUP).write(() => t.fail("done"));
-  await flush(storage.state(HOME_GROUP), flushOf(50, 51, [], KEYS));
+  storage.snapshots(ROOT_GROUP).write(() => t.fail("done"));
+  await flush(storage.state(ROOT_GROUP), flushOf(50, 51, [], KEYS));
   await storage.close();
   t.same(directories(path, "snapshot"), []);
 });

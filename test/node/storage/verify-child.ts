@@ -1,4 +1,4 @@
-import { HOME_GROUP, slot } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { DataDirectoryError } from "../../../src/node/storage/directory/data-directory-error.ts";
 import { deps } from "../../framework/storage/storage-fixture.ts";
@@ -16,8 +16,8 @@ process.exit(0);
 async function verify(directory: string): Promise<string> {
   try {
     const storage = await openDataDirectory(directory, deps);
-    const log = storage.recoverLog(HOME_GROUP);
-    const reader = storage.logReader(HOME_GROUP);
+    const log = storage.recoverLog(ROOT_GROUP);
+    const reader = storage.logReader(ROOT_GROUP);
     const reads = Array.from({ length: 60 }, (_, index) => reader.read(slot(index + 1)));
     await storage.close();
     if (!isAsWritten(log, reads)) return "wrong";

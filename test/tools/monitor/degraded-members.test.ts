@@ -4,7 +4,7 @@ import { DEFAULT_LEADER_POLICY } from "../../../src/core/base/leader-policy.ts";
 import type { CostReport, PathCost } from "../../../src/core/paxos/leader/write-cost.ts";
 import type { PathStatus } from "../../../src/core/wire/status-messages.ts";
 import { findingsOf } from "../../../src/tools/monitor/cluster-probe.ts";
-import { sickMembers } from "../../../src/tools/monitor/degraded-members.ts";
+import { degradedMembers } from "../../../src/tools/monitor/degraded-members.ts";
 import { pathTo, polled } from "../../framework/fixtures/polled.ts";
 
 const IDS = [1, 2, 3].map(nodeId);
@@ -69,21 +69,21 @@ const warnings = (fault: Fault) =>
 
 t.test("one sick machine is one finding with its cause, and a shared fault names nobody", async (t) => {
   for (const [text, fault] of Object.entries(FAULTS)) {
-    t.match(sickMembers(cluster(fault)), [{ name: "n3", text }]);
+    t.match(degradedMembers(cluster(fault)), [{ name: "n3", text }]);
     t.match(warnings(fault), [{ subject: "n3", evidence: text }]);
-    t.same(sickMembers(cluster(fault, IDS)), [], text);
+    t.same(degradedMembers(cluster(fault, IDS)), [], text);
   }
   t.match(warnings({ packets: { lost: 40, largeLost: 40 } }), [{ subject: "n3", remedy: /ping -M do/ }]);
 });
 
 t.test("distance, a member's own work and past loss are no sickness", async (t) => {
-  t.same(sickMembers(cluster({ cost: { exchangeMs: 170, distanceMs: 160 }, rttMs: 165 })), []);
+  t.same(degradedMembers(cluster({ cost: { exchangeMs: 170, distanceMs: 160 }, rttMs: 165 })), []);
   t.same(
-    sickMembers(
+    degradedMembers(
       cluster({ own: { lateMs: 200, diskMs: 200, isBusy: true }, cost: { exchangeMs: 200 }, rttMs: 90 }),
     ),
     [],
   );
-  t.same(sickMembers(cluster({ cost: { loss: 0.3 } })), []);
+  t.same(degradedMembers(cluster({ cost: { loss: 0.3 } })), []);
   t.same(warnings({ cost: { exchangeMs: 80, loss: 0.3 } }), [], "the test packets arrive");
 });

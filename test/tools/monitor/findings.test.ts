@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { diagnose } from "../../../src/tools/monitor/findings.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
@@ -131,7 +131,7 @@ t.test(
     const alarm = {
       kind: "disk_stalled",
       member: "n3",
-      group: HOME_GROUP,
+      group: ROOT_GROUP,
       severity: "warning",
       text: "stalled",
     } as const;

@@ -1,6 +1,6 @@
 import t from "tap";
 import {
-  hasDoubtfulPath,
+  hasSuspectPath,
   leaderPathFindings,
   pathFindings,
 } from "../../../src/tools/monitor/path-findings.ts";
@@ -48,12 +48,12 @@ t.test("a long round trip is a finding between any two", async (t) => {
 });
 
 t.test("the leader's slow or lossy path is a finding while it is in use", async (t) => {
-  t.notOk(hasDoubtfulPath(slow(10, 100)));
-  t.ok(hasDoubtfulPath(slow(10, 140)));
+  t.notOk(hasSuspectPath(slow(10, 100)));
+  t.ok(hasSuspectPath(slow(10, 140)));
   t.match(leaderPathFindings(slow(10, 145), slow(12, 140)), [
     { subject: "n1", evidence: /n2: round trip 140.0 ms/ },
   ]);
-  t.ok(hasDoubtfulPath(lossy(3)));
+  t.ok(hasSuspectPath(lossy(3)));
   t.match(leaderPathFindings(lossy(3), lossy(4)), [{ subject: "n1", evidence: /n2.* loss 5.0 %/ }]);
 });
 

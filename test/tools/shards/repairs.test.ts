@@ -1,5 +1,5 @@
 import t from "tap";
-import { type GroupId, HOME_GROUP } from "../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { ALL_HOME, type ShardMap } from "../../../src/core/kv/shards/map.ts";
 import { groupPoll } from "../../../src/tools/monitor/group-poll.ts";
 import { cancelMoves, type Layout, loseGroups } from "../../../src/tools/shards/repairs.ts";
@@ -21,7 +21,7 @@ function movingTo(id: GroupId, map: ShardMap): ShardMap {
 }
 
 t.test("a move is cancelled only if its source group has a majority", async (t) => {
-  const map = movingTo(HOME_GROUP, VIEW.map);
+  const map = movingTo(ROOT_GROUP, VIEW.map);
   t.throws(() => cancelMoves(layoutOf(map, MINORITY)), {
     reason: "unsafe",
     message: /only its source group.*start n1, n3.*group recover 1/,
@@ -52,7 +52,7 @@ t.test("an operator who would abandon keys learns of the survivor that has them"
 });
 
 t.test("the loss of a move's target risks writes only if that group had the shards before", async (t) => {
-  const merged = changed(movingTo(HOME_GROUP, VIEW.map), [
+  const merged = changed(movingTo(ROOT_GROUP, VIEW.map), [
     { kind: "switch-owner", releasedAt: 1, adoptedAt: 2 },
     { kind: "end-move" },
   ]);

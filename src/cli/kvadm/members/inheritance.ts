@@ -65,7 +65,7 @@ export async function inheritanceOf(
   const reported = [...(model.status?.measures?.settings ?? [])];
   // The poll has the addresses at which this machine reaches the members, which may be loopback.
   const { members } = (await client.operator.members()).membership;
-  const obstacle = doorObstacle(joiner, members, theirs !== undefined && tls === undefined);
+  const obstacle = etcdApiObstacle(joiner, members, theirs !== undefined && tls === undefined);
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
     ...(obstacle === undefined && doorOf(model, joiner.address)),
@@ -94,7 +94,7 @@ function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inhe
   return changed.length === 0 ? {} : { inherited: { settings: Object.fromEntries(changed), trust: "" } };
 }
 
-function doorObstacle(
+function etcdApiObstacle(
   { name, address }: Joiner,
   members: readonly Joiner[],
   lacksCertificate: boolean,

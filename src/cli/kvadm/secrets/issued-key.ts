@@ -64,13 +64,13 @@ export async function issueKey(
   return tokenResult({ id, format, token, out, cert, verb });
 }
 
-interface Doubt extends Pick<Issue, "id" | "verb" | "isRepeatable"> {
+interface UncertainIssue extends Pick<Issue, "id" | "verb" | "isRepeatable"> {
   readonly file: TokenFile | undefined;
   readonly certFile: TokenFile | undefined;
 }
 
 /** Explains an unknown outcome. The cluster may have the key, whose secret is lost unless a file holds it. */
-function doubtful(error: KvdError, { id, verb, isRepeatable, file, certFile }: Doubt): ProgramError {
+function doubtful(error: KvdError, { id, verb, isRepeatable, file, certFile }: UncertainIssue): ProgramError {
   const { code, message, outcome } = error.failure;
   const advice =
     file === undefined

@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { knownGroup, parseGroup } from "../../../system/text/shard-text.ts";
 import { type AskedGroup, askGroup, groupPoll } from "../../../tools/monitor/group-poll.ts";
 import { awaitMembers, type PolledMember } from "../../../tools/monitor/poll.ts";
@@ -23,7 +23,7 @@ export async function askNamedGroup(
 ): Promise<AskedGroup> {
   const id = groupOption(run);
   const members = await awaitMembers(client, timeoutOf(run), isEnough);
-  if (id === HOME_GROUP) return { id, operator: client.operator, members };
+  if (id === ROOT_GROUP) return { id, operator: client.operator, members };
   const { map, groups } = groupPoll(await client.shards.view(), members);
   knownGroup(map, id);
   return askGroup(

@@ -98,10 +98,10 @@ export class Interpreter {
       case "wait":
         if (rest.length === 1 && durationMs(rest[0] ?? "") !== undefined) return this.#pause(rest[0] ?? "");
     }
-    return this.#runVerb(words);
+    return this.#runHandler(words);
   }
 
-  #runVerb(words: readonly string[]): Promise<ExitCode> {
+  #runHandler(words: readonly string[]): Promise<ExitCode> {
     const { program, terminal, clients } = this.#options;
     terminal.forget();
     return runProgram(program, words, terminal, { clients, interrupt: this.#interrupt.signal });
@@ -158,7 +158,7 @@ export class Interpreter {
     }
     if (verb === "exec") {
       this.discard();
-      return this.#runVerb(["txn", "--", textOfTxn(mode)]);
+      return this.#runHandler(["txn", "--", textOfTxn(mode)]);
     }
     // Reports a malformed line immediately, and keeps it out of the transaction.
     checkTxnLine(line);

@@ -23,7 +23,7 @@ export function fastCall(
   global: Declared,
   words: readonly string[],
 ): Call | undefined {
-  const [verb = "", ...rest] = withVerbFirst(global, words);
+  const [verb = "", ...rest] = withCommandFirst(global, words);
   const command = commandOf(commands, verb);
   if (command?.run === undefined || command.commands !== undefined) return undefined;
   const options = { ...global, ...command.options };
@@ -48,7 +48,7 @@ export function fastCall(
 }
 
 /** Moves the verb before the global options with values that precede it. */
-function withVerbFirst(global: Declared, words: readonly string[]): readonly string[] {
+function withCommandFirst(global: Declared, words: readonly string[]): readonly string[] {
   for (let at = 0; ; ) {
     const [word = "", value] = splitOption(global, words[at] ?? "");
     if (!takesText(global, word)) return [word, ...words.slice(0, at), ...words.slice(at + 1)];

@@ -72,10 +72,10 @@ export function runIfSimple(
   terminal: Terminal,
 ): Promise<ExitCode> | undefined {
   const shielded = new ShieldedWords(argv, new Set());
-  const call = fastCall(part.commands, part.options, withLowercaseVerbs(part, shielded.words));
+  const call = fastCall(part.commands, part.options, withLowercaseCommands(part, shielded.words));
   if (call === undefined) return undefined;
   const args = new Arguments(call.values, (word) => shielded.reveal(word));
-  return runVerb(call.run, { args, argv, terminal }).catch((error) =>
+  return runHandler(call.run, { args, argv, terminal }).catch((error) =>
     reportError(part, error, { argv, terminal }),
   );
 }
@@ -96,9 +96,9 @@ async function parseAndRun(
   { literal, ...around }: Surroundings,
 ): Promise<ExitCode> {
   const shielded = new ShieldedWords(argv, new Set([...(literal ?? []), ...helpAsData(program, argv)]));
-  const words = withNormalizedFlags(program, withLowercaseVerbs(program, shielded.words));
+  const words = withNormalizedFlags(program, withLowercaseCommands(program, shielded.words));
   const runCall = ({ run, values }: Call): Promise<ExitCode> =>
-    runVerb(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
+    runHandler(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
   const fast = fastCall(program.commands, program.options, words);
   if (fast !== undefined) return runCall(fast);
   const { default: yargs } = await import("yargs");
@@ -139,7 +139,7 @@ function withHeadings({ name, tasks, commands }: Program, help: string): string 
 }
 
 /** Lowercases the names of commands, so that GET works too. */
-function withLowercaseVerbs(program: CommandTree, words: readonly string[]): readonly string[] {
+function withLowercaseCommands(program: CommandTree, words: readonly string[]): readonly string[] {
   const called = calledBy(program, words);
   return words.map((word, index) => (called.some(({ at }) => at === index) ? word.toLowerCase() : word));
 }
@@ -151,23 +151,23 @@ function helpAsData(program: Program, argv: readonly string[]): readonly number[
   return argv.flatMap((word, index) => (index > at && word === "help" ? [index] : []));
 }
 
-type Verb = NonNullable<Command["run"]>;
+type CommandHandler = NonNullable<Command["run"]>;
 
 /**
  * Thrown to leave yargs once the command line is valid. After a handler that returns, yargs always lays out the
  * command's help, which takes twenty times as long as parsing.
  */
 class Parsed implements Call {
-  readonly run: Verb;
+  readonly run: CommandHandler;
   readonly values: Record<string, unknown>;
 
-  constructor(run: Verb, values: Record<string, unknown>) {
+  constructor(run: CommandHandler, values: Record<string, unknown>) {
     this.run = run;
     this.values = values;
   }
 }
 
-async function runVerb(verb: Verb, run: Run): Promise<ExitCode> {
+async function runHandler(verb: CommandHandler, run: Run): Promise<ExitCode> {
   warnOfIgnoredFormat(run);
   const result = await verb(run);
   if (typeof result === "number") return result;
@@ -175,7 +175,7 @@ async function runVerb(verb: Verb, run: Run): Promise<ExitCode> {
   return result.status ?? EXIT_CODES.done;
 }
 
-function handlerOf(run: Verb | undefined): (values: Record<string, unknown>) => void {
+function handlerOf(run: CommandHandler | undefined): (values: Record<string, unknown>) => void {
   return (values) => {
     if (run !== undefined) throw new Parsed(run, values);
   };

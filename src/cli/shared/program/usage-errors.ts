@@ -85,9 +85,9 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
     return `put -- before the command: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
   }
   // After a mistyped verb, yargs complains about that verb's options first.
-  const mistyped = mistypedVerb(program, argv);
+  const mistyped = mistypedCommand(program, argv);
   if (mistyped !== undefined)
-    return explainUnknownVerb(program, mistyped.path, { wanted: mistyped.word, help });
+    return explainUnknownCommand(program, mistyped.path, { wanted: mistyped.word, help });
   const isFlag = argv.some(
     (word) => word.startsWith("-") && word.replace(/^-+/, "").split("=")[0] === wanted,
   );
@@ -103,11 +103,11 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
   }
   if (command !== undefined && command.commands === undefined)
     return `'${wanted}' is one argument too many: ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
-  return explainUnknownVerb(program, path, { wanted, help });
+  return explainUnknownCommand(program, path, { wanted, help });
 }
 
 /** The unknown word in the place of a verb, if any, and the groups before it. Global options may come first. */
-function mistypedVerb(
+function mistypedCommand(
   { commands }: CommandTree,
   argv: readonly string[],
 ): { readonly word: string; readonly path: readonly Command[] } | undefined {
@@ -117,12 +117,12 @@ function mistypedVerb(
   if (start === -1) return undefined;
   const path = pathOf(commands, argv.slice(start));
   const word = argv[start + path.length];
-  const needsVerb = path.every((group) => group.commands !== undefined);
-  return needsVerb && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
+  const needsSubcommand = path.every((group) => group.commands !== undefined);
+  return needsSubcommand && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
 }
 
 /** Suggests a verb of the group that `path` names, or else the nearest one of the whole program. */
-function explainUnknownVerb(
+function explainUnknownCommand(
   program: CommandTree,
   path: readonly Command[],
   { wanted, help }: Unknown,

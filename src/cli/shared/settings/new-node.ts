@@ -9,7 +9,7 @@ import type { ClusterPlan } from "../../../node/settings/cluster-file.ts";
 import { parseClusterFile, planCluster } from "../../../node/settings/cluster-file.ts";
 import { type NodePlan, parseNodeFile, plannedMember } from "../../../node/settings/node-file.ts";
 import { keyOf } from "../../../node/settings/node-keys-text.ts";
-import type { FoundingIdentity } from "../../../node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../../node/storage/format/identity-record.ts";
 import {
   HAND_WRITTEN_BYTES_MAX,
   type InputKind,
@@ -59,7 +59,7 @@ export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
 export interface NewNode {
   readonly directory: string;
   readonly name: string;
-  readonly identity: FoundingIdentity;
+  readonly identity: InitialIdentity;
   /** Undefined for a plain node. */
   readonly keys: NodeKeys | undefined;
   /** As in `NodePlan`. */

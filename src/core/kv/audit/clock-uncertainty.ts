@@ -2,7 +2,7 @@
 // store is therefore unknown for some times. The leader notes these times in the audit trail. Operators see them there, and
 // the trail reaches every node and backup. They are entries of the kind `setting`, which earlier releases store and show
 // too. This file writes and reads their text, so the wording is part of the format.
-import { type GroupId, HOME_GROUP } from "../../base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../base/ids.ts";
 import type { AuditNote } from "./entry.ts";
 
 /** The wall-clock times between these two, both excluded, in ms since 1970. */
@@ -18,7 +18,7 @@ export type ClockEvent =
   | ({ readonly kind: "resumes" | "leaps" } & TimeSpan);
 
 /** An event, and the ids of the entries that were filed from its beginning to its end. */
-export type TimeDoubt = ClockEvent & {
+export type ClockUncertainty = ClockEvent & {
   readonly group: GroupId;
   readonly firstId: number;
   readonly lastId: number;
@@ -32,7 +32,7 @@ export function clockText(group: GroupId, event: ClockEvent): string {
     event.kind === "stands"
       ? `stands still at ${shown(event.standsMs)} while the leader's clock says ${shown(event.clockMs)}`
       : `${event.kind}, and is uncertain from ${shown(event.fromMs)} to ${shown(event.untilMs)}`;
-  return `${group === HOME_GROUP ? "" : `group ${group}: `}the time of changes ${what}`;
+  return `${group === ROOT_GROUP ? "" : `group ${group}: `}the time of changes ${what}`;
 }
 
 /** Undefined for any other entry. */
@@ -41,14 +41,18 @@ export function clockEventIn({
   detail,
 }: Pick<AuditNote, "what" | "detail">): (ClockEvent & { readonly group: GroupId }) | undefined {
   const [, number, kind, first = "", second = ""] = (what === "setting" && TEXT.exec(detail)) || [];
-  const group = number === undefined ? HOME_GROUP : (Number(number) as GroupId);
+  const group = number === undefined ? ROOT_GROUP : (Number(number) as GroupId);
   if (kind === "stands") return { kind, group, standsMs: Date.parse(first), clockMs: Date.parse(second) };
   if (kind !== "resumes" && kind !== "leaps") return undefined;
   return { kind, group, fromMs: Date.parse(first), untilMs: Date.parse(second) };
 }
 
 /** The doubts after one more entry. A standstill is among them only while it lasts. */
-export function withEntry(doubts: readonly TimeDoubt[], note: AuditNote, id: number): readonly TimeDoubt[] {
+export function withEntry(
+  doubts: readonly ClockUncertainty[],
+  note: AuditNote,
+  id: number,
+): readonly ClockUncertainty[] {
   const event = clockEventIn(note);
   if (event === undefined) return doubts;
   const standing = standstillOf(doubts, event.group);
@@ -67,9 +71,9 @@ export function withEntry(doubts: readonly TimeDoubt[], note: AuditNote, id: num
 }
 
 export function standstillOf(
-  doubts: readonly TimeDoubt[],
+  doubts: readonly ClockUncertainty[],
   group: GroupId,
-): Extract<TimeDoubt, { kind: "stands" }> | undefined {
+): Extract<ClockUncertainty, { kind: "stands" }> | undefined {
   for (const doubt of doubts) if (doubt.kind === "stands" && doubt.group === group) return doubt;
   return undefined;
 }

@@ -1,9 +1,9 @@
 import { compareBytes, prefixEnd } from "../../base/bytes.ts";
-import { HOME_GROUP } from "../../base/ids.ts";
+import { ROOT_GROUP } from "../../base/ids.ts";
 import { AUDIT_PAGE_MAX } from "../../base/limits.ts";
 import { BOOLEAN, BYTES, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
-import type { TimeDoubt, TimeSpan } from "./clock-uncertainty.ts";
+import type { ClockUncertainty, TimeSpan } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
 import type { AuditTrail } from "./trail.ts";
 
@@ -76,9 +76,9 @@ export function auditPage(
 }
 
 /** Another group may end before its standstill does. */
-function spanOf(doubt: TimeDoubt): TimeSpan | undefined {
+function spanOf(doubt: ClockUncertainty): TimeSpan | undefined {
   if (doubt.kind !== "stands") return doubt;
-  return doubt.group === HOME_GROUP ? { fromMs: doubt.clockMs, untilMs: Infinity } : undefined;
+  return doubt.group === ROOT_GROUP ? { fromMs: doubt.clockMs, untilMs: Infinity } : undefined;
 }
 
 function overlap(left: KeyInterval, right: KeyInterval): boolean {

@@ -2,7 +2,7 @@ import { broken, present } from "../../base/assert.ts";
 import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
 import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/shape.ts";
-import { type TimeDoubt, withEntry } from "./clock-uncertainty.ts";
+import { type ClockUncertainty, withEntry } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion } from "./entry.ts";
 
 /** An entry of the audit trail, or the trail's setting. Only this file knows the layout of the body. */
@@ -29,7 +29,7 @@ export class AuditTrail {
   readonly #changed = new Set<number>();
   #limit = AUDIT_ENTRIES_DEFAULT;
   #lastId = 0;
-  #doubts: readonly TimeDoubt[] = [];
+  #doubts: readonly ClockUncertainty[] = [];
 
   /** `recovered` ascends by id. */
   constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>) {
@@ -50,7 +50,7 @@ export class AuditTrail {
   }
 
   /** What the kept entries say of wrong clocks, oldest first. */
-  get doubts(): readonly TimeDoubt[] {
+  get doubts(): readonly ClockUncertainty[] {
     return this.#doubts;
   }
 

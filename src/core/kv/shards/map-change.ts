@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import type { GroupId, NodeId } from "../../base/ids.ts";
-import { HOME_GROUP } from "../../base/ids.ts";
+import { ROOT_GROUP } from "../../base/ids.ts";
 import {
   GROUPS_MAX,
   MEMBERS_MAX,
@@ -94,7 +94,7 @@ export function changedMap(before: ShardMap, changes: readonly MapChange[]): Sha
   const { move, prefixes } = map;
   const isSharded = ({ prefix, owners, targets }: ShardedPrefix): boolean =>
     (move !== undefined && equalBytes(move.prefix, prefix)) ||
-    [...owners, ...targets].some((id) => id !== HOME_GROUP);
+    [...owners, ...targets].some((id) => id !== ROOT_GROUP);
   return { ...map, prefixes: prefixes.filter(isSharded) };
 }
 
@@ -186,7 +186,7 @@ function withTargets(map: ShardMap, { prefix, targets }: Omit<ShardedPrefix, "ow
   if (prefix.length === 0 || prefix.length > PREFIX_BYTES_MAX)
     return `a sharded prefix has 1 to ${PREFIX_BYTES_MAX} bytes`;
   const unfit = [...new Set(targets)].find(
-    (id) => id !== HOME_GROUP && groupOf(map, id)?.isRetired !== false,
+    (id) => id !== ROOT_GROUP && groupOf(map, id)?.isRetired !== false,
   );
   if (unfit !== undefined) return `group ${unfit} does not exist, or is being removed`;
   const known = entryFor(map.prefixes, prefix);

@@ -1,5 +1,5 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
-import { HOME_GROUP, isNodeId } from "../../base/ids.ts";
+import { isNodeId, ROOT_GROUP } from "../../base/ids.ts";
 import type { FieldShapes, Shape } from "../../base/shape.ts";
 import { BOOLEAN, checked, listOf, optional, struct, WHOLE } from "../../base/shape.ts";
 import type { Scope, ShardSet } from "./shard.ts";
@@ -71,7 +71,7 @@ export const EMPTY_MAP: ShardMap = {
 };
 
 /** The owners of a prefix that is not spread. */
-export const ALL_HOME: readonly GroupId[] = new Array<GroupId>(SHARD_COUNT).fill(HOME_GROUP);
+export const ALL_HOME: readonly GroupId[] = new Array<GroupId>(SHARD_COUNT).fill(ROOT_GROUP);
 
 export function groupOf({ groups }: ShardMap, id: GroupId): ShardGroup | undefined {
   return groups.find((group) => group.id === id);
@@ -84,7 +84,7 @@ export function isLost(map: ShardMap, id: GroupId): boolean {
 /** The group that serves a key. */
 export function ownerOf({ prefixes }: ShardMap, key: Uint8Array): GroupId {
   const sharded = prefixes.find(({ prefix }) => hasPrefix(key, prefix));
-  return sharded?.owners[shardOf(key, sharded.prefix)] ?? HOME_GROUP;
+  return sharded?.owners[shardOf(key, sharded.prefix)] ?? ROOT_GROUP;
 }
 
 /** Clients ask for every page, and the lists of a map never change. */

@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../../base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../base/ids.ts";
 import { hasSwitched, isLost, type Move, type ShardMap } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import type { MoveStep } from "./move-step.ts";
@@ -76,7 +76,7 @@ export class MoveProgress {
     if (!isSourceDone) return step(move.from, "cancel", move);
     // A lost source group may have released the shards, and then only the target group can rule out an adoption. Home
     // must end its part before its map changes. Any other target group is not needed: see `leftoverOf`.
-    const isTargetDone = target?.kind === "forgotten" || (move.to !== HOME_GROUP && !stage.isSourceLost);
+    const isTargetDone = target?.kind === "forgotten" || (move.to !== ROOT_GROUP && !stage.isSourceLost);
     return isTargetDone ? change({ kind: "drop-move" }) : step(move.to, "cancel", move);
   }
 

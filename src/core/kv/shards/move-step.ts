@@ -1,5 +1,5 @@
 import { equalBytes, prefixEnd } from "../../base/bytes.ts";
-import { HOME_GROUP } from "../../base/ids.ts";
+import { ROOT_GROUP } from "../../base/ids.ts";
 import { PAST_MOVES_MAX } from "../../base/limits.ts";
 import { variants } from "../../base/shape.ts";
 import type { Draft } from "../draft.ts";
@@ -65,7 +65,7 @@ export class MoveSteps {
     const { ownedShards, revision } = this.#draft;
     const { group, map, isMoving } = ownedShards;
     const isInMap = map.move?.epoch === move.epoch && equalBytes(map.move.prefix, move.prefix);
-    if (isMoving || (group === HOME_GROUP && !isInMap)) return undefined;
+    if (isMoving || (group === ROOT_GROUP && !isInMap)) return undefined;
     // Records the move's epoch, so that the group ignores an `offer` or `expect` step that arrives later.
     if (kind === "cancel" || kind === "reclaim") return { kind: "forgotten", move };
     if (kind === "offer" && move.from === group && ownedShards.servesAll(move))

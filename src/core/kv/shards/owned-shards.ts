@@ -3,7 +3,7 @@ import { concatBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import type { GroupId } from "../../base/ids.ts";
-import { HOME_GROUP } from "../../base/ids.ts";
+import { ROOT_GROUP } from "../../base/ids.ts";
 import { FieldReader } from "../../base/layout.ts";
 import { BOOLEAN, BYTES, encodeShape, listOf, optional, struct, variants, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
@@ -103,7 +103,7 @@ export class OwnedShards {
 
   /** Whether this is home, and it has every key. */
   get isWhole(): boolean {
-    return this.group === HOME_GROUP && this.#held.length === 0;
+    return this.group === ROOT_GROUP && this.#held.length === 0;
   }
 
   /** Whether the group has begun its part in a move, and not ended it. */
@@ -118,18 +118,18 @@ export class OwnedShards {
 
   serves(key: Uint8Array): boolean {
     const held = this.#held.find(({ prefix }) => hasPrefix(key, prefix));
-    return held === undefined ? this.group === HOME_GROUP : isInScope(key, held);
+    return held === undefined ? this.group === ROOT_GROUP : isInScope(key, held);
   }
 
   servesAll({ prefix, shards }: Scope): boolean {
     const held = this.#overlapping(prefix);
-    if (held === undefined) return this.group === HOME_GROUP;
+    if (held === undefined) return this.group === ROOT_GROUP;
     return held.prefix.length === prefix.length && (held.shards & shards) === shards;
   }
 
   servesNone({ prefix, shards }: Scope): boolean {
     const held = this.#overlapping(prefix);
-    if (held === undefined) return this.group !== HOME_GROUP;
+    if (held === undefined) return this.group !== ROOT_GROUP;
     return held.prefix.length === prefix.length && (held.shards & shards) === 0n;
   }
 
@@ -176,7 +176,7 @@ export class OwnedShards {
     const had = before?.shards ?? 0n;
     const shards = transfer.isArrival ? had | transfer.shards : had & ~transfer.shards;
     const others = this.#held.filter((one) => one !== before);
-    this.#held = shards === 0n && this.group !== HOME_GROUP ? others : [...others, { prefix, shards }];
+    this.#held = shards === 0n && this.group !== ROOT_GROUP ? others : [...others, { prefix, shards }];
     this.#transfers = [
       ...this.#transfers.filter(({ revision }) => revision > compacted),
       { ...transfer, prefix },

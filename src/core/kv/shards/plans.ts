@@ -1,5 +1,5 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
-import { HOME_GROUP } from "../../base/ids.ts";
+import { ROOT_GROUP } from "../../base/ids.ts";
 import { GROUPS_MAX } from "../../base/limits.ts";
 import type { ShardedPrefix, ShardGroup, ShardMap } from "./map.ts";
 import { ALL_HOME, isInUse } from "./map.ts";
@@ -35,7 +35,7 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
 
 /** The groups, besides home, over which a prefix is to be spread. */
 export function targetGroups({ targets }: Pick<ShardedPrefix, "targets">): readonly GroupId[] {
-  return [...new Set(targets)].filter((id) => id !== HOME_GROUP);
+  return [...new Set(targets)].filter((id) => id !== ROOT_GROUP);
 }
 
 export interface Spread {

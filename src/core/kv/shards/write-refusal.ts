@@ -1,7 +1,7 @@
 import { CLUSTER_LATEST, type ClusterVersion, hasRule } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
-import { HOME_GROUP } from "../../base/ids.ts";
+import { ROOT_GROUP } from "../../base/ids.ts";
 import { decodeShape } from "../../base/shape.ts";
 import type { Operation } from "../command.ts";
 import { declarationOf, keysOfOperation } from "../command.ts";
@@ -30,7 +30,7 @@ export function writeRefusal(
   }
   const location = locateTogether(ownedShards.held, keysOfOperation(operation));
   if ("code" in location) return location;
-  if (location.kind !== "tag") return ownedShards.group === HOME_GROUP ? undefined : movedAway(ownedShards);
+  if (location.kind !== "tag") return ownedShards.group === ROOT_GROUP ? undefined : movedAway(ownedShards);
   const { prefix, shard } = location;
   if (!ownedShards.servesAll({ prefix, shards: shardBit(shard) })) return movedAway(ownedShards);
   if (!declarationOf(operation).namesLease(operation)) return undefined;

@@ -1,6 +1,6 @@
 import type * as protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { type GroupId, HOME_GROUP, type NodeId } from "../../base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP } from "../../base/ids.ts";
 import { encodeShape, listOf, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import { NODE_ID, SHARD_MAP, type ShardMap } from "../../kv/shards/map.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
@@ -28,13 +28,13 @@ export const SHARD_VIEW = struct<ShardView>({
 export function routedPayload(
   request: Uint8Array,
   {
-    group = HOME_GROUP,
+    group = ROOT_GROUP,
     scope,
     reader = "",
     fingerprint = 0,
   }: { readonly [Name in keyof Routing]: Routing[Name] | undefined },
 ): Uint8Array {
-  if (group === HOME_GROUP && scope === undefined && reader === "" && fingerprint === 0) return request;
+  if (group === ROOT_GROUP && scope === undefined && reader === "" && fingerprint === 0) return request;
   const body = {
     group,
     scope: scope === undefined ? EMPTY_BYTES : encodeShape(SCOPE, scope),

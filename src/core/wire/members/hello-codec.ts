@@ -18,7 +18,7 @@ import { bytesField, groupField, isWord, malformed } from "../fields.ts";
 import { leaderHintField, presentHint } from "../leader-hint.ts";
 import { decodeBytes, MESSAGE_TYPE, type PayloadCodec, readerByType } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
-import type { Hello, HelloReply, MemberDoor, RefusalCode, Witness } from "./hello-messages.ts";
+import type { Hello, HelloReply, MemberEtcdUrl, RefusalCode, Witness } from "./hello-messages.ts";
 
 const CLUSTER_ID_BYTES = 32;
 const INCARNATION_BYTES = 16;
@@ -37,7 +37,7 @@ const REFUSAL_CODES = Object.keys({
 
 const CLUSTER_ID = sized("cluster id", CLUSTER_ID_BYTES);
 const BOOTSTRAP_ID = optional(sized("bootstrap id", INCARNATION_BYTES));
-const DOOR_URL = text("URL", MESSAGE_CHARACTERS_MAX);
+const ETCD_URL = text("URL", MESSAGE_CHARACTERS_MAX);
 
 const WITNESS = declaredMessage<kvd.Witness.$Properties, Witness>({
   group: groupField,
@@ -46,7 +46,10 @@ const WITNESS = declaredMessage<kvd.Witness.$Properties, Witness>({
   end: slot("witnessed end"),
 });
 
-const DOOR = declaredMessage<kvd.MemberDoor.$Properties, MemberDoor>({ node: nodeId("node"), url: DOOR_URL });
+const DOOR = declaredMessage<kvd.MemberEtcdUrl.$Properties, MemberEtcdUrl>({
+  node: nodeId("node"),
+  url: ETCD_URL,
+});
 
 type Greeting = Hello | HelloReply;
 
@@ -65,8 +68,8 @@ const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeti
     groupWitnesses: each(WITNESS),
     isCopy: unchecked,
     version: optional(sharedVersion),
-    doorUrl: optional(DOOR_URL),
-    otherDoors: optional(each(DOOR)),
+    doorUrl: optional(ETCD_URL),
+    otherEtcdUrls: optional(each(DOOR)),
   }),
   client: declaredPayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, {
     kind: () => "client",

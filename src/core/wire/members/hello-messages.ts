@@ -37,10 +37,10 @@ export interface PeerHello {
   /** Where etcd's clients reach the sender, if it has a door. */
   readonly doorUrl?: string;
   /** The doors of third members, for a recipient that has joined while they were down. */
-  readonly otherDoors?: readonly MemberDoor[];
+  readonly otherEtcdUrls?: readonly MemberEtcdUrl[];
 }
 
-export interface MemberDoor {
+export interface MemberEtcdUrl {
   readonly node: NodeId;
   readonly url: string;
 }

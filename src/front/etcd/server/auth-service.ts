@@ -17,7 +17,7 @@ import {
 import { EtcdError, etcdError, invalid, type KnownError } from "../../../system/etcd-protocol/errors.ts";
 import type { HeaderResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { hashPassword, passwordProblem } from "../../../system/io/passwords.ts";
-import type { DoorCall, Service } from "../services/service.ts";
+import type { EtcdCall, Service } from "../services/service.ts";
 import type { Callers } from "./callers.ts";
 import type { LocalNode } from "./local-node.ts";
 
@@ -163,7 +163,7 @@ function roleMethods(store: Store, { isEncrypted }: Callers): Methods<"Role"> {
 }
 
 /** The store takes a deleted role from its users, but it keeps the role root as an admin's own rights. */
-async function takeRootFromAll(store: Store, call: DoorCall, isEncrypted: boolean): Promise<void> {
+async function takeRootFromAll(store: Store, call: EtcdCall, isEncrypted: boolean): Promise<void> {
   await store.protectRoot(call);
   const table = await store.read();
   if (table.role(ROOT) === undefined) return;
@@ -192,7 +192,7 @@ class Store {
     this.#callers = callers;
   }
 
-  reply(call: DoorCall): HeaderResponse {
+  reply(call: EtcdCall): HeaderResponse {
     return { header: call.header(this.#node.view?.status.revision ?? 0) };
   }
 
@@ -202,7 +202,7 @@ class Store {
     return this.#node.table;
   }
 
-  async readAsAdmin({ rights }: DoorCall): Promise<ReadonlyPrincipals> {
+  async readAsAdmin({ rights }: EtcdCall): Promise<ReadonlyPrincipals> {
     const table = await this.read();
     const caller = rights && !isTrusted(rights) && table.get(rights.id);
     if (this.#callers.checks(rights) && !(caller && isUnrestricted(caller)))
@@ -211,17 +211,17 @@ class Store {
   }
 
   /** As in etcd, root keeps its rights for as long as clients must log in. */
-  async protectRoot(call: DoorCall): Promise<void> {
+  async protectRoot(call: EtcdCall): Promise<void> {
     await this.readAsAdmin(call);
     if (this.#callers.checks(call.rights)) throw etcdError("invalidAuthManagement");
   }
 
-  change(call: DoorCall, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
+  change(call: EtcdCall, change: AccessChange, errors: Errors = {}): Promise<HeaderResponse> {
     return this.settle(call, call.port.execute({ kind: "change-access", change }), errors);
   }
 
   /** Answers once every door goes by the change. */
-  async setAuth(call: DoorCall, isEnabled: boolean): Promise<HeaderResponse> {
+  async setAuth(call: EtcdCall, isEnabled: boolean): Promise<HeaderResponse> {
     const reply = await this.change(call, { kind: "set-auth", isEnabled });
     await this.#callers.outlastOtherTables();
     return reply;
@@ -229,7 +229,7 @@ class Store {
 
   /** Answers once this door goes by the change. */
   async settle(
-    call: DoorCall,
+    call: EtcdCall,
     change: Promise<{ revision: number }>,
     errors: Errors,
   ): Promise<HeaderResponse> {

@@ -21,7 +21,7 @@ import {
   isGood,
 } from "../../gateway/access/authenticator.ts";
 import type { NodePort } from "../../port/node-port.ts";
-import type { Door } from "../services/service.ts";
+import type { EtcdApi } from "../services/service.ts";
 import type { LocalNode } from "./local-node.ts";
 import { LoginTokens } from "./login-token.ts";
 import { type Attempt, PasswordChecks } from "./password-checks.ts";
@@ -47,7 +47,7 @@ export interface CallersOptions {
   readonly hasOpenMemberList?: boolean;
 }
 
-export interface DoorCaller {
+export interface EtcdCaller {
   readonly principal: Principal;
   /** Its rights in the store. Undefined: all. */
   readonly rights: Rights | undefined;
@@ -59,9 +59,9 @@ export interface DoorCaller {
  */
 export class Callers {
   /** The caller of a method that needs no principal. It has no rights. */
-  readonly stranger: DoorCaller = { principal: ANONYMOUS, rights: rightsOf("") };
+  readonly stranger: EtcdCaller = { principal: ANONYMOUS, rights: rightsOf("") };
   /** The caller of the other methods while the door asks for no login. It has all rights. */
-  readonly anyone: DoorCaller = { principal: ANONYMOUS, rights: undefined };
+  readonly anyone: EtcdCaller = { principal: ANONYMOUS, rights: undefined };
   readonly isEncrypted: boolean;
   readonly #options: CallersOptions;
   readonly #port: NodePort;
@@ -72,11 +72,11 @@ export class Callers {
   readonly #tokens: LoginTokens;
   #confirming: Promise<void> | undefined;
   /** The callers that were authenticated under `#view`, by their token or else by their connection. */
-  readonly #known = new Map<string | Peer, DoorCaller>();
+  readonly #known = new Map<string | Peer, EtcdCaller>();
   #view: NodeView | undefined;
-  readonly #trusted = new WeakMap<Peer, DoorCaller>();
+  readonly #trusted = new WeakMap<Peer, EtcdCaller>();
 
-  constructor({ port, clock, timers }: Door, node: LocalNode, options: CallersOptions) {
+  constructor({ port, clock, timers }: EtcdApi, node: LocalNode, options: CallersOptions) {
     this.#port = port.with({ timeoutMs: CONFIRM_MS });
     this.#node = node;
     this.#timers = timers;
@@ -124,7 +124,7 @@ export class Callers {
   }
 
   /** The caller, if the door's table leaves it unchecked. A certificate from kvadm always stands for its principal. */
-  unchecked(peer: Peer): DoorCaller | undefined {
+  unchecked(peer: Peer): EtcdCaller | undefined {
     if (this.#node.table.isAuthEnabled) return undefined;
     if (!this.isEncrypted) return this.anyone;
     const { subject } = peer;
@@ -138,7 +138,7 @@ export class Callers {
   }
 
   /** Whether the caller came in unchecked, and authentication is on by now. */
-  isFromBeforeAuth(caller: DoorCaller): boolean {
+  isFromBeforeAuth(caller: EtcdCaller): boolean {
     return this.#node.table.isAuthEnabled && (caller === this.anyone || isTrusted(caller.principal.rights));
   }
 
@@ -181,7 +181,7 @@ export class Callers {
   }
 
   /** The caller, if it can be told without hashing a token or waiting. */
-  known(peer: Peer, token: string | undefined): DoorCaller | undefined {
+  known(peer: Peer, token: string | undefined): EtcdCaller | undefined {
     const { ageMs = Number.POSITIVE_INFINITY } = this.#node.principals();
     if (ageMs > TRUSTED_MS) return undefined;
     return (
@@ -190,7 +190,7 @@ export class Callers {
   }
 
   /** A token wins over the connection's certificate. `isForStatus` accepts an old table of principals. */
-  async authenticate(peer: Peer, token: string | undefined, isForStatus = false): Promise<DoorCaller> {
+  async authenticate(peer: Peer, token: string | undefined, isForStatus = false): Promise<EtcdCaller> {
     if (!isForStatus && this.unchecked(peer) !== undefined)
       await this.#authenticator.becomeFresh().catch(() => Promise.reject(etcdError("noLeader")));
     const unchecked = this.unchecked(peer);
@@ -221,8 +221,8 @@ export class Callers {
     peer: Peer,
     token: string | undefined,
     shouldWait: () => boolean,
-  ): Promise<DoorCaller | undefined> {
-    let attempt: Promise<DoorCaller | undefined> | undefined;
+  ): Promise<EtcdCaller | undefined> {
+    let attempt: Promise<EtcdCaller | undefined> | undefined;
     while (shouldWait()) {
       attempt ??= this.authenticate(peer, token).catch(async (error: unknown) => {
         if (!isEtcdError(error, "noLeader")) throw error;

@@ -9,7 +9,7 @@ import type {
   TxnRequest,
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import { CallCounts } from "../metrics/call-counts.ts";
-import type { DoorCall, Services } from "../services/service.ts";
+import type { EtcdCall, Services } from "../services/service.ts";
 import { isSerializable } from "../services/txn.ts";
 import { HealthChecks } from "./alarms.ts";
 import type { Callers } from "./callers.ts";
@@ -39,7 +39,7 @@ const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragmen
 /** Among etcd's users, only those with the role root may call these. */
 const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
 
-type Handler = (requests: unknown, call: DoorCall) => Promise<Fields> | AsyncIterable<Fields>;
+type Handler = (requests: unknown, call: EtcdCall) => Promise<Fields> | AsyncIterable<Fields>;
 
 export interface CallsOptions extends Omit<CallContext, "counts" | "heldBytes"> {
   readonly services: Services;

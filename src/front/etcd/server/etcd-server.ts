@@ -11,7 +11,7 @@ import { electionService } from "../services/election-service.ts";
 import { kvService } from "../services/kv-service.ts";
 import { leaseService } from "../services/lease-service.ts";
 import { lockService } from "../services/lock-service.ts";
-import type { Door, Service } from "../services/service.ts";
+import type { EtcdApi, Service } from "../services/service.ts";
 import { watchService } from "../services/watch-service.ts";
 import { authService } from "./auth-service.ts";
 import { Callers, type CallersOptions } from "./callers.ts";
@@ -33,7 +33,7 @@ const PROBE_MS = 900;
 const STOP_MS = 1_000;
 const STOP_POLL_MS = 10;
 
-export interface DoorOptions extends Required<CallersOptions>, ConnectionLimit {
+export interface EtcdServerOptions extends Required<CallersOptions>, ConnectionLimit {
   /** The version of etcd that the door reports. */
   readonly version: string;
   /** For each list of a transaction. */
@@ -49,8 +49,8 @@ export interface DoorOptions extends Required<CallersOptions>, ConnectionLimit {
 }
 
 /** The etcd door of one node. This class assembles the parts, and starts and stops them. */
-export class DoorServer {
-  readonly #door: Door;
+export class EtcdServer {
+  readonly #api: EtcdApi;
   readonly #node: LocalNode;
   readonly #firstRevision: FirstRevision;
   readonly #callers: Callers;
@@ -62,17 +62,17 @@ export class DoorServer {
   #scraping: Promise<Buffer> | undefined;
   #ticking: Timer | undefined;
 
-  constructor(door: Door, options: DoorOptions) {
-    const { clock, port } = door;
+  constructor(api: EtcdApi, options: EtcdServerOptions) {
+    const { clock, port } = api;
     const { node, intake, connectionsMax, onSurplus } = options;
     const firstRevision = new FirstRevision(port, node);
-    const callers = new Callers(door, node, options);
+    const callers = new Callers(api, node, options);
     const services = {
       KV: kvService(options.txnOperationsMax),
       Lease: leaseService(),
-      Watch: watchService(door),
-      Lock: lockService(door),
-      Election: electionService(door),
+      Watch: watchService(api),
+      Lock: lockService(api),
+      Election: electionService(api),
       Cluster: clusterService(node),
       Auth: authService(node, callers),
       Health: healthService(node),
@@ -88,7 +88,7 @@ export class DoorServer {
       metrics: () => this.#scrape(options.processMetrics),
     };
     const needsCertificate = options.clientCert !== "optional";
-    this.#listener = new Listener(options.tls, door, {
+    this.#listener = new Listener(options.tls, api, {
       ...this.#reports,
       calls,
       intake,
@@ -97,7 +97,7 @@ export class DoorServer {
       onSurplus,
     });
     node.listeners.add(({ status }) => this.#roundTrips.sample(status.peers));
-    this.#door = door;
+    this.#api = api;
     this.#node = node;
     this.#firstRevision = firstRevision;
     this.#callers = callers;
@@ -112,7 +112,7 @@ export class DoorServer {
   /** Rejects with the system's error. */
   async listen(address: Address, hosts?: readonly string[]): Promise<void> {
     await this.#listener.listen(address, hosts);
-    this.#ticking = this.#door.timers.every(TICK_MS, () => this.#tick());
+    this.#ticking = this.#api.timers.every(TICK_MS, () => this.#tick());
     this.#tick();
   }
 
@@ -153,14 +153,14 @@ export class DoorServer {
   }
 
   /** Scrapes need no login, so scrapes that overlap share their work and their memory. */
-  #scrape(ofProcess: DoorOptions["processMetrics"]): Promise<Buffer> {
+  #scrape(ofProcess: EtcdServerOptions["processMetrics"]): Promise<Buffer> {
     this.#scraping ??= this.#metrics(ofProcess).finally(() => {
       this.#scraping = undefined;
     });
     return this.#scraping;
   }
 
-  async #metrics(ofProcess: DoorOptions["processMetrics"]): Promise<Buffer> {
+  async #metrics(ofProcess: EtcdServerOptions["processMetrics"]): Promise<Buffer> {
     const status = await this.#measuredStatus();
     this.#roundTrips.sample(status.peers);
     const ofMember = memberMetrics({
@@ -176,11 +176,11 @@ export class DoorServer {
   }
 
   async #measuredStatus(): Promise<NodeStatus> {
-    return (await this.#door.port.with({ timeoutMs: SILENT_MS }).read({ kind: "status" })).status;
+    return (await this.#api.port.with({ timeoutMs: SILENT_MS }).read({ kind: "status" })).status;
   }
 
   async #healthProblem(check: HealthCheck): Promise<string | undefined> {
-    const port = this.#door.port.with({ timeoutMs: PROBE_MS });
+    const port = this.#api.port.with({ timeoutMs: PROBE_MS });
     try {
       await port.read({ kind: "ping" });
       const { view } = this.#node;

@@ -18,7 +18,7 @@ import { type TlsPair, Trust } from "../../../system/certificates/trust.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { refuseConnection } from "../../gateway/access/connection-refusal.ts";
 import { TlsIdentities } from "../../gateway/access/tls-identities.ts";
-import type { Door } from "../services/service.ts";
+import type { EtcdApi } from "../services/service.ts";
 import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
@@ -70,7 +70,7 @@ export class Listener {
   #dropped = 0;
   #isAccepting = true;
 
-  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<Door, "port">, options: ListenerOptions) {
+  constructor(tls: TlsPair | undefined, { clock, timers }: Omit<EtcdApi, "port">, options: ListenerOptions) {
     this.#options = options;
     this.#timers = timers;
     this.#intake = options.intake;

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
@@ -148,5 +148,5 @@ export function isLearner({ status, members }: NodeView): boolean {
 
 /** Whether the node has found its state to be wrong. */
 export function isQuarantined(status: NodeStatus): boolean {
-  return ownAlarmsOf(status).some(({ kind, group }) => kind === "quarantined" && group === HOME_GROUP);
+  return ownAlarmsOf(status).some(({ kind, group }) => kind === "quarantined" && group === ROOT_GROUP);
 }

@@ -3,7 +3,7 @@ import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { readable } from "../services/floor.ts";
 import { hashKeys } from "../services/hash.ts";
-import type { DoorCall, Service } from "../services/service.ts";
+import type { EtcdCall, Service } from "../services/service.ts";
 import { etcdAlarms, ownEtcdAlarms } from "./alarms.ts";
 import { hasLeader, isLearner, type LocalNode } from "./local-node.ts";
 
@@ -103,7 +103,7 @@ export function maintenanceService(
  * kvd keeps for undo what a Compact has hidden. A caller who defragments expects that space back. The floor's own changes
  * stay, because a watch may begin there.
  */
-async function discardHidden(call: DoorCall): Promise<void> {
+async function discardHidden(call: EtcdCall): Promise<void> {
   const { floor, compacted } = await readable(call);
   const wanted = floor - 1;
   if (wanted <= compacted) return;
@@ -117,7 +117,7 @@ async function discardHidden(call: DoorCall): Promise<void> {
 }
 
 /** Makes the node return the unused space of its files. Resolves with its status when it has ended. */
-async function shrink(call: DoorCall): Promise<NodeStatus> {
+async function shrink(call: EtcdCall): Promise<NodeStatus> {
   const port = call.port.with({ signal: call.signal, timeoutMs: SHRINK_MS_MAX });
   await port.read({ kind: "shorten-log", keep: 0, shrink: true, defragment: true });
   return (await port.read({ kind: "status" })).status;

@@ -11,8 +11,8 @@ import { EtcdError, etcdError, type GrpcCode, invalid } from "../../../system/et
 import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { NodePort } from "../../port/node-port.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
-import type { DoorCall } from "../services/service.ts";
-import type { DoorCaller } from "./callers.ts";
+import type { EtcdCall } from "../services/service.ts";
+import type { EtcdCaller } from "./callers.ts";
 import type { HttpExchange, RequestReader } from "./exchange.ts";
 import {
   BYTES_PER_CALL,
@@ -43,11 +43,11 @@ const DEADLINE_LEAD_MS = 100;
 const incomplete = (): EtcdError => invalid("the request is incomplete");
 
 /** A call from its first header until its last byte was read: its requests, its responses and the memory of both. */
-export class OpenCall implements DoorCall, Requester {
+export class OpenCall implements EtcdCall, Requester {
   isHealthCheck = false;
   readonly exchange: HttpExchange;
   readonly deadlineMs: number | undefined;
-  caller: DoorCaller;
+  caller: EtcdCaller;
   readonly #context: CallContext;
   readonly #counts: MethodCounts;
   readonly #startMs: number;
@@ -63,7 +63,7 @@ export class OpenCall implements DoorCall, Requester {
   #responseKind: WorkKind = "response";
   #upload: Upload | undefined;
 
-  constructor(exchange: HttpExchange, caller: DoorCaller, context: CallContext) {
+  constructor(exchange: HttpExchange, caller: EtcdCaller, context: CallContext) {
     this.exchange = exchange;
     this.caller = caller;
     this.#context = context;
@@ -74,7 +74,7 @@ export class OpenCall implements DoorCall, Requester {
     this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
   }
 
-  get rights(): DoorCall["rights"] {
+  get rights(): EtcdCall["rights"] {
     return this.caller.principal.rights;
   }
 
@@ -126,15 +126,15 @@ export class OpenCall implements DoorCall, Requester {
     return this.exchange.method.streams !== "none";
   }
 
-  get options(): DoorCall["options"] {
+  get options(): EtcdCall["options"] {
     return this.#optionsWithin(REQUEST_MS);
   }
 
-  get rangeDeleteOptions(): DoorCall["options"] {
+  get rangeDeleteOptions(): EtcdCall["options"] {
     return this.#optionsWithin(RANGE_DELETE_MS);
   }
 
-  #optionsWithin(limitMs: number): DoorCall["options"] {
+  #optionsWithin(limitMs: number): EtcdCall["options"] {
     const leftMs =
       this.deadlineMs === undefined ? limitMs : Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
     const timeoutMs = Math.max(1, Math.min(limitMs, leftMs));
@@ -142,7 +142,7 @@ export class OpenCall implements DoorCall, Requester {
   }
 
   /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */
-  get serializable(): DoorCall["serializable"] {
+  get serializable(): EtcdCall["serializable"] {
     return this.#context.node.hasLeader ? this.#context.port.sequential : STALE;
   }
 

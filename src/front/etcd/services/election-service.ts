@@ -5,13 +5,13 @@ import { decode } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated.ts";
 import { ifCreatedAt, Queue } from "./queue.ts";
-import type { Door, DoorCall, Service } from "./service.ts";
+import type { EtcdApi, EtcdCall, Service } from "./service.ts";
 
 /** etcd's elections. The candidates queue under the election's name, and the first in the queue leads. */
-export function electionService(door: Door): Service<"Election"> {
+export function electionService(api: EtcdApi): Service<"Election"> {
   return {
     async Campaign({ name, lease: named, value }, call) {
-      const { key, createRevision, lease, revision } = await new Queue(name, door, call).win(named, value);
+      const { key, createRevision, lease, revision } = await new Queue(name, api, call).win(named, value);
       return {
         header: call.header(revision),
         leader: { name, key, rev: createRevision, lease },
@@ -32,15 +32,15 @@ export function electionService(door: Door): Service<"Election"> {
     },
 
     async Leader({ name }, call) {
-      const { kv, revision } = await new Queue(name, door, call).first();
+      const { kv, revision } = await new Queue(name, api, call).first();
       if (kv === undefined) throw new EtcdError("Unknown", "election: no leader");
       return { header: call.header(revision), kv };
     },
 
     async *Observe({ name }, call) {
-      const queue = new Queue(name, door, call);
+      const queue = new Queue(name, api, call);
       while (!call.signal.aborted) {
-        const { kv, revision } = await throughOutages(() => queue.first(), door.timers, call.signal);
+        const { kv, revision } = await throughOutages(() => queue.first(), api.timers, call.signal);
         if (kv !== undefined) yield { header: call.header(revision), kv };
         // In an empty queue, the first key that arrives leads.
         let leader = kv?.key;
@@ -56,7 +56,7 @@ export function electionService(door: Door): Service<"Election"> {
 }
 
 /** Runs the step if the leader's key still exists. */
-function asLeader(leader: LeaderKey | undefined, call: DoorCall, step: (key: Uint8Array) => TxnStep) {
+function asLeader(leader: LeaderKey | undefined, call: EtcdCall, step: (key: Uint8Array) => TxnStep) {
   if (leader === undefined) throw new EtcdError("Unknown", '"leader" field must be provided');
   const { key, rev } = leader;
   if (key.length === 0) throw etcdError("emptyKey");

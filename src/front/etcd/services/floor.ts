@@ -1,7 +1,7 @@
 import type { PageQueries } from "../../../core/wire/port-codec.ts";
 import type { Consistency } from "../../../core/wire/request-messages.ts";
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 
 /** The revisions that a caller of the door may read, both included. */
 export interface Readable {
@@ -11,7 +11,7 @@ export interface Readable {
 }
 
 /** Asks the store each time, because a Compact may have come through another door. */
-export async function readable(call: DoorCall, consistency?: Consistency, pages?: PageQueries) {
+export async function readable(call: EtcdCall, consistency?: Consistency, pages?: PageQueries) {
   const answer = await call.port.read({ kind: "floor", consistency }, pages);
   return { ...answer, oldest: Math.max(answer.floor, answer.compacted) };
 }

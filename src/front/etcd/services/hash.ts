@@ -2,14 +2,14 @@ import { createHash } from "node:crypto";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { HashKVResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { checkRevision, readable } from "./floor.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 import { ALL, View } from "./view.ts";
 
 /**
  * Hashes this member's copy of all keys at a revision, or below 1 at the current one. etcd also hashes the history, in the
  * layout of its own file, so its hash of the same keys is another.
  */
-export async function hashKeys(wanted: number, call: DoorCall): Promise<HashKVResponse> {
+export async function hashKeys(wanted: number, call: EtcdCall): Promise<HashKVResponse> {
   // A follower may not know of the last write yet, and would seem to differ. Without a leader it cannot find out.
   const revisions = await readable(call, call.serializable.level === "stale" ? call.serializable : undefined);
   checkRevision(wanted, revisions);

@@ -20,7 +20,7 @@ import { ListCounts } from "./list-counts.ts";
 import { checkAccess, checkPermitted } from "./permissions.ts";
 import { range, rangeParts } from "./range.ts";
 import { checkKey, checkPut, checkTxn } from "./request-checks.ts";
-import type { DoorCall, Service } from "./service.ts";
+import type { EtcdCall, Service } from "./service.ts";
 import { txn } from "./txn.ts";
 import { putStep } from "./txn-request.ts";
 
@@ -49,7 +49,7 @@ export function kvService(txnOperationsMax: number): Service<"KV"> {
   };
 }
 
-async function put(request: PutRequest, call: DoorCall): Promise<Sparse<PutResponse>> {
+async function put(request: PutRequest, call: EtcdCall): Promise<Sparse<PutResponse>> {
   checkPut(request);
   const step = putStep(request);
   if (step.kind === "put" && !request.prevKv)
@@ -66,7 +66,7 @@ async function put(request: PutRequest, call: DoorCall): Promise<Sparse<PutRespo
 
 async function deleteRange(
   request: DeleteRangeRequest,
-  call: DoorCall,
+  call: EtcdCall,
 ): Promise<Sparse<DeleteRangeResponse>> {
   checkKey(request);
   const interval = intervalOf(request);
@@ -91,7 +91,7 @@ async function deleteRange(
 }
 
 /** Waits until the last key is gone, which spares the caller's next read a long wait. */
-async function clear(interval: KeyInterval, call: DoorCall, id: IdOptions) {
+async function clear(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
   const result = await call.port
     .with(call.rangeDeleteOptions)
     .execute(clearOperation(interval, { limit: 0 }), NO_PAGES, id);
@@ -105,7 +105,7 @@ async function clear(interval: KeyInterval, call: DoorCall, id: IdOptions) {
 }
 
 /** `id` names the first step. */
-async function deleteInSteps(interval: KeyInterval, call: DoorCall, id: IdOptions) {
+async function deleteInSteps(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
   const extent = { kind: "up-to", keys: SLOT_KEYS_MAX } as const;
   for (let count = 0; ; ) {
     // The node drops the requests of a caller that has gone, which would leave the range half deleted.
@@ -121,7 +121,7 @@ async function deleteInSteps(interval: KeyInterval, call: DoorCall, id: IdOption
 }
 
 /** Runs one operation as a transaction. */
-async function alone(operation: RequestOp, call: DoorCall) {
+async function alone(operation: RequestOp, call: EtcdCall) {
   const request = { compare: [], success: [operation], failure: [] };
   checkPermitted(request, call.rights);
   const { header, responses } = await txn(request, call);
@@ -129,7 +129,7 @@ async function alone(operation: RequestOp, call: DoorCall) {
 }
 
 /** Moves only the floor, so kvd's own clients keep their history for as long as there is space for it. */
-async function compact({ revision: wanted }: CompactionRequest, call: DoorCall): Promise<CompactionResponse> {
+async function compact({ revision: wanted }: CompactionRequest, call: EtcdCall): Promise<CompactionResponse> {
   if (wanted < 0) throw etcdError("compacted");
   if (!Number.isSafeInteger(wanted)) throw etcdError("futureRevision");
   const { revision, previousFloor } = await call.port.execute({ kind: "raise-floor", revision: wanted });

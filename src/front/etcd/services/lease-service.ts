@@ -20,7 +20,7 @@ import type {
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { readable } from "./floor.ts";
-import type { DoorCall, Service } from "./service.ts";
+import type { EtcdCall, Service } from "./service.ts";
 
 /** etcd's bounds: it raises a shorter time to live, and refuses a longer one. */
 const TTL_SECONDS_MIN = 2;
@@ -45,7 +45,7 @@ export function leaseService(): Service<"Lease"> {
 
 async function grant(
   request: LeaseGrantRequest,
-  call: DoorCall,
+  call: EtcdCall,
   nextId: () => number,
 ): Promise<Sparse<LeaseGrantResponse>> {
   if (request.TTL > TTL_SECONDS_MAX) throw etcdError("leaseTtlTooLarge");
@@ -60,7 +60,7 @@ async function grant(
   }
 }
 
-async function revoke({ ID }: LeaseRevokeRequest, call: DoorCall): Promise<LeaseRevokeResponse> {
+async function revoke({ ID }: LeaseRevokeRequest, call: EtcdCall): Promise<LeaseRevokeResponse> {
   const { leaseId } = leaseIdsOf(ID);
   if (leaseId === 0) throw etcdError("leaseNotFound");
   const { revision } = await call.port.execute({ kind: "lease-revoke", leaseId });
@@ -68,7 +68,7 @@ async function revoke({ ID }: LeaseRevokeRequest, call: DoorCall): Promise<Lease
 }
 
 /** A time to live of 0 says that there is no such lease. */
-async function renew({ ID }: LeaseKeepAliveRequest, call: DoorCall): Promise<LeaseKeepAliveResponse> {
+async function renew({ ID }: LeaseKeepAliveRequest, call: EtcdCall): Promise<LeaseKeepAliveResponse> {
   const { leaseId } = leaseIdsOf(ID);
   try {
     if (leaseId !== 0) {
@@ -84,7 +84,7 @@ async function renew({ ID }: LeaseKeepAliveRequest, call: DoorCall): Promise<Lea
 /** A time to live of -1 says that there is no such lease. */
 async function timeToLive(
   { ID, keys }: LeaseTimeToLiveRequest,
-  call: DoorCall,
+  call: EtcdCall,
 ): Promise<Sparse<LeaseTimeToLiveResponse>> {
   const { lease, revision } = await findLease(ID, call);
   const header = call.header(revision);
@@ -95,7 +95,7 @@ async function timeToLive(
 }
 
 /** The lease with those of its keys that the caller may read. In a plain cluster the node knows no caller's rights. */
-export async function findLease(id: bigint, { port, options }: DoorCall) {
+export async function findLease(id: bigint, { port, options }: EtcdCall) {
   const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
   const { leases, revision } = await port.read({ kind: "leases", from, limit: 1, keysMax: LEASES_PAGE_MAX });
   const owner = rights && leaseOwner(rights, false);
@@ -105,13 +105,13 @@ export async function findLease(id: bigint, { port, options }: DoorCall) {
 }
 
 /** The store leaves out the keys that a caller may not read. etcd refuses its users instead. */
-function demandReadable({ keys, keyCount }: LeaseItem, { rights }: DoorCall): void {
+function demandReadable({ keys, keyCount }: LeaseItem, { rights }: EtcdCall): void {
   if (rights?.role === "none" && keys.length < Math.min(keyCount, LEASES_PAGE_MAX))
     throw etcdError("permissionDenied");
 }
 
 /** As in etcd, a user gets the list only if it may read the keys of every lease. */
-async function list(call: DoorCall): Promise<LeaseLeasesResponse> {
+async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   const { rights } = call.options;
   const isLimited = rights !== undefined && leaseOwner(rights, true) !== undefined;
   if (isLimited && rights.role !== "none") throw etcdError("permissionDenied");

@@ -1,11 +1,11 @@
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
 import { Queue } from "./queue.ts";
-import type { Door, Service } from "./service.ts";
+import type { EtcdApi, Service } from "./service.ts";
 
-export function lockService(door: Door): Service<"Lock"> {
+export function lockService(api: EtcdApi): Service<"Lock"> {
   return {
     async Lock({ name, lease }, call) {
-      const { key, revision } = await new Queue(name, door, call).win(lease);
+      const { key, revision } = await new Queue(name, api, call).win(lease);
       return { header: call.header(revision), key };
     },
 

@@ -9,7 +9,7 @@ import type { EtcdChange } from "../../../core/wire/clients/etcd-page.ts";
 import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { randomLeaseId } from "../../../system/etcd-protocol/key-value.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
-import type { Door, DoorCall } from "./service.ts";
+import type { EtcdApi, EtcdCall } from "./service.ts";
 import { ALL, recordsOf, View } from "./view.ts";
 
 /** etcd grants a lease of this length to a contender that names none. */
@@ -30,13 +30,13 @@ export function ifCreatedAt(key: Uint8Array, number: number, step: TxnStep): Ope
  */
 export class Queue {
   readonly #keys: KeyInterval;
-  readonly #door: Door;
-  readonly #call: DoorCall;
+  readonly #api: EtcdApi;
+  readonly #call: EtcdCall;
 
-  constructor(name: Uint8Array, door: Door, call: DoorCall) {
+  constructor(name: Uint8Array, api: EtcdApi, call: EtcdCall) {
     const start = concatBytes([name, Buffer.from("/")]);
     this.#keys = { start, end: prefixEnd(start) };
-    this.#door = door;
+    this.#api = api;
     this.#call = call;
   }
 
@@ -52,7 +52,7 @@ export class Queue {
       const { key, createRevision } = place;
       // If this fails too, the key goes with its lease.
       const leaving = ifCreatedAt(key, createRevision, { kind: "delete", key, previous: false });
-      const port = this.#door.port.with({ rights: this.#call.options.rights });
+      const port = this.#api.port.with({ rights: this.#call.options.rights });
       await port.execute(leaving).catch(() => undefined);
       throw error;
     }
@@ -70,12 +70,12 @@ export class Queue {
   /** The changes of a key, or else of all, after a revision. They end with the call, or when the history no longer has them. */
   async *changes(key: Uint8Array | undefined, after: number): AsyncGenerator<EtcdChange, void, undefined> {
     const { options, signal } = this.#call;
-    const port = this.#door.port.with({ rights: options.rights, signal });
+    const port = this.#api.port.with({ rights: options.rights, signal });
     const keys = { ...(key ? { start: key, end: keyAfter(key) } : this.#keys), previous: false, waits: true };
     try {
       for (let [from, skip] = [after + 1, 0]; !signal.aborted; ) {
         const poll = () => port.follow({ ...keys, from, skip });
-        const page = await throughOutages(poll, this.#door.timers, signal);
+        const page = await throughOutages(poll, this.#api.timers, signal);
         yield* page.changes;
         [from, skip] = [page.next, page.skip];
       }
@@ -106,7 +106,7 @@ export class Queue {
     const { signal } = this.#call;
     while (!signal.aborted) {
       const look = () => this.#predecessorOf(place);
-      const { before, revision } = await throughOutages(look, this.#door.timers, signal);
+      const { before, revision } = await throughOutages(look, this.#api.timers, signal);
       if (before === undefined) return revision;
       for await (const { isPut } of this.changes(before.key, revision)) if (!isPut) break;
     }

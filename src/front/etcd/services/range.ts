@@ -5,7 +5,7 @@ import type { RangeRequest } from "../../../system/etcd-protocol/messages.genera
 import { checkRevision, readable } from "./floor.ts";
 import type { ListCounts } from "./list-counts.ts";
 import { countOf, isFiltered, isInKeyOrder, readingOf, type Selection, select } from "./selection.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 import { View } from "./view.ts";
 
 /** The size of a part of a stream. Many clients take messages of 4 MiB at most. */
@@ -14,7 +14,7 @@ const PART_BYTES = 2 ** 20;
 const FIELDS_BYTES_MAX = 64;
 
 /** Answers a Range with one call, unless its keys exceed a page. The header has the store's revision. */
-export async function range(request: RangeRequest, call: DoorCall, lists: ListCounts): Promise<Selection> {
+export async function range(request: RangeRequest, call: EtcdCall, lists: ListCounts): Promise<Selection> {
   const { key, keysOnly, countOnly, serializable } = request;
   if (isOneKey(request) && request.revision <= 0 && !keysOnly && !countOnly && !isFiltered(request)) {
     const consistency = serializable ? call.serializable : undefined;
@@ -37,7 +37,7 @@ export async function range(request: RangeRequest, call: DoorCall, lists: ListCo
  */
 export async function* rangeParts(
   request: RangeRequest,
-  call: DoorCall,
+  call: EtcdCall,
   lists: ListCounts,
 ): AsyncGenerator<Selection> {
   const { sortOrder, sortTarget } = request;
@@ -55,7 +55,7 @@ export async function* rangeParts(
   yield { header: call.header(revision), encoded, ...(await countOf(request, view)) };
 }
 
-async function open(request: RangeRequest, call: DoorCall, lists: ListCounts, bytesMax?: number) {
+async function open(request: RangeRequest, call: EtcdCall, lists: ListCounts, bytesMax?: number) {
   const { revision } = request;
   const consistency = request.serializable ? call.serializable : undefined;
   const interval = intervalOf(request);

@@ -8,7 +8,7 @@ import type {
   RangeResponse,
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 import { ALL, type Reading, type View } from "./view.ts";
 
 const MIB = 2 ** 20;
@@ -44,7 +44,7 @@ export function readingOf(request: RangeRequest): Reading {
 export async function select(
   request: RangeRequest,
   view: Keys,
-  call: Pick<DoorCall, "hold">,
+  call: Pick<EtcdCall, "hold">,
 ): Promise<Selection> {
   if (request.countOnly) return { count: await view.count() };
   if (!isInKeyOrder(request)) return bestKeys(request, view, call);
@@ -77,7 +77,7 @@ export function isFiltered(request: RangeRequest): boolean {
 export async function heldPages(
   view: Keys,
   reading: Reading,
-  call: Pick<DoorCall, "hold">,
+  call: Pick<EtcdCall, "hold">,
 ): Promise<Uint8Array[]> {
   const pages: Uint8Array[] = [];
   let bytes = 0;
@@ -91,7 +91,7 @@ export async function heldPages(
 }
 
 /** Keeps only the best keys after each page, so a small limit needs little memory in a range of any size. */
-async function bestKeys(request: RangeRequest, view: Keys, call: Pick<DoorCall, "hold">): Promise<Selection> {
+async function bestKeys(request: RangeRequest, view: Keys, call: Pick<EtcdCall, "hold">): Promise<Selection> {
   // One key beyond the limit shows whether there are more.
   const wanted = limitOf(request) + 1;
   const order = orderOf(request);

@@ -6,7 +6,7 @@ import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import type { NodePort, PortOptions } from "../../port/node-port.ts";
 
 /** What all calls of one door share. The door makes each service once, from this. */
-export interface Door {
+export interface EtcdApi {
   /** Has every right. It is for the door's own questions, never for a caller's keys. */
   readonly port: NodePort;
   readonly clock: Clock;
@@ -14,7 +14,7 @@ export interface Door {
 }
 
 /** One call of a method, over gRPC or JSON. */
-export interface DoorCall {
+export interface EtcdCall {
   /** Undefined if the door asks for no login. */
   readonly rights: Rights | undefined;
   /** Whether this request for alarms belongs to `etcdctl endpoint health`. */
@@ -53,10 +53,10 @@ type Handler<Signature> = Signature extends {
   streams: infer Streams;
 }
   ? Streams extends "none"
-    ? (request: Request, call: DoorCall) => Promise<Sparse<Response>>
+    ? (request: Request, call: EtcdCall) => Promise<Sparse<Response>>
     : Streams extends "responses"
-      ? (request: Request, call: DoorCall) => AsyncIterable<Sparse<Response>>
-      : (requests: AsyncIterable<Request>, call: DoorCall) => AsyncIterable<Sparse<Response>>
+      ? (request: Request, call: EtcdCall) => AsyncIterable<Sparse<Response>>
+      : (requests: AsyncIterable<Request>, call: EtcdCall) => AsyncIterable<Sparse<Response>>
   : never;
 
 /** The methods of a service of etcd.proto, such as `Service<"KV">`. */

@@ -15,7 +15,7 @@ import type {
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { writeOf } from "./request-checks.ts";
 import { heldPages, select } from "./selection.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 import { ALL, type Part, View } from "./view.ts";
 
 /** What the store says about a transaction, or about a nested one. */
@@ -55,7 +55,7 @@ function unfold(request: TxnRequest, { succeeded, answers }: TxnResult, steps: S
  * a step sees the transaction's revision where earlier steps have written, and elsewhere the revision before.
  */
 export class TxnReply {
-  readonly #call: DoorCall;
+  readonly #call: EtcdCall;
   readonly #reply: Sparse<TxnResponse>;
   readonly #first: FirstPages;
   readonly #steps: Step[] = [];
@@ -64,7 +64,7 @@ export class TxnReply {
   readonly #before: number;
   readonly #after: number;
 
-  constructor(call: DoorCall, request: TxnRequest, outcome: Outcome, first: FirstPages) {
+  constructor(call: EtcdCall, request: TxnRequest, outcome: Outcome, first: FirstPages) {
     this.#call = call;
     this.#first = first;
     this.#reply = unfold(request, outcome, this.#steps);

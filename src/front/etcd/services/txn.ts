@@ -23,7 +23,7 @@ import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { checkRevision, type Readable, readable } from "./floor.ts";
 import { writeOf } from "./request-checks.ts";
 import { readingOf } from "./selection.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 import { type FirstPages, TxnReply, type TxnResult } from "./txn-reply.ts";
 import { leavesOf, operationOf, testsOf } from "./txn-request.ts";
 import { ALL, View } from "./view.ts";
@@ -40,7 +40,7 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
 }
 
 /** Runs a checked transaction. */
-export async function txn(request: TxnRequest, call: DoorCall): Promise<Sparse<TxnResponse>> {
+export async function txn(request: TxnRequest, call: EtcdCall): Promise<Sparse<TxnResponse>> {
   const [ifHeld, otherwise] = [leavesOf(request.success), leavesOf(request.failure)];
   const operations = ifHeld.concat(otherwise);
   if (!operations.some(writeOf)) {
@@ -96,7 +96,7 @@ function firstPages(queries: Queries, pages: readonly Page[]): FirstPages {
 }
 
 /** Takes the branches at the current revision, and writes nothing. Throws if a range in them cannot be read. */
-async function dryRun(request: TxnRequest, call: DoorCall, ofRanges: Queries) {
+async function dryRun(request: TxnRequest, call: EtcdCall, ofRanges: Queries) {
   const queries: Queries = new Map();
   for (const compare of comparesOf(request)) {
     const interval = intervalOf(compare);
@@ -118,7 +118,7 @@ function comparesOf({ compare, success, failure }: TxnRequest): readonly Compare
 
 async function choose(
   request: TxnRequest,
-  call: DoorCall,
+  call: EtcdCall,
   state: Readable & { first: FirstPages },
 ): Promise<TxnResult> {
   let succeeded = true;

@@ -8,7 +8,7 @@ import { decode } from "../../../system/etcd-protocol/codec.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { checkRevision } from "./floor.ts";
 import type { Counting, ListCounts } from "./list-counts.ts";
-import type { DoorCall } from "./service.ts";
+import type { EtcdCall } from "./service.ts";
 
 export const ALL = Number.POSITIVE_INFINITY;
 
@@ -29,13 +29,13 @@ export class View {
   /** The keys that `pages` has given, and the last of them. */
   seen = 0;
   lastKey: Uint8Array | undefined;
-  readonly #call: DoorCall;
+  readonly #call: EtcdCall;
   readonly #parts: readonly Part[];
   readonly #first: Page | undefined;
   readonly #counting: Counting | undefined;
 
   /** The parts ascend and do not overlap. `first` is the first page of a single part, with its count. */
-  constructor(call: DoorCall, parts: readonly Part[], first?: Page, counting?: Counting) {
+  constructor(call: EtcdCall, parts: readonly Part[], first?: Page, counting?: Counting) {
     assert(!first || (parts.length === 1 && parts[0]?.revision === first.readAt), "a view has one revision");
     this.#call = call;
     this.#parts = parts;
@@ -48,7 +48,7 @@ export class View {
    * etcd's clients may not read there.
    */
   static async open(
-    call: DoorCall,
+    call: EtcdCall,
     { start, end, revision: wanted, ...reading }: Part & Reading,
     consistency?: Consistency,
     lists?: ListCounts,

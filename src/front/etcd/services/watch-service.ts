@@ -1,4 +1,4 @@
-import type { Door, Service } from "./service.ts";
+import type { EtcdApi, Service } from "./service.ts";
 import { Feeds } from "./watch/feeds.ts";
 import { ProgressTimer } from "./watch/progress-timer.ts";
 import { checkedRequests } from "./watch/requests.ts";
@@ -7,7 +7,7 @@ import { type WatchLimits, WatchStream } from "./watch/stream.ts";
 const LIMITS: WatchLimits = {
   // Go's client puts all of its watches on one stream. A watch takes about a kilobyte.
   streamWatchesMax: 20_000,
-  doorWatchesMax: 100_000,
+  etcdWatchesMax: 100_000,
   // Only the delete of many large values gets near this.
   revisionBytesMax: 64 * 2 ** 20,
   catchUpsMax: 4,
@@ -15,14 +15,14 @@ const LIMITS: WatchLimits = {
   progressMs: 5_000,
 };
 
-export function watchService(door: Door, limits = LIMITS): Service<"Watch"> {
+export function watchService(api: EtcdApi, limits = LIMITS): Service<"Watch"> {
   const shared = {
-    feeds: new Feeds(door),
+    feeds: new Feeds(api),
     limits,
-    progressTimer: new ProgressTimer(door.timers, limits.progressMs),
+    progressTimer: new ProgressTimer(api.timers, limits.progressMs),
   };
   return {
     Watch: (requests, call) =>
-      new WatchStream(door, shared, call).run(checkedRequests(requests, call, door.timers)),
+      new WatchStream(api, shared, call).run(checkedRequests(requests, call, api.timers)),
   };
 }

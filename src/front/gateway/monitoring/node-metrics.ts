@@ -182,7 +182,7 @@ const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] 
 ];
 
 /** A node without an etcd door has none of these series. */
-const DOOR_FIGURES = [
+const ETCD_API_METRICS = [
   { figure: "etcd_up", name: "up", help: "1 while the etcd door listens and is not frozen" },
   { figure: "etcd_restarts", name: "restarts_total", help: "times that the door ended unexpectedly" },
   { figure: "etcd_connections", name: "connections", help: "open connections" },
@@ -197,7 +197,7 @@ const DOOR_FIGURES = [
   { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "processor time of the door's process" },
 ] as const;
 
-const DOOR_FAMILIES = [
+const ETCD_API_FAMILIES = [
   { family: "etcd_calls_*", name: "calls_total", help: "calls, by method", label: "method" },
   { family: "etcd_failures_*", name: "failures_total", help: "failed calls, by gRPC's code", label: "code" },
 ] as const;
@@ -311,7 +311,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     ),
     clusterAlarmMetric(status),
     ...histograms(status),
-    ...doorMetrics(status),
+    ...etcdApiMetrics(status),
     ...peerMetrics(status),
     ...counterFamilies(status),
   ]);
@@ -345,12 +345,12 @@ function histograms(status: NodeStatus): readonly Metric[] {
   ];
 }
 
-function doorMetrics(status: NodeStatus): readonly Metric[] {
+function etcdApiMetrics(status: NodeStatus): readonly Metric[] {
   return [
-    ...DOOR_FIGURES.map(({ figure, name, help }) =>
+    ...ETCD_API_METRICS.map(({ figure, name, help }) =>
       scalar(`kvd_etcd_${name}`, help, measured(figure)(status)),
     ),
-    ...DOOR_FAMILIES.map(({ family, name, help, label }) =>
+    ...ETCD_API_FAMILIES.map(({ family, name, help, label }) =>
       scalar(
         `kvd_etcd_${name}`,
         help,

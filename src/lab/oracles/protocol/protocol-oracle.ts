@@ -2,10 +2,10 @@ import {
   type Ballot,
   formatBallot,
   type GroupId,
-  HOME_GROUP,
   type NodeId,
   nodeId,
   nodeOf,
+  ROOT_GROUP,
   type Slot,
   slot,
 } from "../../../core/base/ids.ts";
@@ -52,7 +52,7 @@ export class ProtocolOracle {
 
   constructor(options: ProtocolOracleOptions) {
     this.#options = options;
-    this.#group = options.group ?? HOME_GROUP;
+    this.#group = options.group ?? ROOT_GROUP;
     const { names, genesis } = options;
     this.#governing = new GoverningHistory(genesis);
     this.#acceptances = new Acceptances((at, set) => {

@@ -1,5 +1,5 @@
 import { present } from "../../../core/base/assert.ts";
-import { HOME_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { ChainDigest } from "../../../core/paxos/log/digest.ts";
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
@@ -110,7 +110,7 @@ export class SlotOracle {
     const holders = disks
       .filter(({ identity }) => voters.includes(identity.node))
       .filter((disk) => {
-        const log = disk.log(HOME_GROUP);
+        const log = disk.log(ROOT_GROUP);
         if (log.damaged.has(at) || at < log.summary.firstKept) return true;
         const entry = log.entries.get(at);
         return entry !== undefined && equalValues(entry.value, value);

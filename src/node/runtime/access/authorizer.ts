@@ -8,7 +8,7 @@
 // PROTOCOL.md, "Who may make a request", lists the repairs that are exempt because they must work without a quorum.
 
 import { type Failure, failure } from "../../../core/base/errors.ts";
-import { HOME_GROUP, NOBODY } from "../../../core/base/ids.ts";
+import { NOBODY, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { isTrusted, narrowed, type Rights, senderName } from "../../../core/kv/access/rights.ts";
 import type { Command } from "../../../core/kv/command.ts";
 import { rootIdOf } from "../../../core/transport/handshake/member-root.ts";
@@ -21,14 +21,14 @@ import {
 } from "../../../core/wire/request-messages.ts";
 import { forbiddenChange } from "../../../core/wire/request-rights.ts";
 import type { Group } from "../group.ts";
-import { HOME_IS_AWAY } from "../groups/groups.ts";
+import { ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import type { OperatorRequest } from "../requests/operator/operator-requests.ts";
 import { type EncodedCommand, encodedCommand } from "../requests/writes/encoded-command.ts";
 import { demotedBy, LastAdmin } from "./last-admin.ts";
-import { isFrontLink, OUTDATED } from "./link-rights.ts";
+import { isGatewayLink, OUTDATED } from "./link-rights.ts";
 
 const CONFIRMATIONS_MAX = 1_024;
 /** A client retries after this, so a request never runs long after its sender has given up. */
@@ -169,13 +169,13 @@ export class Authorizer {
    */
   authorizeEvents(link: LinkId, request: WatchRequest, report: Report): void {
     this.#asker.ask(barrier(request.timeoutMs), ({ kind }) =>
-      report(kind === "failure" ? HOME_IS_AWAY : this.#context.rights.refusal(link, request)),
+      report(kind === "failure" ? ROOT_GROUP_UNAVAILABLE : this.#context.rights.refusal(link, request)),
     );
   }
 
   /** Whether the rights come from this node's own key or TLS settings, which no leader can revoke. */
   #isLocal(link: LinkId, rights: Rights): boolean {
-    return isTrusted(rights) && (isFrontLink(link) || rights.id === rootIdOf(this.#context.name));
+    return isTrusted(rights) && (isGatewayLink(link) || rights.id === rootIdOf(this.#context.name));
   }
 
   #needsConfirmation(group: Group | undefined, request: OperatorRequest): boolean {
@@ -210,10 +210,10 @@ export class Authorizer {
 
   /** The leader of a shard group may not know a new grant yet, so it relies on the first node's check and the fingerprint. */
   #authorRights(
-    { forwarded, principal, group = HOME_GROUP }: WriteRequest,
+    { forwarded, principal, group = ROOT_GROUP }: WriteRequest,
     rights: Rights | undefined,
   ): Rights | undefined {
-    return forwarded && principal !== undefined && group === HOME_GROUP
+    return forwarded && principal !== undefined && group === ROOT_GROUP
       ? this.#context.rights.named(principal)
       : rights;
   }

@@ -25,7 +25,7 @@ import type { NodeKeyring } from "./node-keyring.ts";
 export const OWN_LINK = -1 as LinkId;
 
 /** The links of front processes count down from there. They are no links of the transport. */
-export function isFrontLink(link: LinkId): boolean {
+export function isGatewayLink(link: LinkId): boolean {
   return link < OWN_LINK;
 }
 
@@ -76,7 +76,7 @@ export class LinkRights {
 
   /** The rights of the principal or member at the other end. */
   of(link: LinkId): Rights | undefined {
-    if (this.#keyring === undefined || link === OWN_LINK || isFrontLink(link)) return undefined;
+    if (this.#keyring === undefined || link === OWN_LINK || isGatewayLink(link)) return undefined;
     const remote = this.#context.transport.remoteOf(link);
     if (remote?.kind === "principal") {
       // Other parts of this process may do everything, because they check the rights of their own callers.
@@ -103,7 +103,7 @@ export class LinkRights {
 
   /** The rights of the caller for whom the front asks. Undefined on other links, and for the front's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
-    if (this.#keyring === undefined || !isFrontLink(link)) return undefined;
+    if (this.#keyring === undefined || !isGatewayLink(link)) return undefined;
     const name = senderIn(request);
     return name === undefined ? undefined : this.named(name);
   }

@@ -1,8 +1,8 @@
 import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, NOBODY, type NodeId, type Slot } from "../../../core/base/ids.ts";
-import { HEARTBEAT_MS, HOME_AGE_MS_MAX, HOME_STAMP_MS } from "../../../core/base/limits.ts";
+import { type GroupId, NOBODY, type NodeId, ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
+import { HEARTBEAT_MS, ROOT_AGE_MS_MAX, ROOT_STAMP_MS } from "../../../core/base/limits.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { groupOf, type ShardGroup, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { leftoverOf } from "../../../core/kv/shards/move-progress.ts";
@@ -19,7 +19,7 @@ import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group } from "../group.ts";
 import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
-import { Shrinker } from "../space/defragmenter.ts";
+import { Defragmenter } from "../space/defragmenter.ts";
 import { examineDisks } from "../space/disk-condition.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "./root-quiescence.ts";
@@ -30,7 +30,7 @@ const GROUP_TICK_MS = HEARTBEAT_MS + 2;
 const ADD_PAUSE_MS = 5_000;
 
 /** A node that has not learned of a group's loss serves it until its copy of home is too old. This adds a margin. */
-const GRACE_PERIOD_MS = HOME_AGE_MS_MAX + 2_000;
+const GRACE_PERIOD_MS = ROOT_AGE_MS_MAX + 2_000;
 
 /**
  * The last revision of a lost group is unknown. No group makes this many revisions in a millisecond, so a multiple of
@@ -42,7 +42,7 @@ const DISK_TICK_MS = 250;
 /** Once a stamp of home is this late, the node reads home this often. */
 const CONFIRM_MS = 2_000;
 
-export const HOME_IS_AWAY = failure(
+export const ROOT_GROUP_UNAVAILABLE = failure(
   "no_leader",
   "not_applied",
   "this node has not heard from home recently, so it serves no shards; try another node, or see kvadm status",
@@ -51,7 +51,7 @@ export const HOME_IS_AWAY = failure(
 /** The groups at this node: home, and those of which the map makes it a member. */
 export class Groups {
   readonly home: Group;
-  readonly shrinker: Shrinker;
+  readonly defragmenter: Defragmenter;
   readonly #time: ClusterClock;
   readonly #context: NodeContext;
   readonly #chosenAtStart: Slot;
@@ -79,7 +79,7 @@ export class Groups {
 
   constructor(context: NodeContext, home: Group, time: ClusterClock) {
     this.home = home;
-    this.shrinker = new Shrinker(context, this);
+    this.defragmenter = new Defragmenter(context, this);
     this.#time = time;
     this.#context = context;
     this.#commands = new OwnRequests(context.random);
@@ -114,7 +114,7 @@ export class Groups {
 
   /** When the groups need a tick. Regrouping and shrinking take one step with each. */
   dueMs(nowMs: number): number {
-    if (this.map.groups !== this.#followed || this.shrinker.isBusy) return nowMs;
+    if (this.map.groups !== this.#followed || this.defragmenter.isBusy) return nowMs;
     const homeMs = nowMs + this.home.dueInMs;
     return this.isAwake ? Math.min(homeMs, this.#tickedMs + GROUP_TICK_MS) : homeMs;
   }
@@ -123,7 +123,7 @@ export class Groups {
   get mayQuiesce(): boolean {
     const { isSettled, queries, snapshots, state } = this.home;
     if (!isSettled || queries.isWaiting || snapshots.isWriting || this.isAwake) return false;
-    if (this.shrinker.isBusy) return false;
+    if (this.defragmenter.isBusy) return false;
     const dueMs =
       this.#hosted.size > 0 ? Math.min(state.machine.dueMs, this.#quiescentUntilMs) : state.machine.dueMs;
     return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * QUIESCENT_HEARTBEAT_MS;
@@ -136,7 +136,7 @@ export class Groups {
 
   /** Whether this node knows home's principals and time well enough to serve shards. */
   get isCurrent(): boolean {
-    return this.#time.isCurrent || (this.home.queries.ageMs ?? HOME_AGE_MS_MAX) < HOME_AGE_MS_MAX;
+    return this.#time.isCurrent || (this.home.queries.ageMs ?? ROOT_AGE_MS_MAX) < ROOT_AGE_MS_MAX;
   }
 
   /** This node, and the members that have a link to it. */
@@ -168,12 +168,12 @@ export class Groups {
 
   /** Any group that is about to get an input. */
   get(id: GroupId): Group | undefined {
-    return id === HOME_GROUP ? this.home : this.touch(id)?.group;
+    return id === ROOT_GROUP ? this.home : this.touch(id)?.group;
   }
 
   /** The same, after waking it. */
   wake(id: GroupId): Group | undefined {
-    if (id === HOME_GROUP) return this.home;
+    if (id === ROOT_GROUP) return this.home;
     const hosted = this.touch(id);
     hosted?.wake();
     return hosted?.group;
@@ -217,7 +217,7 @@ export class Groups {
     if (this.map.groups !== this.#followed) this.#noteLosses();
     if (this.home.mayUseFiles) {
       if (nowMs - this.#diskTickedMs >= DISK_TICK_MS) this.#lookAfterDisk(nowMs);
-      this.shrinker.tick(nowMs);
+      this.defragmenter.tick(nowMs);
       if (this.map.groups !== this.#followed) this.#followMap();
     }
     if (this.map.groups.length > 0) this.#confirmHome(nowMs);
@@ -288,7 +288,7 @@ export class Groups {
   /** Exhausted disks store no stamps. A read proves just as well that the copy of home is current, so shards stay readable. */
   #confirmHome(nowMs: number): void {
     const { state, queries } = this.home;
-    const isStampLate = this.#time.timeMs - state.machine.timeMs > HOME_STAMP_MS + CONFIRM_MS;
+    const isStampLate = this.#time.timeMs - state.machine.timeMs > ROOT_STAMP_MS + CONFIRM_MS;
     if (!isStampLate || nowMs - this.#confirmedMs < CONFIRM_MS) return;
     this.#confirmedMs = nowMs;
     queries.read(
@@ -302,7 +302,7 @@ export class Groups {
     const { isCurrent } = this;
     for (const { group } of this.#hosted.values())
       if (isCurrent) group.queries.refuseForbidden();
-      else group.queries.refuseAll(HOME_IS_AWAY);
+      else group.queries.refuseAll(ROOT_GROUP_UNAVAILABLE);
   }
 
   #noteLosses(): void {

@@ -64,7 +64,7 @@ export class HostedGroup {
     if (message.kind !== "heartbeat-ack") this.#wakeHere();
     if (from !== this.preferredLeader) return;
     if (message.kind === "hand-over") this.#balance.onResigned(this.#clock.nowMs());
-    if (message.kind === "heartbeat-ack" && this.group.steering.welcomes(from))
+    if (message.kind === "heartbeat-ack" && this.group.placement.welcomes(from))
       this.#balance.onProgress(message.progress, this.group.consensus.view.chosen, this.#clock.nowMs());
   }
 
@@ -94,7 +94,7 @@ export class HostedGroup {
     const successor = this.#balance.successor(nowMs, nowMs - this.#currentMs < QUIET_MS);
     if (successor === undefined) return;
     this.#activeMs = nowMs;
-    group.steering.handOver(successor);
+    group.placement.handOver(successor);
   }
 
   /** Looks after a quiescent group. Returns the cluster time at which that is needed again. */

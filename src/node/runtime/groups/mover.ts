@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
 import { HOLD_MS } from "../../../core/kv/backup-holds.ts";
@@ -153,7 +153,7 @@ export class Mover {
     const [group, operation]: [GroupId, Operation] =
       errand.kind === "step"
         ? [errand.group, { kind: "move-step", step: encodeShape(MOVE_STEP, errand.step) }]
-        : [HOME_GROUP, mapOperation(epoch, errand.changes)];
+        : [ROOT_GROUP, mapOperation(epoch, errand.changes)];
     const command = this.#commands.make(operation, this.#groups.home.time.timeMs).bytes;
     return { ...asked, kind: "mutate", group, command, forwarded: false };
   }

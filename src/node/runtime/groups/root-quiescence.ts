@@ -16,7 +16,7 @@ const QUIET_MS = 3_000;
  * leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the next one is due. The
  * leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
  */
-export class HomeQuiescence {
+export class RootQuiescence {
   readonly #clock: PausingClock;
   readonly #roster: Pick<Roster, "members">;
   readonly #log: Log;

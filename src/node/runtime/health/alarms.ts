@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { MEMBERS_MAX } from "../../../core/base/limits.ts";
 import { ALARM_KINDS, type Alarm, type AlarmKind } from "../../../core/wire/alarm.ts";
 import type { Log } from "../log.ts";
@@ -43,8 +43,8 @@ export class Alarms implements AlarmScope {
     return this.shown.map(({ text }) => text);
   }
 
-  raise(kind: AlarmKind, problem: string, subject = "", group: GroupId = HOME_GROUP): void {
-    const text = group === HOME_GROUP ? problem : `group ${group}: ${problem}`;
+  raise(kind: AlarmKind, problem: string, subject = "", group: GroupId = ROOT_GROUP): void {
+    const text = group === ROOT_GROUP ? problem : `group ${group}: ${problem}`;
     const groups = this.#raised.get(kind) ?? new Map<GroupId, Map<string, Alarm>>();
     const subjects = groups.get(group) ?? new Map<string, Alarm>();
     if (subjects.get(subject)?.text === text) return;
@@ -56,7 +56,7 @@ export class Alarms implements AlarmScope {
     this.#log("warning", "alarm", { text, kind });
   }
 
-  clear(kind: AlarmKind, subject = "", group: GroupId = HOME_GROUP): void {
+  clear(kind: AlarmKind, subject = "", group: GroupId = ROOT_GROUP): void {
     if (this.#raised.get(kind)?.get(group)?.delete(subject)) this.#shown = undefined;
   }
 

@@ -1,4 +1,4 @@
-import { type Ballot, formatBallot, HOME_GROUP, type NodeId, nodeId } from "../../../core/base/ids.ts";
+import { type Ballot, formatBallot, type NodeId, nodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Notice } from "../../../core/paxos/effects.ts";
 import type { Fitness } from "../../../core/paxos/fitness.ts";
 import type { LeadMove } from "../../../core/wire/members/leading-codec.ts";
@@ -6,7 +6,7 @@ import type { GroupContext } from "../group-context.ts";
 import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
 
 /** A leader logs the first two as it begins a hand-over. Every member logs the last when one has succeeded. */
-export type SteeringNotice = { readonly target: NodeId } & (
+export type PlacementNotice = { readonly target: NodeId } & (
   | { readonly kind: "steps-aside"; readonly ballot: Ballot; readonly fitness: Fitness }
   | { readonly kind: "slow-disk"; readonly ballot: Ballot; readonly writeAgeMs: number }
   | {
@@ -29,14 +29,14 @@ export class Notices {
     this.#context = context;
   }
 
-  add(notice: Notice | FetchNotice | SteeringNotice): void {
+  add(notice: Notice | FetchNotice | PlacementNotice): void {
     if (notice.kind === "became-leader" || notice.kind === "serving") {
       // After each change of the membership the leader repeats phase 1 at its ballot, which is no election.
       if (this.#elected.get(notice.kind) === notice.ballot) return;
       this.#elected.set(notice.kind, notice.ballot);
     }
     const { group, log, alarms, counters, measures } = this.#context;
-    const isHome = group === HOME_GROUP;
+    const isHome = group === ROOT_GROUP;
     // Alerts count home's elections, so those of other groups have names of their own.
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
@@ -59,9 +59,9 @@ export class Notices {
   #fieldsOf({
     kind: _,
     ...rest
-  }: Notice | FetchNotice | SteeringNotice): Readonly<Record<string, string | number>> {
+  }: Notice | FetchNotice | PlacementNotice): Readonly<Record<string, string | number>> {
     const { roster, group } = this.#context;
-    const fields: Record<string, string | number> = group === HOME_GROUP ? {} : { group };
+    const fields: Record<string, string | number> = group === ROOT_GROUP ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
       if (name === "ballot") fields[name] = formatBallot(value);
       else if (name === "leader" || name === "source" || name === "member")

@@ -83,7 +83,7 @@ export class Status {
     const status = this.measured(group);
     const { directorySize } = this.#context;
     if (directorySize === undefined) return answer(status);
-    void directorySize.bytes(this.#groups.shrinker.stage).then((bytes) => {
+    void directorySize.bytes(this.#groups.defragmenter.stage).then((bytes) => {
       const figures = new Map([...status.measures.figures, ...knownFigures({ disk_files_bytes: bytes })]);
       answer({ ...status, measures: { ...status.measures, figures } });
       this.#scheduleIteration();
@@ -112,7 +112,7 @@ export class Status {
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }
 
-  #leading({ steering: { lastMove } }: Group): LeadingStatus {
+  #leading({ placement: { lastMove } }: Group): LeadingStatus {
     const { homeState, survey, roster } = this.#context;
     const costs = survey.lastingCosts();
     return {
@@ -127,7 +127,7 @@ export class Status {
   /** `reportedBackupMs`: how far a backup has come that reports to this node, and not through the log. */
   #figures(reportedBackupMs = 0): readonly Figure[] {
     const { space, storage, sources, certificates, roster, self } = this.#context;
-    const { home, all, shrinker } = this.#groups;
+    const { home, all, defragmenter } = this.#groups;
     const { audit, sideLog } = home.state.machine;
     const { usage } = space;
     const host = roster.members.find(({ id }) => id === self)?.address.host;
@@ -142,7 +142,7 @@ export class Status {
       links: sources.count,
       backup_until_ms: Math.max(sideLog.backupUntilMs ?? 0, reportedBackupMs) || undefined,
       finish_pending: hasUnappliedFinish(home.context) ? 1 : undefined,
-      disk_unused_bytes: shrinker.unusedBytes,
+      disk_unused_bytes: defragmenter.unusedBytes,
       disk_expendable_bytes: this.#expendableBytes(),
       disk_available_bytes: usage && space.availableBytes,
       disk_used_bytes: usage?.usedBytes,
@@ -152,7 +152,7 @@ export class Status {
       ...(certificates?.figures(host) ?? []),
       ...own,
       ...space.backups.figures,
-      ...shrinkFigures(shrinker.progress),
+      ...shrinkFigures(defragmenter.progress),
       ...this.#copies(),
       ...this.#backups(),
     ];

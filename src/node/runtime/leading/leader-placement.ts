@@ -19,18 +19,18 @@ import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../health/notices.ts";
-import { Patience } from "./transfer-backoff.ts";
+import { TransferBackoff } from "./transfer-backoff.ts";
 
 /** A slow disk counts only while there are writes, because nothing else measures it anew. */
 const WRITE_AGE_MS_MAX = 5_000;
 const FAILURES_MAX = 6;
 
 /** Begins all hand-overs of one group at this node, and remembers the last move. */
-export class Steering {
+export class LeaderPlacement {
   readonly #context: GroupContext;
   readonly #notices: Notices;
   readonly #step: (input: Input) => void;
-  readonly #patience = new Patience();
+  readonly #backoff = new TransferBackoff();
   /** The last round of the survey that was judged. */
   #round = 0;
   #fitness: { readonly level: Fitness; readonly sinceMs: number } = { level: "fit", sinceMs: 0 };
@@ -51,7 +51,7 @@ export class Steering {
 
   /** The move that has made the present leader. Undefined if an election has, or if this process is younger. */
   get lastMove(): (LeadMove & { readonly ageMs: number }) | undefined {
-    const { last } = this.#patience;
+    const { last } = this.#backoff;
     return this.#isLastMoveCurrent && last?.move.to === this.#context.consensus.view.leader
       ? { ...last.move, ageMs: this.#context.clock.nowMs() - last.atMs }
       : undefined;
@@ -66,7 +66,7 @@ export class Steering {
   /** Whether the rule would let this follower keep the lead. */
   welcomes(member: NodeId): boolean {
     const nowMs = this.#context.clock.nowMs();
-    if (this.#named !== undefined || this.#patience.isOnProbation(member, nowMs)) return false;
+    if (this.#named !== undefined || this.#backoff.isOnProbation(member, nowMs)) return false;
     const contest = this.#contest(this.#context.consensus.successors, nowMs);
     const leader = contest.others.find(({ id }) => id === member);
     const others = [contest.leader, ...contest.others.filter((other) => other !== leader)];
@@ -87,7 +87,7 @@ export class Steering {
         : Math.ceil(Math.max(Math.min(...theirsMs), own?.cause === "disk" ? 0 : (own?.ms ?? 0)));
     this.#attempt = { startMs: clock.nowMs(), lengthMs: handOverMsMax(costMs) };
     this.#intended = reason && this.#moveTo(to, reason);
-    this.#patience.forget();
+    this.#backoff.forget();
     this.#step({ kind: "hand-over", to, costMs });
     return this.#attempt.lengthMs;
   }
@@ -106,7 +106,7 @@ export class Steering {
   onMoved(move: LeadMove): void {
     const { self, clock } = this.#context;
     const { to, from, reason, cause, fromMs, toMs } = move;
-    this.#patience.onMoved(move, clock.nowMs());
+    this.#backoff.onMoved(move, clock.nowMs());
     this.#isLastMoveCurrent = true;
     if (reason === "named" && to === self) this.onNamed();
     const figures = isExplainedByCost(move) && { cause, writeMs: fromMs, expectedMs: toMs };
@@ -123,7 +123,7 @@ export class Steering {
     if (leader === NOBODY) return;
     this.#followLeader(leader, nowMs);
     if (leader !== self || this.#named?.policy !== homeState.machine.leaderPolicy) this.#named = undefined;
-    if (leader !== self) return this.#patience.forget();
+    if (leader !== self) return this.#backoff.forget();
     if (!isUnfit(fitness) && survey.round === this.#round) return;
     const { successors } = consensus;
     // A hand-over holds up all writes. After one has failed, they get at least as much time as it took.
@@ -134,7 +134,7 @@ export class Steering {
   }
 
   #followLeader(leader: NodeId, nowMs: number): void {
-    const [intended, move] = [this.#intended, this.#patience.last?.move];
+    const [intended, move] = [this.#intended, this.#backoff.last?.move];
     const { self, survey, transport, groupRoster } = this.#context;
     if (leader !== move?.to && leader !== move?.from) this.#isLastMoveCurrent = false;
     if (intended === undefined) return;
@@ -152,18 +152,18 @@ export class Steering {
 
   #judge(contest: Contest, nowMs: number): void {
     const { survey, consensus } = this.#context;
-    const patience = this.#patience;
-    const former = contest.others.find(({ id }) => id === patience.last?.move.from);
-    if (former !== undefined && !isSound(former, contest)) patience.onRelapse(nowMs);
-    if (patience.isOnTrial(nowMs)) survey.hurry();
+    const backoff = this.#backoff;
+    const former = contest.others.find(({ id }) => id === backoff.last?.move.from);
+    if (former !== undefined && !isSound(former, contest)) backoff.onRelapse(nowMs);
+    if (backoff.isOnTrial(nowMs)) survey.hurry();
     const { chosen } = consensus.view;
     if (chosen !== this.#written.chosen) this.#written = { chosen, atMs: nowMs };
     const advice = betterLeader(contest);
-    if (advice === undefined) return patience.doubt(nowMs) ? survey.hurry() : undefined;
+    if (advice === undefined) return backoff.doubt(nowMs) ? survey.hurry() : undefined;
     const move = this.#moveTo(advice.to.id, advice.reason);
     if (move.reason === "speed" && move.cause === "disk" && nowMs - this.#written.atMs > WRITE_AGE_MS_MAX)
-      return patience.forget();
-    const verdict = move.reason === "unfit" ? "move" : patience.weigh(move, nowMs);
+      return backoff.forget();
+    const verdict = move.reason === "unfit" ? "move" : backoff.weigh(move, nowMs);
     if (verdict === "watch") survey.hurry();
     if (verdict === "move") this.#follow(move);
   }
@@ -186,7 +186,7 @@ export class Steering {
       cost: this.costUnder(one.id, reports),
       isPreferred:
         preferred.includes(roster.nameOf(one.id)) &&
-        (one.id === self || !this.#patience.isOnProbation(one.id, nowMs)),
+        (one.id === self || !this.#backoff.isOnProbation(one.id, nowMs)),
     });
     const leader = contender({ id: self, fitness: this.#fitness.level, writeAgeMs: 0 });
     // The cost at the naming rests on single samples, and a slow one must not excuse a link that has gone bad since.
@@ -204,7 +204,7 @@ export class Steering {
   #moveTo(to: NodeId, reason: LeadMove["reason"]): LeadMove {
     const { self: from, group, clock } = this.#context;
     const { ms: fromMs = 0, cause = "disk" } = this.costUnder(from) ?? {};
-    const streak = reason === "named" ? 0 : this.#patience.streak(clock.nowMs()) + Number(reason === "speed");
+    const streak = reason === "named" ? 0 : this.#backoff.streak(clock.nowMs()) + Number(reason === "speed");
     return { group, from, to, reason, cause, fromMs, toMs: this.costUnder(to)?.ms ?? 0, streak };
   }
 }

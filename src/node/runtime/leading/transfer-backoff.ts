@@ -27,7 +27,7 @@ const DOUBLINGS_MAX = 4;
 export type Wish = Pick<LeadMove, "reason" | "cause" | "fromMs" | "toMs">;
 
 /** Decides when the advice for one group has lasted long enough. Times are monotonic. */
-export class Patience {
+export class TransferBackoff {
   #last: { readonly move: LeadMove; readonly atMs: number } | undefined;
   /** The advice that has held in most rounds since `sinceMs`. */
   #held: Readonly<Record<"sinceMs" | "atMs" | "forMs" | "area", number>> | undefined;

@@ -8,13 +8,13 @@ import {
   releaseOf,
   sharedVersion,
 } from "../../../core/base/cluster-version.ts";
-import { type GroupId, HOME_GROUP, type NodeId } from "../../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { Remote } from "../../../core/transport/handshake/keyring.ts";
 import type {
   HelloReply,
-  MemberDoor,
+  MemberEtcdUrl,
   PeerHello,
   RefusalCode,
   Witness,
@@ -32,8 +32,8 @@ const REMOVED_ADVICE =
 /** An old copy lacks the latest votes, so those of a few groups reveal it. Not all groups fit in a hello. */
 const WITNESSED_GROUPS_MAX = 8;
 /** The bytes of a hello for the URLs of doors, and what each takes besides its text. */
-const DOORS_BYTES_MAX = 400;
-const DOOR_FIXED_BYTES = 10;
+const ETCD_URLS_BYTES_MAX = 400;
+const ETCD_URL_FIXED_BYTES = 10;
 /** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
 const SAVE_MS = 100;
 
@@ -90,7 +90,7 @@ export class PeerDisks {
   /** What each group's log held when this process opened it. Later writes must not hide what an old copy lacked. */
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
   /** The doors that members have reported of each other. They count for a member that this node has never met. */
-  readonly #reportedDoors = new Map<NodeId, string>();
+  readonly #reportedEtcdUrls = new Map<NodeId, string>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context, clusterVersion: () => ClusterVersion, pins: PinnedKeys | undefined) {
@@ -193,20 +193,20 @@ export class PeerDisks {
 
   /** A link to the process that said this hello is up. */
   onUp(hello: PeerHello): void {
-    const { node, nonce, isCopy, version = CLUSTER_0_2, otherDoors = [] } = hello;
+    const { node, nonce, isCopy, version = CLUSTER_0_2, otherEtcdUrls = [] } = hello;
     const disk = this.#diskOf(node);
     this.#remember(disk, hello);
     disk.startNonce ??= nonce.slice();
     disk.met = { isCopy, version };
-    for (const door of otherDoors) this.#reportedDoors.set(door.node, door.url);
+    for (const door of otherEtcdUrls) this.#reportedEtcdUrls.set(door.node, door.url);
   }
 
   /** The URL of a member's etcd door, also while the member is down. */
-  doorUrlOf(node: NodeId): string | undefined {
+  etcdUrlOf(node: NodeId): string | undefined {
     const { identity, options } = this.#context;
     if (node === identity.node) return options.doorUrl;
     const { pending, record = pending } = this.#diskOf(node);
-    return record === undefined ? this.#reportedDoors.get(node) : record.doorUrl;
+    return record === undefined ? this.#reportedEtcdUrls.get(node) : record.doorUrl;
   }
 
   /** The identity of a member is on disk: from now on its messages count. */
@@ -238,11 +238,11 @@ export class PeerDisks {
       if (isWritten) accepted = Math.max(accepted, message.ballot);
     }
     if (promised === known.promised && accepted === known.accepted && end === known.end) return;
-    if (group !== HOME_GROUP) witnesses.delete(group);
+    if (group !== ROOT_GROUP) witnesses.delete(group);
     witnesses.set(group, { group, promised, accepted, end });
     disk.isUnsaved = true;
     if (witnesses.size <= WITNESSED_GROUPS_MAX) return;
-    const oldest = [...witnesses.keys()].find((one) => one !== HOME_GROUP);
+    const oldest = [...witnesses.keys()].find((one) => one !== ROOT_GROUP);
     if (oldest !== undefined) witnesses.delete(oldest);
   }
 
@@ -262,7 +262,7 @@ export class PeerDisks {
   helloTo(node: NodeId): PeerHello {
     const { identity, options } = this.#context;
     const { witnesses } = this.#diskOf(node);
-    const home = witnesses.get(HOME_GROUP);
+    const home = witnesses.get(ROOT_GROUP);
     return {
       kind: "peer",
       clusterId: identity.clusterId,
@@ -277,7 +277,7 @@ export class PeerDisks {
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
       version: CLUSTER_LATEST,
       ...(options.doorUrl !== undefined && { doorUrl: options.doorUrl }),
-      otherDoors: this.#doorsFor(node),
+      otherEtcdUrls: this.#etcdUrlsFor(node),
       isCopy: this.#isCopy && this.unmet.length > 0,
     };
   }
@@ -304,13 +304,13 @@ export class PeerDisks {
   }
 
   /** The doors of third members, as many as fit into a hello beside this node's own. */
-  #doorsFor(recipient: NodeId): readonly MemberDoor[] {
+  #etcdUrlsFor(recipient: NodeId): readonly MemberEtcdUrl[] {
     const { roster, identity, options } = this.#context;
-    let leftBytes = DOORS_BYTES_MAX - (options.doorUrl?.length ?? 0);
+    let leftBytes = ETCD_URLS_BYTES_MAX - (options.doorUrl?.length ?? 0);
     return roster.members.flatMap(({ id: node }) => {
-      const url = this.doorUrlOf(node);
+      const url = this.etcdUrlOf(node);
       if (url === undefined || node === recipient || node === identity.node) return [];
-      leftBytes -= DOOR_FIXED_BYTES + url.length;
+      leftBytes -= ETCD_URL_FIXED_BYTES + url.length;
       return leftBytes < 0 ? [] : [{ node, url }];
     });
   }
@@ -346,7 +346,7 @@ export class PeerDisks {
       // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
       return own !== undefined && (promised > own.promised || accepted > own.acceptedMax || end > own.end);
     };
-    if (![{ group: HOME_GROUP, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
+    if (![{ group: ROOT_GROUP, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
       return undefined;
     return (
       `${this.#context.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +

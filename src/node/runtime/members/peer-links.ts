@@ -192,7 +192,7 @@ export class PeerLinks {
   onDown(link: LinkId, nowMs: number): NodeId | undefined {
     const peer = this.#byLink.get(link);
     if (peer === undefined) return undefined;
-    if (link === peer.dialing) this.#doubtAddress(peer);
+    if (link === peer.dialing) this.#resolveAgain(peer);
     this.#detach(link, peer);
     peer.redialAtMs = nowMs + RECONNECT_MS;
     return peer.id;
@@ -208,7 +208,7 @@ export class PeerLinks {
   }
 
   /** Resolves the member's host name again, because its address may have changed. */
-  #doubtAddress({ id }: Peer): void {
+  #resolveAgain({ id }: Peer): void {
     const { roster } = this.#context;
     const member = roster.members.find((one) => one.id === id);
     if (member !== undefined) this.#names.doubt(member.address);

@@ -2,8 +2,8 @@ import {
   BALLOT_ZERO,
   type Ballot,
   type GroupId,
-  HOME_GROUP,
   type NodeId,
+  ROOT_GROUP,
   type Slot,
   slot,
 } from "../../../core/base/ids.ts";
@@ -37,13 +37,13 @@ export class PeerSender {
   constructor(context: GroupContext, agreement: Pick<Agreement, "toTell" | "isSetAside">) {
     this.#context = context;
     this.#agreement = agreement;
-    this.#late = context.group === HOME_GROUP ? new LateAccepts() : undefined;
+    this.#late = context.group === ROOT_GROUP ? new LateAccepts() : undefined;
   }
 
   /** The members that have a link to this node, including those whose joining it has not learned yet. */
   get linked(): readonly NodeId[] {
     const { groupRoster, consensus, group, trust } = this.#context;
-    const newcomers = (group === HOME_GROUP && trust?.newcomers) || [];
+    const newcomers = (group === ROOT_GROUP && trust?.newcomers) || [];
     const known = new Set([...groupRoster.members.map(({ id }) => id), consensus.view.leader, ...newcomers]);
     return [...known].filter((id) => this.#linkFor(id, "fetch") !== undefined);
   }
@@ -58,7 +58,7 @@ export class PeerSender {
     const payload = encodePeer(group, message, {
       timeMs,
       state: this.#agreement.toTell(message.kind),
-      rests: group === HOME_GROUP && quiescence.onSent(message),
+      rests: group === ROOT_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
     });
     if (message.kind === "accept") this.#late?.onAccept(message, clock.nowMs());

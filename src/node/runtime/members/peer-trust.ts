@@ -8,7 +8,7 @@
 //
 // PROTOCOL.md, "Which nodes are trusted", has the argument and the limits.
 
-import { HOME_GROUP, NOBODY, type NodeId } from "../../../core/base/ids.ts";
+import { NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
 import { memberOf, wasRemoved } from "../../../core/paxos/membership/membership-step.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
@@ -137,7 +137,7 @@ export class PeerTrust {
   #probe(nowMs: number): void {
     this.#probedMs = nowMs;
     const { chosen } = this.#consensus.view;
-    const fetch = encodePeer(HOME_GROUP, {
+    const fetch = encodePeer(ROOT_GROUP, {
       kind: "fetch",
       from: chosen,
       range: { start: chosen, end: chosen },

@@ -3,7 +3,7 @@ import { FairQueue, type Job, type Ticket } from "../../../core/admission/fair-q
 import { assert } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Command } from "../../../core/kv/command.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
@@ -167,7 +167,7 @@ export class AdmissionControl {
   }
 
   #isFrontBehind(): boolean {
-    return (this.#context.frontStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
+    return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
   /** A repeat would only wait here again, so the front passes this refusal on. */
@@ -209,7 +209,7 @@ export class AdmissionControl {
  */
 function isInGoodHands({ ticket: { state, job } }: OpenRequest): boolean {
   if (state === "waiting" || job.origin.isAnswerable) return true;
-  return job.command !== undefined && (job.request.group ?? HOME_GROUP) === HOME_GROUP;
+  return job.command !== undefined && (job.request.group ?? ROOT_GROUP) === ROOT_GROUP;
 }
 
 /** A small integer, because a map finds those far sooner than a text. A client's id is random. */

@@ -1,9 +1,9 @@
 import { hasRule } from "../../../core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FieldWriter } from "../../../core/base/layout.ts";
 import type { Clock, Random } from "../../../core/base/seams.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
-import { standstillOf, type TimeDoubt } from "../../../core/kv/audit/clock-uncertainty.ts";
+import { type ClockUncertainty, standstillOf } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { AUDIT_NOTES, type AuditNote } from "../../../core/kv/audit/entry.ts";
 import { CLIENT_BYTES, type RequestIdentity } from "../../../core/kv/command.ts";
 import type { Machine } from "../../../core/kv/machine.ts";
@@ -45,7 +45,7 @@ export class AuditNotes {
   }
 
   /** What home's trail says of wrong clocks. */
-  get doubts(): readonly TimeDoubt[] {
+  get doubts(): readonly ClockUncertainty[] {
     return this.#home.state.machine.audit.doubts;
   }
 
@@ -55,7 +55,7 @@ export class AuditNotes {
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
     // While home's time stands still, it would take every later note of the same words for a retry.
-    const isStill = standstillOf(this.doubts, HOME_GROUP) !== undefined;
+    const isStill = standstillOf(this.doubts, ROOT_GROUP) !== undefined;
     const wallMs = isStill ? Math.max(0, Math.floor(this.#services.clock.wallMs())) : 0;
     this.#queue(
       { client, sequence: 1, acknowledged: 0, deadlineMs },
@@ -93,7 +93,7 @@ export class AuditNotes {
       }
       waiting.nextAttemptMs = nowMs + ATTEMPT_MS;
       const { command } = waiting;
-      const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: HOME_GROUP, command, forwarded: false };
+      const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: ROOT_GROUP, command, forwarded: false };
       router.ask({ kind: "mutate", ...asked }, (body) => {
         // A member of another version may have worded the same notes differently.
         if (body.kind !== "failure" || body.failure.code === "sequence_reused") this.#forget(waiting);

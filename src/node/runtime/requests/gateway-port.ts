@@ -10,7 +10,7 @@
 import { assert } from "../../../core/base/assert.ts";
 import { BACK_OFF_MS_MAX, doubledPauseMs } from "../../../core/base/back-off.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { afterDoubt, type Failure, failure } from "../../../core/base/errors.ts";
+import { afterUnknownOutcome, type Failure, failure } from "../../../core/base/errors.ts";
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { revisionBefore } from "../../../core/kv/operations/txn/txn-steps.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
@@ -42,51 +42,51 @@ interface Home {
 }
 
 /** The stream to the front, and the calls that wait for their next attempt. The front bounds their number and their bytes. */
-export class FrontPort {
-  readonly context: Pick<NodeContext, "clock" | "frontStream" | "identity" | "rights" | "sources">;
+export class GatewayPort {
+  readonly context: Pick<NodeContext, "clock" | "gatewayStream" | "identity" | "rights" | "sources">;
   readonly home: Home;
   /** Each front process gets a new one, so it never sees an answer for the one before. */
   link = (OWN_LINK - 1) as LinkId;
   /** No held call is due before this. */
   dueMs = Number.POSITIVE_INFINITY;
-  readonly #held = new Map<number, { readonly call: FrontCall; readonly untilMs: number }>();
+  readonly #held = new Map<number, { readonly call: GatewayCall; readonly untilMs: number }>();
   #leader: NodeId = NOBODY;
   /** The epoch of the rights at the last answer to this front. */
   #rightsEpoch: number | undefined;
 
-  constructor(context: FrontPort["context"], home: Home) {
+  constructor(context: GatewayPort["context"], home: Home) {
     this.context = context;
     this.home = home;
   }
 
   get unreadBytes(): number {
-    return this.context.frontStream?.unsentBytes ?? 0;
+    return this.context.gatewayStream?.unsentBytes ?? 0;
   }
 
   /** Call when a front has said hello, or has ended. Returns the link that is down now. */
   reset(isHello: boolean): LinkId {
-    const { sources, frontStream, identity } = this.context;
+    const { sources, gatewayStream, identity } = this.context;
     const former = this.link--;
     this.#held.clear();
     this.#rightsEpoch = undefined;
     sources.onDown(former as LinkId);
     if (isHello) {
       sources.onUp(this.link, { host: "127.0.0.1", port: 0 });
-      frontStream?.send(...encodeWelcome(identity.clusterId, this.home.time.offeredMs));
+      gatewayStream?.send(...encodeWelcome(identity.clusterId, this.home.time.offeredMs));
     }
     return former as LinkId;
   }
 
   /** Sends an answer. The front checks its callers itself, so it must first learn of any change of rights (I49). */
   send(head: Uint8Array, body: Uint8Array): void {
-    const { frontStream, rights } = this.context;
+    const { gatewayStream, rights } = this.context;
     const { epoch } = rights;
-    if (epoch !== this.#rightsEpoch) frontStream?.send(RIGHTS_CHANGED, EMPTY_BYTES);
+    if (epoch !== this.#rightsEpoch) gatewayStream?.send(RIGHTS_CHANGED, EMPTY_BYTES);
     this.#rightsEpoch = epoch;
-    frontStream?.send(head, body);
+    gatewayStream?.send(head, body);
   }
 
-  hold(call: FrontCall, untilMs: number): void {
+  hold(call: GatewayCall, untilMs: number): void {
     assert(
       !call.isFinal && untilMs < call.deadlineMs,
       "a held call gets another attempt before its deadline",
@@ -96,17 +96,17 @@ export class FrontPort {
   }
 
   /** Removes the call with this id, if it is held. */
-  take(id: number): FrontCall | undefined {
+  take(id: number): GatewayCall | undefined {
     const held = this.#held.get(id);
     this.#held.delete(id);
     return held?.call;
   }
 
   /** Removes the calls whose next attempt is due. A new leader makes them all due. */
-  takeDue(nowMs: number, leader: NodeId): readonly FrontCall[] {
+  takeDue(nowMs: number, leader: NodeId): readonly GatewayCall[] {
     const isNew = leader !== this.#leader && leader !== NOBODY;
     this.#leader = leader;
-    const due: FrontCall[] = [];
+    const due: GatewayCall[] = [];
     this.dueMs = Number.POSITIVE_INFINITY;
     for (const { call, untilMs } of this.#held.values())
       if (isNew || untilMs <= nowMs) due.push(call);
@@ -117,7 +117,7 @@ export class FrontPort {
 }
 
 /** A request of the front, through all its attempts. */
-export class FrontCall {
+export class GatewayCall {
   readonly link: LinkId;
   readonly head: CallHead;
   request: Request;
@@ -127,12 +127,12 @@ export class FrontCall {
   isFinal = false;
   /** That of a write's principal at the first attempt. */
   fingerprint: number | undefined;
-  readonly #port: FrontPort;
+  readonly #port: GatewayPort;
   #attempts = 1;
   #isDoubtful = false;
   #sentBytes = 0;
 
-  constructor(port: FrontPort, head: CallHead, request: Request, bytes: number) {
+  constructor(port: GatewayPort, head: CallHead, request: Request, bytes: number) {
     this.#port = port;
     this.link = port.link;
     this.head = head;
@@ -181,7 +181,8 @@ export class FrontCall {
     this.#isDoubtful ||= outcome === "unknown";
     // A full store outlasts any time-out. Only a write that may have been applied still has something to learn.
     const isLasting = !retryable || code === "moved" || (code === "no_space" && !this.#isDoubtful);
-    if (isLasting || this.isFinal || nowMs >= lastMs) return this.#isDoubtful ? afterDoubt(refusal) : refusal;
+    if (isLasting || this.isFinal || nowMs >= lastMs)
+      return this.#isDoubtful ? afterUnknownOutcome(refusal) : refusal;
     const pauseMs = code === "overloaded" ? BACK_OFF_MS_MAX : doubledPauseMs(this.#attempts - 1);
     this.#attempts++;
     this.#port.hold(this, Math.min(lastMs, nowMs + pauseMs));

@@ -2,14 +2,14 @@ import { assert } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, NodeId } from "../../../core/base/ids.ts";
-import { HOME_GROUP, NOBODY, slot } from "../../../core/base/ids.ts";
+import { NOBODY, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { ELECTION_TIMEOUT_MS, WATCH_WAIT_MS_MAX } from "../../../core/base/limits.ts";
 import { groupOf } from "../../../core/kv/shards/map.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { encodeRequest } from "../../../core/wire/client-codec.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request, Routing } from "../../../core/wire/request-messages.ts";
-import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
 import { Replies } from "../replies.ts";
@@ -61,7 +61,7 @@ export class Relay {
   /** `leader` is given by a member of the group, which knows it. */
   send(origin: Origin, request: Request, leader?: NodeId): void {
     const { clock, peers, transport } = this.#context;
-    const { group = HOME_GROUP } = request;
+    const { group = ROOT_GROUP } = request;
     const to = leader ?? this.#memberOf(group);
     const link = peers.linkTo(to);
     if (link === undefined) {
@@ -84,8 +84,8 @@ export class Relay {
   }
 
   /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
-  refuse(origin: Origin, { group = HOME_GROUP }: Routing, reason: Failure): void {
-    (group === HOME_GROUP ? this.#groups.home : this).replies.refuse(origin, reason);
+  refuse(origin: Origin, { group = ROOT_GROUP }: Routing, reason: Failure): void {
+    (group === ROOT_GROUP ? this.#groups.home : this).replies.refuse(origin, reason);
   }
 
   /** The watch that was asked for under this origin is not wanted any more. */
@@ -117,9 +117,9 @@ export class Relay {
     const refusal =
       request.kind === "mutate"
         ? undefined
-        : group === HOME_GROUP || this.#groups.isCurrent
+        : group === ROOT_GROUP || this.#groups.isCurrent
           ? rights.refusal(origin.link, request)
-          : HOME_IS_AWAY;
+          : ROOT_GROUP_UNAVAILABLE;
     if (refusal === undefined) this.replies.passOn(origin, reply);
     else this.replies.refuse(origin, refusal);
   }
@@ -131,7 +131,7 @@ export class Relay {
       const silentMs = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0);
       const isSilent = silentMs >= SILENCE_MS;
       const isReplaced =
-        group === HOME_GROUP
+        group === ROOT_GROUP
           ? request.kind !== "load" && this.#groups.home.consensus.view.leader !== to
           : isSilent && (this.#leaderOf(relayed) !== to || this.#isGivenUp(relayed, silentMs, nowMs));
       if (isSilent) this.#doubt(relayed, nowMs);
@@ -185,7 +185,7 @@ export class Relay {
 }
 
 function leaderText(group: GroupId): string {
-  return group === HOME_GROUP ? "leader" : `leader of group ${group}`;
+  return group === ROOT_GROUP ? "leader" : `leader of group ${group}`;
 }
 
 function originText({ link, id }: Origin): string {

@@ -1,7 +1,7 @@
 import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, NOBODY, type NodeId } from "../../../core/base/ids.ts";
+import { type GroupId, NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { idOfSender, type Rights } from "../../../core/kv/access/rights.ts";
 import type { Command } from "../../../core/kv/command.ts";
@@ -18,14 +18,14 @@ import type { Request } from "../../../core/wire/request-messages.ts";
 import { Authorizer, type Write } from "../access/authorizer.ts";
 import { OWN_LINK, senderIn } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
-import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import { isDataRequest, type Meter } from "../health/load.ts";
 import type { Status } from "../health/status.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import { AdmissionControl, type RequestJob } from "./admission-control.ts";
-import { CALLER_GONE, FrontCall, FrontPort } from "./gateway-port.ts";
+import { CALLER_GONE, GatewayCall, GatewayPort } from "./gateway-port.ts";
 import {
   isOperatorRequest,
   type OperatorRequest,
@@ -56,7 +56,7 @@ const WAITING_PART = 0.8;
 export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
-  readonly front: FrontPort;
+  readonly front: GatewayPort;
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
     ShrinkRequests;
@@ -84,7 +84,7 @@ export class Router {
       start: (job) => this.#resume(job),
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
-    this.front = new FrontPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
+    this.front = new GatewayPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
     this.#authorizer = new Authorizer(context, groups.home, this);
   }
@@ -108,11 +108,11 @@ export class Router {
   onCall(message: Uint8Array): void {
     const { head, request, payload } = decodeCall(message);
     if (typeof request === "string") return this.#context.counters.add("request_malformed");
-    const call = new FrontCall(this.front, head, request, payload.length);
+    const call = new GatewayCall(this.front, head, request, payload.length);
     this.#attempt(this.arrivalAt(call.link), request, call.bytes, call);
   }
 
-  #attempt(arrival: Arrival, request: Request, bytes: number, call: FrontCall | undefined): void {
+  #attempt(arrival: Arrival, request: Request, bytes: number, call: GatewayCall | undefined): void {
     this.#context.counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
     const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), call);
@@ -173,7 +173,7 @@ export class Router {
     this.#authorizer.run();
     for (const [id, operator] of this.#operators) {
       operator.settle();
-      if (id !== HOME_GROUP && !operator.isWaiting) this.#operators.delete(id);
+      if (id !== ROOT_GROUP && !operator.isWaiting) this.#operators.delete(id);
     }
     this.admission.run();
   }
@@ -197,9 +197,9 @@ export class Router {
   }
 
   /** A request for a group that is elsewhere waits in the queue of a member of that group. */
-  #isHere({ group = HOME_GROUP }: Request): boolean {
+  #isHere({ group = ROOT_GROUP }: Request): boolean {
     return (
-      group === HOME_GROUP || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
+      group === ROOT_GROUP || groupOf(this.#groups.map, group)?.members.includes(this.#context.self) === true
     );
   }
 
@@ -220,17 +220,17 @@ export class Router {
   #route(origin: Origin, request: Request, rights: Rights | undefined, command?: Command): void {
     const { roster } = this.#context;
     const groups = this.#groups;
-    const { group: id = HOME_GROUP } = request;
+    const { group: id = ROOT_GROUP } = request;
     if (request.kind === "cancel") this.#cancel(origin);
-    if (id !== HOME_GROUP && !groups.isCurrent) {
+    if (id !== ROOT_GROUP && !groups.isCurrent) {
       // Home stamps no time after its last group is gone, and a client may still have a map with that group.
       const isKnown = groupOf(groups.map, id) !== undefined;
-      return this.#relay.refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
+      return this.#relay.refuse(origin, request, isKnown ? ROOT_GROUP_UNAVAILABLE : movedAway({ group: id }));
     }
-    const named = id === HOME_GROUP ? undefined : groupOf(groups.map, id);
+    const named = id === ROOT_GROUP ? undefined : groupOf(groups.map, id);
     if (named?.isLost) return this.#askLost(origin, request, named);
     // A node may still hold a group that the map has dropped as lost.
-    if (named === undefined && id !== HOME_GROUP)
+    if (named === undefined && id !== ROOT_GROUP)
       return this.#relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (request.kind === "mutate") {
@@ -356,7 +356,7 @@ export class Router {
     this.#authorizer.authorizeOperator(group, origin.link, request, (refusal) => {
       if (refusal !== undefined) return this.#relay.refuse(origin, request, refusal);
       // The group may have been dropped during a confirmation.
-      const current = this.#groups.wake(request.group ?? HOME_GROUP);
+      const current = this.#groups.wake(request.group ?? ROOT_GROUP);
       if (current === undefined) this.#relay.send(origin, request);
       else this.#operatorOf(current).begin(origin, request);
     });
@@ -401,10 +401,10 @@ export class Router {
     { link, nowMs, rights }: Arrival,
     request: Request,
     meter: Meter | undefined,
-    call: FrontCall | undefined,
+    call: GatewayCall | undefined,
   ): Origin {
-    const { id, kind, group = HOME_GROUP } = request;
-    if (kind === "watch" && group !== HOME_GROUP && (rights ?? this.#context.rights.ofCaller(link, request)))
+    const { id, kind, group = ROOT_GROUP } = request;
+    if (kind === "watch" && group !== ROOT_GROUP && (rights ?? this.#context.rights.ofCaller(link, request)))
       return {
         link,
         id,

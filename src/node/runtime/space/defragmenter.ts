@@ -52,7 +52,7 @@ interface Usage {
  * An operator can ask for a round. The node begins one itself when the log, the states or the snapshots have been
  * mostly unused for a while.
  */
-export class Shrinker {
+export class Defragmenter {
   readonly turns: ShrinkTurns;
   readonly #context: NodeContext;
   readonly #groups: ShrunkGroups;

@@ -5,9 +5,9 @@ import type { Identity, PeerRecord } from "../storage.ts";
 import { readMembership, readNode, writeMembership } from "./membership-record.ts";
 
 /** The part of an identity that `init` writes. The start count has a record of its own. */
-export type FoundingIdentity = Omit<Identity, "startCount">;
+export type InitialIdentity = Omit<Identity, "startCount">;
 
-export function encodeIdentity(identity: FoundingIdentity): Uint8Array {
+export function encodeIdentity(identity: InitialIdentity): Uint8Array {
   const writer = new FieldWriter().bytes(identity.clusterId).u32(identity.node).bytes(identity.incarnation);
   writeMembership(writer, identity.genesis);
   writer.u8(identity.joined === undefined ? 0 : 1);
@@ -16,7 +16,7 @@ export function encodeIdentity(identity: FoundingIdentity): Uint8Array {
 }
 
 /** Throws LayoutError. The arrays are copies. */
-export function decodeIdentity(body: Uint8Array): FoundingIdentity {
+export function decodeIdentity(body: Uint8Array): InitialIdentity {
   const reader = new FieldReader(body);
   const clusterId = reader.bytes().slice();
   const node = readNode(reader);

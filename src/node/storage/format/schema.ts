@@ -6,7 +6,7 @@ import {
   type ClusterVersion,
   releaseOf,
 } from "../../../core/base/cluster-version.ts";
-import { type GroupId, HOME_GROUP, isSlot, type NodeId, type Slot } from "../../../core/base/ids.ts";
+import { type GroupId, isSlot, type NodeId, ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layout.ts";
 
 /**
@@ -150,7 +150,7 @@ export function peerKey(node: NodeId): Uint8Array {
 
 /** The key of the number of the group's `state-N`. */
 export function statePointerKey(group: GroupId): Uint8Array {
-  return textKey(group === HOME_GROUP ? "state" : `state-${group}`);
+  return textKey(group === ROOT_GROUP ? "state" : `state-${group}`);
 }
 
 export function membershipKey(group: GroupId): Uint8Array {

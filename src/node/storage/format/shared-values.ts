@@ -1,5 +1,5 @@
 import { hasRule } from "../../../core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FieldReader, LayoutError } from "../../../core/base/layout.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -59,14 +59,14 @@ export function wholeRows(crypto: Crypto, rows: readonly StoredRow[]): StoredRow
 /** The row of the key that a sound row holds, with the whole record. Throws LayoutError. */
 export function wholeKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
   const { key, record } = heldKey(row);
-  const sealed = stateOperation(crypto, HOME_GROUP, { table: "keys", key, record }).value;
-  return { table: "keys", key: userKey(HOME_GROUP, key), value: sealed };
+  const sealed = stateOperation(crypto, ROOT_GROUP, { table: "keys", key, record }).value;
+  return { table: "keys", key: userKey(ROOT_GROUP, key), value: sealed };
 }
 
 /** The same with a reference to the row, as a state stores it. */
 export function referringKeyRow(crypto: Crypto, row: StoredRow): StoredRow {
   const held = heldKey(row);
-  const key = userKey(HOME_GROUP, held.key);
+  const key = userKey(ROOT_GROUP, held.key);
   const place = { revision: readRevision(row.key), part: readChunk(row.key), offset: EMPTY_ROW_BYTES };
   const value = encodeReference(held.record, place);
   addChecksum(crypto, key, value);

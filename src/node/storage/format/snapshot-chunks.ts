@@ -1,6 +1,6 @@
 import { assert, present } from "../../../core/base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { HOME_GROUP, type Slot } from "../../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { getU32, LayoutError, putU32 } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { CHUNK_BYTES } from "../snapshot.ts";
@@ -37,7 +37,7 @@ export type StreamRow = RowOperation & Pick<StoredRow, "holdsKey">;
 
 /** The key of a chunk in its snapshot. Byte order is the order of the chunks. */
 export function chunkKey(index: number): Uint8Array {
-  return slotKey(HOME_GROUP, index as Slot);
+  return slotKey(ROOT_GROUP, index as Slot);
 }
 
 /** A chunk with its checksum, as it is stored and sent. */

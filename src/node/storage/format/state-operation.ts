@@ -1,5 +1,5 @@
 import { unreachable } from "../../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP, type Slot } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { encodeExecuted } from "../../../core/kv/exactly-once/executed-layout.ts";
 import { encodeEvents } from "../../../core/kv/history/event-layout.ts";
@@ -44,7 +44,7 @@ export function unsealedOperation(group: GroupId, row: Row | ReplacedRow): RowOp
       const value = row.encoded ?? encodeEvents(row.events);
       labelRecord(RECORD_TYPE.events, value);
       // Revisions only rise, and a state directory holds one group, so this is the last row of the table.
-      return { table: "events", key, value, isLast: group === HOME_GROUP };
+      return { table: "events", key, value, isLast: group === ROOT_GROUP };
     }
     case "executed": {
       const key = slotKey(group, row.slot);

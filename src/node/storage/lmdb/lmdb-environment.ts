@@ -1,7 +1,7 @@
 import type { Database, PutOptions, RangeOptions, RootDatabase } from "lmdb";
 import { present } from "../../../core/base/assert.ts";
 import { newCopy } from "../../../core/base/new-bytes.ts";
-import { lmdb, whyUnmended } from "../../../system/io/lmdb-engine.ts";
+import { lmdb, whyUnpatched } from "../../../system/io/lmdb-engine.ts";
 import {
   type Environment,
   type EnvironmentOptions,
@@ -96,7 +96,7 @@ export class LmdbEnvironment implements Environment {
   readonly #tables = new Map<string, Table>();
   /** lmdb may return the same transaction for several pins. */
   readonly #pinned: ReadTransaction[] = [];
-  readonly #workarounds = whyUnmended === undefined ? undefined : new Workarounds();
+  readonly #workarounds = whyUnpatched === undefined ? undefined : new Workarounds();
   #cutsKeys = false;
 
   /** Throws when the environment or a table cannot be opened. */

@@ -5,7 +5,7 @@ import type { Disk } from "../disk.ts";
 const RETRY_MS = 1_000;
 
 /** The disk of a running node. Its work in the background waits at a limit of the machine, because a failure ends the node. */
-export function patientDisk(disk: Disk, timers: Timers): Disk {
+export function retryingDisk(disk: Disk, timers: Timers): Disk {
   const patiently = (work: (path: string) => Promise<void>) => async (path: string) => {
     for (;;) {
       try {

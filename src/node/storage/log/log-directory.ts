@@ -1,5 +1,5 @@
 import { present } from "../../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP, type NodeId } from "../../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FieldReader, FieldWriter } from "../../../core/base/layout.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { decodeCount, encodeCount } from "../../../core/kv/row-bodies.ts";
@@ -171,10 +171,10 @@ function readPeers(rows: RowReader, crypto: Crypto, path: string): Map<NodeId, P
 
 function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGroup> {
   const groups = new Map<GroupId, RecoveredGroup>();
-  const every = { start: groupKey(HOME_GROUP), end: groupKey(0xffff_ffff as GroupId) };
+  const every = { start: groupKey(ROOT_GROUP), end: groupKey(0xffff_ffff as GroupId) };
   const known = [...rows.keys("groups", every)].map(readGroupKey);
   // Group 0 exists from `init` on. When its row is missing, this throws, as it must.
-  for (const group of new Set([HOME_GROUP, ...known])) {
+  for (const group of new Set([ROOT_GROUP, ...known])) {
     groups.set(group, recoverGroup(rows, crypto, group));
   }
   return groups;

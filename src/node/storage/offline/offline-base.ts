@@ -11,7 +11,7 @@ import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { RowReader } from "../log/recent-rows.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import type { FoundingState } from "../state/initial-state.ts";
+import type { InitialState } from "../state/initial-state.ts";
 import { rowsAfter } from "../state/pinned-state.ts";
 import { asRolledBack } from "../state/undo-rows.ts";
 import { ValueReferences } from "../state/value-references.ts";
@@ -30,7 +30,7 @@ export class UnsoundBaseError extends Error {
  * The state in `state-N` of a stopped node, for a new cluster to begin with. Reading the rows rejects with
  * UnsoundBaseError unless each is as it was written and their numbers are those of the mark.
  */
-export function stateBase(path: string, mark: StateMark, crypto: Crypto): FoundingState {
+export function stateBase(path: string, mark: StateMark, crypto: Crypto): InitialState {
   return {
     mark,
     rows: () =>
@@ -45,7 +45,7 @@ export function snapshotBase(
   dataDirectory: string,
   { directory, manifest }: OfflineSnapshot,
   crypto: Crypto,
-): FoundingState {
+): InitialState {
   const { watermark, digest, stateHash, membership, machine, counts } = manifest;
   return {
     mark: { watermark, digest, stateHash, membership, machine, counts },

@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { present } from "../../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
@@ -49,9 +49,9 @@ export async function readLogOffline(
   const path = resolve(directory);
   checkDataDirectory(path, mode === "salvage" ? "read" : "start");
   const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, disk: SYSTEM_DISK, mode });
-  const others = [...log.groups.keys()].filter((group) => group !== HOME_GROUP);
+  const others = [...log.groups.keys()].filter((group) => group !== ROOT_GROUP);
   return {
-    ...groupLog(log, HOME_GROUP, crypto),
+    ...groupLog(log, ROOT_GROUP, crypto),
     format: log.format,
     others: others.map((group) => groupLog(log, group, crypto)),
     close: () => log.environment.close(),

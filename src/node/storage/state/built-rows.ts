@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
@@ -105,8 +105,8 @@ export function rescuedKeys({ crypto, environment }: StateFiles, rows: readonly 
     if (removed === undefined) return [];
     const row = { revision: readRevision(rowKey), part: readChunk(rowKey) };
     return placedEvents(removed.subarray(ROW_HEADER_BYTES))
-      .filter(([offset, { key }]) => references.refers(userKey(HOME_GROUP, key), { ...row, offset }))
-      .map(([, { key, record }]) => stateOperation(crypto, HOME_GROUP, { table: "keys", key, record }));
+      .filter(([offset, { key }]) => references.refers(userKey(ROOT_GROUP, key), { ...row, offset }))
+      .map(([, { key, record }]) => stateOperation(crypto, ROOT_GROUP, { table: "keys", key, record }));
   });
 }
 

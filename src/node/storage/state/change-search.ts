@@ -1,5 +1,5 @@
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { placedEvents, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
@@ -69,7 +69,7 @@ export class ChangeSearch {
     record: KeyRecord,
     from: Omit<ChangeLocation, "offset">,
   ): ChangeLocation | undefined {
-    const start = eventKey(HOME_GROUP, from.revision, from.part);
+    const start = eventKey(ROOT_GROUP, from.revision, from.part);
     for (const { key: rowKey, value } of this.#changeRows({ start, end: ALL_ROWS.end })) {
       if (this.#bytesLeft <= 0) break;
       this.#bytesLeft -= value.length;

@@ -1,5 +1,5 @@
 import { compareBytes } from "../../../core/base/bytes.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { firstAtLeast } from "../../../core/base/lists.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
@@ -99,7 +99,7 @@ export class FlushCommit {
     }
     for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1)) {
       this.#trim.countChanges(row.revision, row.part);
-      yield stateOperation(crypto, HOME_GROUP, row);
+      yield stateOperation(crypto, ROOT_GROUP, row);
     }
     for (const row of packedKeyRows(changes)) {
       const operation = keyOperation(row, changes.rows, mark.machine.compacted);
@@ -127,8 +127,8 @@ export class FlushCommit {
     }
     // `operations` has written the checksums of these rows into the blocks.
     for (const row of eventRowsInPlace(changes, compacted + 1))
-      yield { ...unsealedOperation(HOME_GROUP, row), holdsKey: holders.has(`${row.revision} ${row.part}`) };
-    for (const row of repeated) yield stateOperation(this.#crypto, HOME_GROUP, row);
+      yield { ...unsealedOperation(ROOT_GROUP, row), holdsKey: holders.has(`${row.revision} ${row.part}`) };
+    for (const row of repeated) yield stateOperation(this.#crypto, ROOT_GROUP, row);
   }
 
   /** Call after the commit, and before readers see it. */
@@ -142,7 +142,7 @@ export class FlushCommit {
       if (record === undefined) continue;
       // A key that came with its shard is new here, however old it is.
       if (record.createRevision > revision || (arrived.size > 0 && arrived.has(keyText(key))))
-        added.push(userKey(HOME_GROUP, key));
+        added.push(userKey(ROOT_GROUP, key));
     }
     const after = new PinnedState(files, this.mark, damaged);
     after.verifyWrites("keys", added.sort(compareBytes));
@@ -160,10 +160,10 @@ export class FlushCommit {
     let leftBytes = spaceBytes;
     for (const { key, record } of this.#replaced.writes()) {
       if (record !== "stored") {
-        yield stateOperation(this.#crypto, HOME_GROUP, { table: "replaced", key, record });
+        yield stateOperation(this.#crypto, ROOT_GROUP, { table: "replaced", key, record });
         continue;
       }
-      const rowKey = userKey(HOME_GROUP, key);
+      const rowKey = userKey(ROOT_GROUP, key);
       const value = this.#before.wholeKeyRow(rowKey);
       // A value that the row refers to is still in its change, and the trim of that change will keep it.
       if (value === undefined || value.length > leftBytes) continue;

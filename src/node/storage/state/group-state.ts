@@ -1,5 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FLUSH_ROWS_MAX, KEY_BYTES_MAX } from "../../../core/base/limits.ts";
 import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
@@ -141,7 +141,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
     environment.prefetch?.(
       "keys",
-      valid.map((key) => userKey(HOME_GROUP, key)),
+      valid.map((key) => userKey(ROOT_GROUP, key)),
     );
   }
 

@@ -1,5 +1,5 @@
 import { broken } from "../../../core/base/assert.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
 import { eventCount, placedEvents } from "../../../core/kv/history/event-layout.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
@@ -148,7 +148,7 @@ export class HistoryTrim {
       if (event.record === undefined) this.#removeTombstone(event);
       else if (this.#mustMove(event, { revision, part, offset }, text))
         this.operations.push(
-          unsealedOperation(HOME_GROUP, { table: "keys", key: event.key, record: event.record }),
+          unsealedOperation(ROOT_GROUP, { table: "keys", key: event.key, record: event.record }),
         );
     }
   }
@@ -156,13 +156,13 @@ export class HistoryTrim {
   #mustMove({ key, record }: ChangeRecord, place: ChangeLocation, text = keyText(key)): boolean {
     // If the same commit overwrote the moved value, LMDB would keep its pages.
     if (!isReferred(record) || this.#batch.replaced.written.has(text)) return false;
-    return this.#stored.references.refers(userKey(HOME_GROUP, key), place);
+    return this.#stored.references.refers(userKey(ROOT_GROUP, key), place);
   }
 
   #removeTombstone({ key, revision }: ChangeRecord): void {
     // If the key was made and deleted again since, its tombstone is younger and stays.
     if (this.#stored.tombstone(key) !== revision) return;
-    this.operations.push({ table: "tombstones", key: userKey(HOME_GROUP, key), value: undefined });
+    this.operations.push({ table: "tombstones", key: userKey(ROOT_GROUP, key), value: undefined });
     this.#removed.add(keyText(key));
     this.#tombstones--;
   }
@@ -184,5 +184,5 @@ function storedBytesMax(bytes: number): number {
 }
 
 function forgottenRows(after: Uint8Array | undefined, compacted: number): RangeBounds {
-  return { ...rowsAfter(after), end: eventKey(HOME_GROUP, compacted + 1, 0) };
+  return { ...rowsAfter(after), end: eventKey(ROOT_GROUP, compacted + 1, 0) };
 }

@@ -1,6 +1,6 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
 import { CLUSTER_AUTOMATIC_MAX, laterVersion } from "../../../core/base/cluster-version.ts";
-import { BALLOT_ZERO, HOME_GROUP, type NodeId, slot } from "../../../core/base/ids.ts";
+import { BALLOT_ZERO, type NodeId, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
@@ -26,7 +26,7 @@ export const PAST_TABLES: ReadonlySet<RowTable> = new Set([
 ]);
 
 /** The state with which a new cluster begins. Its log begins at the state's watermark. */
-export interface FoundingState {
+export interface InitialState {
   readonly mark: StateMark;
   /** When several rows have the same key, the last one counts. */
   rows(): AsyncIterable<readonly StoredRow[]>;
@@ -44,7 +44,7 @@ export function isAlone({ members }: Membership, node: NodeId): boolean {
 }
 
 /** An empty state. Its first slot is 1. */
-export function emptyState(membership: Membership): FoundingState {
+export function emptyState(membership: Membership): InitialState {
   const counts = { eventRows: 0, tombstones: 0 };
   return {
     mark: { watermark: slot(1), digest: 0, stateHash: 0, membership, machine: FRESH_META, counts },
@@ -58,7 +58,7 @@ export function emptyState(membership: Membership): FoundingState {
  * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
  * of one group among several.
  */
-export function restoredState(source: RestoredSource, membership: Membership): FoundingState {
+export function restoredState(source: RestoredSource, membership: Membership): InitialState {
   const { hash, stateHash } = source.manifest;
   const { sharding: _, ...machine } = source.manifest.machine;
   refusePartial(source.manifest);
@@ -90,7 +90,7 @@ export function restoredState(source: RestoredSource, membership: Membership): F
 
 /** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
 export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
-  const { map, held } = new OwnedShards(HOME_GROUP, sharding);
+  const { map, held } = new OwnedShards(ROOT_GROUP, sharding);
   // Only home has a map.
   if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
   const message =

@@ -1,5 +1,5 @@
 import { copyBytes } from "../../../core/base/bytes.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { BLOCK_BYTES_MAX, type ChangeBlocks } from "../../../core/kv/memtable/packed-rows.ts";
 import { takeBlock } from "../../../core/kv/memtable/spare-blocks.ts";
 import type { RowOperation } from "../format/record.ts";
@@ -52,6 +52,6 @@ function copyBlock(block: Uint8Array): Uint8Array {
 }
 
 function* unsealedOperations({ rows, dropped = [] }: MarkedBatch): Generator<RowOperation> {
-  for (const row of dropped) yield unsealedOperation(HOME_GROUP, row);
-  for (const row of rows) yield unsealedOperation(HOME_GROUP, row);
+  for (const row of dropped) yield unsealedOperation(ROOT_GROUP, row);
+  for (const row of rows) yield unsealedOperation(ROOT_GROUP, row);
 }

@@ -1,5 +1,5 @@
 import { compareBytes, concatBytes } from "../../../core/base/bytes.ts";
-import { type GroupId, HOME_GROUP, type Slot } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { newCopy } from "../../../core/base/new-bytes.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { Principal } from "../../../core/kv/access/principal.ts";
@@ -32,10 +32,10 @@ import type { WalkedRow, WalkStart } from "../snapshots/snapshot-writer.ts";
 import { ValueReferences } from "./value-references.ts";
 
 /** The key of a state's mark. */
-export const MARK_KEY = groupKey(HOME_GROUP);
+export const MARK_KEY = groupKey(ROOT_GROUP);
 export const ALL_ROWS: RangeBounds = {
-  start: groupKey(HOME_GROUP),
-  end: groupKey((HOME_GROUP + 1) as GroupId),
+  start: groupKey(ROOT_GROUP),
+  end: groupKey((ROOT_GROUP + 1) as GroupId),
 };
 
 /** A count first checks whether its range ends within this many keys. */
@@ -160,13 +160,13 @@ export class PinnedState implements AppliedState {
   }
 
   get(key: Uint8Array): KeyRecord | undefined {
-    const rowKey = userKey(HOME_GROUP, key);
+    const rowKey = userKey(ROOT_GROUP, key);
     const record = this.#read("keys", rowKey);
     return record && this.references.resolve(rowKey, record);
   }
 
   head(key: Uint8Array): KeyHead | undefined {
-    const rowKey = userKey(HOME_GROUP, key);
+    const rowKey = userKey(ROOT_GROUP, key);
     const record = this.#read("keys", rowKey);
     return record && this.references.head(rowKey, record);
   }
@@ -201,7 +201,7 @@ export class PinnedState implements AppliedState {
   }
 
   replaced(key: Uint8Array): readonly KeyRecord[] {
-    const rowKey = userKey(HOME_GROUP, key);
+    const rowKey = userKey(ROOT_GROUP, key);
     const record = this.#read("replaced", rowKey);
     return record === undefined ? [] : [this.references.resolve(rowKey, record)];
   }
@@ -214,7 +214,7 @@ export class PinnedState implements AppliedState {
 
   tombstone(key: Uint8Array): number | undefined {
     if (this.#mark.counts.tombstones === 0) return undefined;
-    const rowKey = userKey(HOME_GROUP, key);
+    const rowKey = userKey(ROOT_GROUP, key);
     const record = this.#read("tombstones", rowKey);
     return record && decodeCount(this.#open("tombstones", rowKey, record));
   }
@@ -225,7 +225,7 @@ export class PinnedState implements AppliedState {
   }
 
   *eventRows(from: number, part = 0): Generator<EventRow> {
-    const bounds = { start: eventKey(HOME_GROUP, from, part), end: ALL_ROWS.end };
+    const bounds = { start: eventKey(ROOT_GROUP, from, part), end: ALL_ROWS.end };
     for (const { key, body } of this.bodies("events", bounds))
       yield {
         table: "events",
@@ -262,8 +262,8 @@ export class PinnedState implements AppliedState {
   /** The range of the rows whose user keys are in [start, end). */
   #within(start: Uint8Array, end: Uint8Array | undefined): RangeBounds {
     return {
-      start: userKey(HOME_GROUP, start),
-      end: end === undefined ? ALL_ROWS.end : userKey(HOME_GROUP, end),
+      start: userKey(ROOT_GROUP, start),
+      end: end === undefined ? ALL_ROWS.end : userKey(ROOT_GROUP, end),
     };
   }
 

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { type ChangeRecord, replacesRecord } from "../../../core/kv/history/change-record.ts";
 import { eventsFollowing, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
@@ -85,7 +85,7 @@ export class ReplacedRecords {
   #readBatch(): ChangeRecord[] {
     const { compacted, sharding } = this.#meta;
     if (compacted === 0 && sharding === undefined) return [];
-    const shards = new OwnedShards(HOME_GROUP, sharding);
+    const shards = new OwnedShards(ROOT_GROUP, sharding);
     const outsideUpTo = Math.max(
       compacted,
       shards.transfers.findLast(({ isArrival }) => isArrival)?.revision ?? 0,

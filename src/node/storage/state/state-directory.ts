@@ -27,7 +27,7 @@ import { metaOperation } from "../log/log-directory.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import { GroupState, type GroupStateParts } from "./group-state.ts";
-import type { FoundingState } from "./initial-state.ts";
+import type { InitialState } from "./initial-state.ts";
 import { LazyThread } from "./lazy-thread.ts";
 import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
 import { rollBack } from "./undo-rows.ts";
@@ -190,7 +190,7 @@ export async function createStateDirectory(
   dataDirectory: string,
   number: number,
   { crypto, disk, identity }: Pick<GroupDeps, "crypto" | "disk" | "identity">,
-  founding: FoundingState,
+  founding: InitialState,
 ): Promise<void> {
   const path = join(dataDirectory, stateDirectoryName(number));
   disk.remove(path);
@@ -208,7 +208,7 @@ export async function createStateDirectory(
 }
 
 /** LMDB's thread commits some pages of rows while the next ones are read. */
-async function writeRows(environment: Environment, path: string, founding: FoundingState): Promise<void> {
+async function writeRows(environment: Environment, path: string, founding: InitialState): Promise<void> {
   const ends = new Map(ROW_TABLES.map((table) => [table, new TableEnd(environment, table)]));
   const waiting: RowOperation[] = [];
   let pages = 0;

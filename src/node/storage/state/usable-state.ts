@@ -1,5 +1,5 @@
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
-import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import type { RecoveredLog } from "../../../core/paxos/log/log-reader.ts";
 import { SlotSet } from "../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
@@ -48,7 +48,7 @@ export async function openUsableState(
   } catch (error) {
     throwIfRefused(path, error);
     const number = Math.max(stateNumber, ...spared) + 1;
-    const reason = group === HOME_GROUP ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
+    const reason = group === ROOT_GROUP ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
     if (rebuildsLeft === 0 || !(await makeState(number, deps, source))) {
       if (isAlone(recovered.membership.membership, log.identity.node)) throw unusableState(path, error);
       deps.onStateLost?.(reason, "fetched");

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FieldReader } from "../../../core/base/layout.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import { newCopy } from "../../../core/base/new-bytes.ts";
@@ -83,7 +83,7 @@ export class ValueReferences {
   holdsKey(key: Uint8Array, sealed: Uint8Array): boolean {
     const change = firstChange(sealed);
     const place = { revision: readRevision(key), part: readChunk(key), offset: EMPTY_ROW_BYTES };
-    return isShared(change, place.offset) && this.refers(userKey(HOME_GROUP, change.key), place);
+    return isShared(change, place.offset) && this.refers(userKey(ROOT_GROUP, change.key), place);
   }
 
   /** Whether such a row holds this key. */
@@ -111,7 +111,7 @@ export class ValueReferences {
   #changeRow({ revision, part }: ChangeLocation): FieldReader | undefined {
     const last = this.#lastRow;
     if (last?.revision === revision && last.part === part) return last.reader;
-    const key = eventKey(HOME_GROUP, revision, part);
+    const key = eventKey(ROOT_GROUP, revision, part);
     const row = this.#read("events", key);
     if (row === undefined || !isSoundRecord(this.#crypto, RECORD_TYPE.events, key, row)) return undefined;
     if (row.length > EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX) return new FieldReader(row);
@@ -136,7 +136,7 @@ export function keyOperation(row: PackedKeyRow, rows: RowPlaces, compacted: numb
   if (isReferred(record)) {
     const place = placeOf(rows, row.position);
     if (place !== undefined && place.revision > compacted)
-      return { table: "keys", key: userKey(HOME_GROUP, key), value: encodeReference(record, place) };
+      return { table: "keys", key: userKey(ROOT_GROUP, key), value: encodeReference(record, place) };
   }
-  return unsealedOperation(HOME_GROUP, { table: "keys", key, record });
+  return unsealedOperation(ROOT_GROUP, { table: "keys", key, record });
 }

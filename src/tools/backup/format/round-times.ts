@@ -9,7 +9,7 @@ export const CLOCK_ERROR_MS = 5_000;
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
 /** Times within one round. Unless `isSure`, they are uncertain only if the clock turns out to have been wrong. */
-export interface RoundDoubt extends TimeSpan {
+export interface BackupClockUncertainty extends TimeSpan {
   readonly isSure: boolean;
 }
 
@@ -41,11 +41,11 @@ export function isMistimed(record: Clocks & Pick<BackupRecord, "side" | "index">
 }
 
 /** The `reason` of a file of changes. Earlier releases ignore it. */
-export function doubtText({ isSure, fromMs, untilMs }: RoundDoubt): string {
+export function uncertaintyText({ isSure, fromMs, untilMs }: BackupClockUncertainty): string {
   return `${isSure ? SURE : UNSURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
 }
 
-export function doubtIn({ index, reason = "" }: BackupRecord): RoundDoubt | undefined {
+export function uncertaintyIn({ index, reason = "" }: BackupRecord): BackupClockUncertainty | undefined {
   const [, cause, from = "", until = ""] = /^(.*): (\S+) to (\S+)$/.exec(reason) ?? [];
   if (index === 0 || cause === undefined) return undefined;
   return { isSure: cause === SURE, fromMs: Date.parse(from), untilMs: Date.parse(until) };

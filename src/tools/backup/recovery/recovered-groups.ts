@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { isInUse } from "../../../core/kv/shards/map.ts";
 import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
@@ -46,7 +46,7 @@ export async function recoverGroups(
     const { recovery, manifest } = await writeBestPath(own, file, { ...job, onProgress });
     return { recovery, part: partOf(id, manifest, () => rowsOf(file)) };
   };
-  const home = await recoverOne(HOME_GROUP, plan);
+  const home = await recoverOne(ROOT_GROUP, plan);
   const { map } = home.part.ownedShards;
   const used = map.groups.map(({ id }) => id).filter((id) => isInUse(map, id));
   const ids = new Set([...used, ...replicas.map(({ log }) => log.group)]);

@@ -1,5 +1,5 @@
 import { assert } from "../../../core/base/assert.ts";
-import { HOME_GROUP, offsetSlot } from "../../../core/base/ids.ts";
+import { offsetSlot, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { localError } from "../../../core/base/program-error.ts";
 import type { Crypto, Fatal } from "../../../core/base/seams.ts";
@@ -8,7 +8,7 @@ import type { Salvage } from "../../../core/paxos/log/salvage.ts";
 import { Replay } from "../../../node/runtime/state/replay.ts";
 import { initDataDirectory, openDataDirectory } from "../../../node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
-import type { FoundingState } from "../../../node/storage/state/initial-state.ts";
+import type { InitialState } from "../../../node/storage/state/initial-state.ts";
 import type { Identity, Storage } from "../../../node/storage/storage.ts";
 import type { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
@@ -67,7 +67,7 @@ function foundingIdentity({ clusterId, node, incarnation, genesis, joined }: Ide
   return joined === undefined ? founding : { ...founding, joined };
 }
 
-function watched(founding: FoundingState, { onProgress, signal }: RecoveryJob): FoundingState {
+function watched(founding: InitialState, { onProgress, signal }: RecoveryJob): InitialState {
   const { keyCount } = founding.mark.machine;
   return {
     mark: founding.mark,
@@ -101,8 +101,8 @@ async function replay(
   check(mark.watermark);
   await new Promise<void>((resolve, reject) => {
     new Replay({
-      group: survivors[0]?.log.group ?? HOME_GROUP,
-      state: storage.state(HOME_GROUP),
+      group: survivors[0]?.log.group ?? ROOT_GROUP,
+      state: storage.state(ROOT_GROUP),
       valueAt: (at) => salvage.read(at),
       end: path.end,
       crypto,
@@ -121,12 +121,12 @@ async function replay(
 }
 
 function writtenSnapshot(storage: Storage): Promise<SnapshotManifest> {
-  return new Promise((resolve) => storage.snapshots(HOME_GROUP).write(resolve));
+  return new Promise((resolve) => storage.snapshots(ROOT_GROUP).write(resolve));
 }
 
 function* chunksOf(storage: Storage, { chunks }: SnapshotManifest): Generator<Uint8Array> {
   for (let index = 0; index < chunks; index++) {
-    const chunk = storage.snapshots(HOME_GROUP).readChunk(index);
+    const chunk = storage.snapshots(ROOT_GROUP).readChunk(index);
     if (chunk === undefined) {
       const message =
         "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";

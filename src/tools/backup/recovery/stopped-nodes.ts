@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { lowestOf } from "../../../core/paxos/log/slot-set.ts";
@@ -17,13 +17,13 @@ import { groupPath } from "../../../node/storage/group-directory.ts";
 import { snapshotBase, stateBase } from "../../../node/storage/offline/offline-base.ts";
 import { type GroupLog, type OfflineLog, readLogOffline } from "../../../node/storage/offline/offline-log.ts";
 import { readSnapshotsOffline, readStateOffline } from "../../../node/storage/offline/offline-state.ts";
-import { emptyState, type FoundingState } from "../../../node/storage/state/initial-state.ts";
+import { emptyState, type InitialState } from "../../../node/storage/state/initial-state.ts";
 
 /** A state that recovery can start from. */
 export interface Base {
   /** `state-1 of n1`. */
   readonly title: string;
-  readonly founding: FoundingState;
+  readonly founding: InitialState;
 }
 
 /** One group in a stopped node's data directory, which is open for reading and locked against a start. */
@@ -128,7 +128,7 @@ async function basesOf(
     });
   }
   if (firstKept <= slot(1)) {
-    const genesis = log.group === HOME_GROUP ? log.identity.genesis : log.recovered.membership.membership;
+    const genesis = log.group === ROOT_GROUP ? log.identity.genesis : log.recovered.membership.membership;
     bases.push({ title: `the log of ${name} alone`, founding: emptyState(genesis) });
   }
   return bases;

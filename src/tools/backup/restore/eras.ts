@@ -6,7 +6,7 @@ import { hinted, ProgramError, usageError } from "../../../core/base/program-err
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { CLOCK_ERROR_MS, doubtIn, isMistimed, isSetBack, leapMs } from "../format/round-times.ts";
+import { CLOCK_ERROR_MS, isMistimed, isSetBack, leapMs, uncertaintyIn } from "../format/round-times.ts";
 
 /** Folders between which the clock was not set back. It has the times of its first and last readable record. */
 export interface Era {
@@ -40,7 +40,7 @@ export function erasOf(directory: BackupDirectory): readonly Era[] {
 export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeSpan | undefined {
   const [before, record] = round;
   const whole = { fromMs: before.until_ms, untilMs: record.until_ms };
-  const doubt = doubtIn(record);
+  const doubt = uncertaintyIn(record);
   if (doubt?.isSure) return doubt;
   if (record.index === 0 && round.some(isMistimed)) return whole;
   const byMs = leapMs(before, record);
@@ -111,7 +111,7 @@ function placeOf(directory: BackupDirectory, atMs: number, era: Era, eras: reado
     span !== undefined && span.fromMs < atMs && atMs < span.untilMs;
   const span = uncertainIn(round, era, eras);
   const [before, record] = round;
-  const leap = span ?? doubtIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
+  const leap = span ?? uncertaintyIn(record) ?? { fromMs: before.until_ms, untilMs: record.until_ms };
   const isSkipped = leapMs(before, record) > CLOCK_ERROR_MS && covers(leap);
   return { era, folder, doubt: covers(span) ? span : undefined, isSkipped };
 }

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { isPrincipalRow, principalsMeta } from "../../../core/kv/access/principals.ts";
@@ -228,7 +228,7 @@ export class ReplayedState {
   }
 
   #recordOf(key: Uint8Array): KeyRecord | undefined {
-    return this.#decoded([this.#rows.get("keys", userKey(HOME_GROUP, key))], "keys")[0]?.record;
+    return this.#decoded([this.#rows.get("keys", userKey(ROOT_GROUP, key))], "keys")[0]?.record;
   }
 
   #applySide(entries: readonly SideEntry[]): Promise<void> {
@@ -362,7 +362,7 @@ export class ReplayedState {
 type RowOf<Table> = Extract<StateRow, { table: Table }>;
 
 function encoded(row: Row): StoredRow {
-  return { ...stateOperation(crypto, HOME_GROUP, row), table: row.table };
+  return { ...stateOperation(crypto, ROOT_GROUP, row), table: row.table };
 }
 
 /** Cluster time stops while a cluster is down, so each record says how far it is from the wall clock. */

@@ -4,7 +4,7 @@ import { DEFAULT_PORT } from "../../../core/base/text/endpoint-text.ts";
 import { planCluster } from "../../../node/settings/cluster-file.ts";
 import { initDataDirectory } from "../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
-import type { FoundingIdentity } from "../../../node/storage/format/identity-record.ts";
+import type { InitialIdentity } from "../../../node/storage/format/identity-record.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { restoredState } from "../../../node/storage/state/initial-state.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
@@ -187,7 +187,7 @@ export class Verification {
 }
 
 /** The only member of a plain cluster, for a directory that is never started. */
-function trialIdentity(): FoundingIdentity {
+function trialIdentity(): InitialIdentity {
   const member = { name: "n1", host: "127.0.0.1", port: DEFAULT_PORT };
   const { clusterId, genesis } = planCluster([member], new Uint8Array(32), new SystemCrypto());
   const node = present(genesis.members[0], "the cluster has one member").id;

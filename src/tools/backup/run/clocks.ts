@@ -3,7 +3,13 @@ import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/clock-uncert
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
-import { CLOCK_ERROR_MS, isMistimed, leapMs, markOf, type RoundDoubt } from "../format/round-times.ts";
+import {
+  type BackupClockUncertainty,
+  CLOCK_ERROR_MS,
+  isMistimed,
+  leapMs,
+  markOf,
+} from "../format/round-times.ts";
 
 /** Unsynchronised clocks drift apart. The backup accepts a leader's clock this far off, since a steady offset does no harm. */
 const DRIFT_MS_MAX = 60_000;
@@ -73,7 +79,7 @@ export class RoundTimes {
   };
 
   /** Call after the last change, with the round's position in the side log. */
-  doubt(side: BackupRecord["side"]): RoundDoubt | undefined {
+  doubt(side: BackupRecord["side"]): BackupClockUncertainty | undefined {
     const [fromMs, untilMs] = [this.#last.until_ms, this.#round.until_ms];
     const hasLeapt = leapMs(this.#last, this.#round) > CLOCK_ERROR_MS;
     const spans = [...this.#noted];

@@ -1,5 +1,5 @@
 import { hasCode } from "../../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { markSideLog, type Reader } from "./side-feed.ts";
 
@@ -13,7 +13,7 @@ export interface RoundStart {
 export class HistoryHolds {
   readonly #reader: Reader;
   /** Until its first round is saved, a run holds all history. */
-  #saved: RoundStart = { revisions: new Map([[HOME_GROUP, 0]]), mapEpoch: 0 };
+  #saved: RoundStart = { revisions: new Map([[ROOT_GROUP, 0]]), mapEpoch: 0 };
 
   constructor(reader: Reader) {
     this.#reader = reader;
@@ -21,7 +21,7 @@ export class HistoryHolds {
 
   /** Call before a round chooses where it ends. A node that restarts later finds the hold by these marks. */
   async begin(map: ShardMap | undefined): Promise<RoundStart> {
-    const groups = [HOME_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
+    const groups = [ROOT_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
     const revisions = new Map<GroupId, number>();
     await Promise.all(
       groups.map(async (group) => {

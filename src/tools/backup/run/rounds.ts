@@ -19,7 +19,7 @@ import {
 import { asDamage, type BackupDirectory, folderName } from "../format/backup-directory.ts";
 import { type BackupRecord, type Position, principalTag } from "../format/backup-record.ts";
 import type { ByteOutput } from "../format/encryption.ts";
-import { CLOCK_ERROR_MS, doubtText, isSetBack } from "../format/round-times.ts";
+import { CLOCK_ERROR_MS, isSetBack, uncertaintyText } from "../format/round-times.ts";
 import type { Chain } from "../restore/contents.ts";
 import type { Source } from "../snapshot/snapshot-fetch.ts";
 import { saveWhole } from "../snapshot/whole-snapshot.ts";
@@ -406,7 +406,7 @@ export class Rounds {
         from: last.to,
         to,
         ...(side && { side }),
-        ...(doubt && { reason: doubtText(doubt) }),
+        ...(doubt && { reason: uncertaintyText(doubt) }),
         ...(logs && { group_logs: logs }),
         revision: Math.max(last.revision, revisionBefore(to)),
         ...(to === target && keys !== undefined && { keys }),

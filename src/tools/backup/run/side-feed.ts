@@ -1,6 +1,6 @@
 import type { Operator } from "../../../client/operator.ts";
 import { present } from "../../../core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { BackupProgress } from "../../../core/kv/backup-holds.ts";
 import type { SideEntry, SidePage } from "../../../core/kv/side-log.ts";
 import { encodeBlock } from "../format/change-file.ts";
@@ -14,8 +14,8 @@ export type Reader = Pick<Feed, "client" | "job"> & { readonly backupId: number;
 
 type SideFeed = Feed & Reader & { readonly onSideEntry?: (entry: SideEntry) => void };
 
-function operatorOf({ client, group = HOME_GROUP }: Reader): Operator {
-  return group === HOME_GROUP ? client.operator : client.shards.operator(group);
+function operatorOf({ client, group = ROOT_GROUP }: Reader): Operator {
+  return group === ROOT_GROUP ? client.operator : client.shards.operator(group);
 }
 
 /** Sets a mark, and returns the group's revision there. */

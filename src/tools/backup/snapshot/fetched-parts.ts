@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { entryFor, type Scope, shardsIn } from "../../../core/kv/shards/shard.ts";
@@ -29,7 +29,7 @@ export async function fetchParts(
   const { client, timeoutMs, job } = fetching;
   // Each open request listens to the signal, and Node would print a warning at the eleventh.
   setMaxListeners(0, job.signal);
-  let home = await kept.add(HOME_GROUP, first);
+  let home = await kept.add(ROOT_GROUP, first);
   const others = new Map<GroupId, Part>();
   for (let round = 0; ; round++) {
     const parts = partsOf(home, [...others.values()], "backup");
@@ -54,7 +54,7 @@ export async function fetchParts(
       },
     );
     for (const part of fetched)
-      if (part.ownedShards.group === HOME_GROUP) home = part;
+      if (part.ownedShards.group === ROOT_GROUP) home = part;
       else others.set(part.ownedShards.group, part);
   }
 }
@@ -76,7 +76,7 @@ async function inBatches<Item>(
 function ownersOf({ prefixes }: ShardMap, gaps: readonly Scope[]): Set<GroupId> {
   return new Set(
     gaps.flatMap(({ prefix, shards }) =>
-      shardsIn(shards).map((shard) => entryFor(prefixes, prefix)?.owners[shard] ?? HOME_GROUP),
+      shardsIn(shards).map((shard) => entryFor(prefixes, prefix)?.owners[shard] ?? ROOT_GROUP),
     ),
   );
 }

@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { present } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ALL_HOME, groupOf } from "../../../core/kv/shards/map.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
@@ -120,7 +120,7 @@ async function* takenRows(part: Part, cover: ShardCover, onOmitted?: OnOmitted):
     const [taken, omitted]: [StoredRow[], StoredRow[]] = [[], []];
     for (const row of rows) {
       const { table, key, value } = row;
-      if (isOfKey(row) ? takes(readUserKey(key)) : group === HOME_GROUP && HOME_TABLES.has(table))
+      if (isOfKey(row) ? takes(readUserKey(key)) : group === ROOT_GROUP && HOME_TABLES.has(table))
         taken.push(row);
       else if (isOfKey(row))
         omitted.push({ table, key: userKey(group, readUserKey(key)), value: value && EMPTY_BYTES });
@@ -140,7 +140,7 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
   const revision = Math.max(...machines.map((machine) => machine.revision));
   const timeMs = Math.max(...machines.map((machine) => machine.timeMs));
   const { map } = home.ownedShards;
-  const whole = new OwnedShards(HOME_GROUP, undefined);
+  const whole = new OwnedShards(ROOT_GROUP, undefined);
   const prefixes = map.prefixes.map((prefix) => ({ ...prefix, owners: ALL_HOME }));
   whole.setMap({ ...map, epoch: map.epoch + 1, prefixes, move: undefined, past: [] });
   const sharding = present(whole.encoded, "owned shards with a map are encoded");
@@ -157,7 +157,7 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
 
 /** The commands that spread a restored cluster's keys as they were. */
 export function shardCommands({ machine }: SnapshotManifest): readonly string[] {
-  const { map } = new OwnedShards(HOME_GROUP, machine.sharding);
+  const { map } = new OwnedShards(ROOT_GROUP, machine.sharding);
   return map.prefixes.flatMap((sharded) => {
     const groups = targetGroups(sharded);
     const text = showKey(sharded.prefix);

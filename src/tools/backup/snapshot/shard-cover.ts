@@ -1,6 +1,6 @@
 import { present } from "../../../core/base/assert.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { type Move, shardsByGroup } from "../../../core/kv/shards/map.ts";
 import type { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import {
@@ -111,6 +111,6 @@ function mayOverlap(left: Copy, right: Copy): boolean {
     equalBytes(one.prefix, other.prefix)
       ? (one.shards & other.shards) !== 0n
       : hasPrefix(one.prefix, other.prefix) || hasPrefix(other.prefix, one.prefix);
-  if (left.ownedShards.group === HOME_GROUP || right.ownedShards.group === HOME_GROUP) return true;
+  if (left.ownedShards.group === ROOT_GROUP || right.ownedShards.group === ROOT_GROUP) return true;
   return left.scopes.some((one) => right.scopes.some((other) => overlap(one, other)));
 }

@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { HOME_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -46,7 +46,7 @@ export interface RemoteSnapshot extends Omit<PulledSnapshot, "manifest"> {
 /** Asks a member of a group for a snapshot. */
 export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Promise<RemoteSnapshot> {
   const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
-  const address = group.id === HOME_GROUP && sender !== undefined ? sender : bestOf(group).address;
+  const address = group.id === ROOT_GROUP && sender !== undefined ? sender : bestOf(group).address;
   const least = await watermarkOf(fetching, group, address);
   job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
   const limits = { timeoutMs: chunkTimeoutMs, signal: job.signal };
@@ -63,10 +63,10 @@ async function watermarkOf(
   const limits = { timeoutMs };
   const reader = leaderOf(members)?.address ?? address;
   try {
-    return await (id === HOME_GROUP ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
+    return await (id === ROOT_GROUP ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
   } catch (error) {
     if (needsQuorum || !(error instanceof KvdError && error.failure.retryable)) throw error;
-    const whose = id === HOME_GROUP ? "" : ` of group ${id}`;
+    const whose = id === ROOT_GROUP ? "" : ` of group ${id}`;
     job.onNote(`no quorum${whose} answers: saving one node's state, which may not be the latest`);
     return members.find(({ endpoint }) => endpoint === formatEndpoint(address))?.status?.applied ?? slot(0);
   }
@@ -79,7 +79,7 @@ function bestOf({ id, members }: AskedGroup): PolledMember {
   const [first] = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
   if (first === undefined) {
     const message =
-      id === HOME_GROUP
+      id === ROOT_GROUP
         ? "no member answers"
         : `no member of group ${id} answers, and a snapshot needs its keys: see kvadm status`;
     throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });

@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP } from "../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
@@ -52,9 +52,9 @@ async function wholeSnapshot(
 ): Promise<Whole> {
   const { client, timeoutMs, job } = fetching;
   const members = await awaitMembers(client, timeoutMs, hasLeader);
-  const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
+  const home = await fetchSnapshot({ id: ROOT_GROUP, operator: client.operator, members }, fetching);
   const { manifest, servedBy: node } = home;
-  if (new OwnedShards(HOME_GROUP, manifest.machine.sharding).isWhole)
+  if (new OwnedShards(ROOT_GROUP, manifest.machine.sharding).isWhole)
     return { manifest, chunks: home.chunks(), node, groups: [] };
   const parts = await fetchParts(home, kept, fetching);
   const joined = await withScratch(beside, (scratch) => joinedSnapshot(parts, scratch, job));

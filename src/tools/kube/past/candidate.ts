@@ -46,7 +46,7 @@ const REASONS = {
 } as const;
 
 /** Why the API server might not read or accept an object, or why it would do harm. `text` has the details. */
-export interface Doubt {
+export interface Risk {
   readonly code:
     | "unknown_key"
     | "unknown_version"
@@ -71,7 +71,7 @@ export interface RemedyWords {
   readonly force: string;
 }
 
-export type Reason = keyof typeof REASONS | Doubt;
+export type Reason = keyof typeof REASONS | Risk;
 
 export const NODE_PORT = "node port";
 
@@ -81,7 +81,7 @@ const BOUND_FOLDERS = [PODS, CLAIMS, VOLUMES];
 /** A Job has not yet counted the end of a Pod that has this finalizer. */
 const JOB_TRACKING = "batch.kubernetes.io/job-tracking";
 
-const DROPS_CLAIMS: Doubt = {
+const DROPS_CLAIMS: Risk = {
   code: "would_erase",
   text: "it had fewer replicas, so Kubernetes would delete the claims of the others; if you want that, scale it down first",
 };
@@ -268,7 +268,7 @@ export function guardingClaimOf(volume: Fields | undefined): Claim | undefined {
 }
 
 /** The reason not to roll a StatefulSet back, if that would delete claims. */
-export function reasonToKeepClaims(old: Fields | undefined, now: Fields | undefined): Doubt | undefined {
+export function reasonToKeepClaims(old: Fields | undefined, now: Fields | undefined): Risk | undefined {
   const shrinks = Number(at(old, "spec", "replicas")) < Number(at(now, "spec", "replicas"));
   const policy = at(old, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled");
   return shrinks && policy === "Delete" ? DROPS_CLAIMS : undefined;

@@ -6,15 +6,15 @@ import { isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import {
   type Candidate,
   candidateOf,
-  type Doubt,
   type Owned,
   ownedOf,
   type RestoreMode,
+  type Risk,
 } from "./candidate.ts";
 import { leaveUnclaimed } from "./erasure.ts";
 import { Ownership } from "./ownership.ts";
 import { goneOwnersOf, nameOf, namespacedKinds, objectsOf, type Registry, recordOf } from "./registry.ts";
-import { Doubts } from "./risks.ts";
+import { Risks } from "./risks.ts";
 import type { Scope } from "./scope.ts";
 
 /** A plan keeps a `Candidate` in memory for each. */
@@ -22,7 +22,7 @@ const CANDIDATES_MAX = 500_000;
 /** The garbage collector deletes the dependants of an object within this time. */
 const COLLECTION_MS = 300_000;
 
-const SEALED_RECORD: Doubt = {
+const SEALED_RECORD: Risk = {
   code: "encrypted",
   text: "Helm has written it since, but it is encrypted; if helm status says uninstalled or uninstalling, run helm rollback with the last revision",
 };
@@ -49,7 +49,7 @@ export async function choose(
   steps: AsyncIterable<RestoreStep>,
   wish: Wish,
 ): Promise<Choice> {
-  const doubts = new Doubts();
+  const doubts = new Risks();
   const { all, meant } = await candidatesIn(registry, steps, wish, doubts);
   const ownership = new Ownership(all);
   const family = ownership.withDependants([
@@ -91,7 +91,7 @@ async function candidatesIn(
   registry: Registry,
   steps: AsyncIterable<RestoreStep>,
   { scope, objectsMax, ...mode }: Wish,
-  doubts: Doubts,
+  doubts: Risks,
 ): Promise<Record<"all" | "meant", readonly Candidate[]>> {
   const [all, meant]: [Candidate[], Candidate[]] = [[], []];
   for await (const { action, difference } of steps) {

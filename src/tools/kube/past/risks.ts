@@ -20,10 +20,10 @@ import {
 import { pathText, visible } from "../objects/object-text.ts";
 import { encryptionKeyOf, objectIn, shorterKeyOf, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, textAt, textsAt } from "../objects/tree.ts";
-import type { Candidate, Doubt } from "./candidate.ts";
+import type { Candidate, Risk } from "./candidate.ts";
 import { objectsOf, type Registry, recordOf } from "./registry.ts";
 
-type Remedy = NonNullable<Doubt["remedy"]>;
+type Remedy = NonNullable<Risk["remedy"]>;
 
 const byManifest: Remedy = ({ manifests }) => `apply the output of ${manifests} instead`;
 
@@ -32,7 +32,7 @@ const byConversion: Remedy = ({ manifests }) =>
   `convert the output of ${manifests} to the version in kubectl api-resources, and apply that`;
 
 /** Finds the doubts about the objects of one plan. */
-export class Doubts {
+export class Risks {
   /** The old state of each definition that differs. */
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
   /** The paths of the encrypted objects that were written since. */
@@ -75,7 +75,7 @@ export class Doubts {
     }
   }
 
-  async #doubtAbout(review: Review, one: Candidate): Promise<Doubt | undefined> {
+  async #doubtAbout(review: Review, one: Candidate): Promise<Risk | undefined> {
     const { name, old } = one;
     if (old.apiVersion === undefined && old.encryptionKey === undefined)
       return {
@@ -84,7 +84,7 @@ export class Doubts {
         remedy: ({ moment }) => `try another moment with ${moment}`,
       };
     const definition = definitionOf(name.folder);
-    const ofVersion = (): Promise<Doubt | undefined> => {
+    const ofVersion = (): Promise<Risk | undefined> => {
       if (definition !== undefined) return this.#ofCustomResource(review, one, definition);
       return name.folder === DEFINITIONS ? this.#ofDefinition(review, one) : this.#ofBuiltIn(review, one);
     };
@@ -109,7 +109,7 @@ export class Doubts {
   }
 
   /** Helm takes the record with the highest revision for the present one. */
-  #ofRelease(name: ObjectName): Doubt | undefined {
+  #ofRelease(name: ObjectName): Risk | undefined {
     const record = helmRecordOf(name);
     const lowest = this.#installed.get(`${name.namespace} ${record?.release}`);
     if (record === undefined || lowest === undefined || lowest >= record.revision) return undefined;
@@ -120,7 +120,7 @@ export class Doubts {
     };
   }
 
-  async #ofKey({ registry }: Review, name: ObjectName, key: string | undefined): Promise<Doubt | undefined> {
+  async #ofKey({ registry }: Review, name: ObjectName, key: string | undefined): Promise<Risk | undefined> {
     const keys = new Set<string | undefined>();
     // If this kind has no objects, another kind is the witness. A site that encrypts ConfigMaps also encrypts Secrets,
     // and a site that encrypts namespaces encrypts every kind.
@@ -132,7 +132,7 @@ export class Doubts {
       }
       if (keys.size > 0) break;
     }
-    const doubt = (text: string, remedy: Remedy): Doubt => ({ code: "unknown_key", text, remedy });
+    const doubt = (text: string, remedy: Remedy): Risk => ({ code: "unknown_key", text, remedy });
     if (key === undefined)
       return keys.size === 0
         ? undefined
@@ -154,7 +154,7 @@ export class Doubts {
   async #ofBuiltIn(
     { registry }: Review,
     { name: { folder }, old, current }: Candidate,
-  ): Promise<Doubt | undefined> {
+  ): Promise<Risk | undefined> {
     const { apiVersion = "" } = old;
     const isInUse = async (): Promise<boolean> => {
       for await (const { record } of objectsOf(registry, { folder }))
@@ -167,13 +167,13 @@ export class Doubts {
       (!/alpha|beta/.test(apiVersion) || (await this.#once(`${folder} ${apiVersion}`, isInUse)))
     )
       return undefined;
-    return versionDoubt(
+    return versionRisk(
       `it is stored as ${apiVersion}, which the API server may no longer read`,
       byConversion,
     );
   }
 
-  async #ofCustomResource(review: Review, one: Candidate, name: string): Promise<Doubt | undefined> {
+  async #ofCustomResource(review: Review, one: Candidate, name: string): Promise<Risk | undefined> {
     const planned = review.plan.get(`${DEFINITIONS}/${name}`);
     const then = this.#oldDefinitions.get(name);
     const now = await this.#definition(review, name);
@@ -183,7 +183,7 @@ export class Doubts {
     const versions = versionsOf(definition);
     if (definition === undefined)
       return now.exists && !isPutBack && this.#oldDefinitions.has(name)
-        ? versionDoubt(
+        ? versionRisk(
             "its definition is encrypted, and has changed since",
             ({ force }) => `make sure that it still has every version that it had then, and ${force}`,
           )
@@ -195,14 +195,14 @@ export class Doubts {
     const possible = version ? [version] : textsAt(then, "status", "storedVersions");
     const dropped = possible.find((one) => !versions.has(one));
     if (dropped !== undefined)
-      return versionDoubt(
+      return versionRisk(
         `it ${version ? "is" : "may be"} stored in version ${dropped}, which its definition no longer has`,
         (words) => `add that version again${version ? `, or ${byConversion(words)}` : ""}`,
       );
     const isNamespaced = at(definition, "spec", "scope") === "Namespaced";
     const wantedKind = textAt(definition, "spec", "names", "kind") ?? kind;
     if ((kind ?? wantedKind) !== wantedKind || isNamespaced !== (one.name.namespace !== undefined))
-      return versionDoubt(
+      return versionRisk(
         "its definition has another kind or scope now",
         ({ manifests }) => `adapt and apply the output of ${manifests}`,
       );
@@ -227,7 +227,7 @@ export class Doubts {
     );
   }
 
-  async #ofDefinition(review: Review, { name: { name } }: Candidate): Promise<Doubt | undefined> {
+  async #ofDefinition(review: Review, { name: { name } }: Candidate): Promise<Risk | undefined> {
     const { registry, plan } = review;
     const then = this.#oldDefinitions.get(name);
     const versions = versionsOf(then);
@@ -238,7 +238,7 @@ export class Doubts {
         inUse.add(version);
     const lacking = [...inUse].find((version) => !versions.has(version));
     if (lacking !== undefined)
-      return versionDoubt(
+      return versionRisk(
         `objects may be stored in version ${lacking}, which it lacked then`,
         ({ manifests }) => `add that version to the output of ${manifests}, and apply that`,
       );
@@ -250,7 +250,7 @@ export class Doubts {
       name: textAt(service, "name") ?? "",
     };
     if (plan.has(pathOf(webhook)) || (await recordOf(registry, webhook))) return undefined;
-    return versionDoubt(
+    return versionRisk(
       `the webhook that converts its versions is gone; restore service/${webhook.name} -n ${webhook.namespace} and the workload behind it first`,
     );
   }
@@ -283,23 +283,23 @@ function isNewObject({ before, after }: Pick<Difference, "before" | "after">): b
   return before.createRevision !== after.createRevision && !equalBytes(before.value, after.value);
 }
 
-function versionDoubt(text: string, remedy?: Remedy): Doubt {
+function versionRisk(text: string, remedy?: Remedy): Risk {
   return { code: "unknown_version", text, ...(remedy && { remedy }) };
 }
 
 /** An encrypted object has no manifest, and the API server refuses a manifest in a version that it does not serve. */
-function ofConversion({ old }: Candidate, version: string | undefined, definition: Fields): Doubt {
+function ofConversion({ old }: Candidate, version: string | undefined, definition: Fields): Risk {
   const text = `only the API server can convert it from version ${version}`;
   if (old.apiVersion === undefined)
-    return versionDoubt(`${text}; add that version to status.storedVersions of its definition first`);
-  if (at(versionsOf(definition).get(version), "served") === true) return versionDoubt(text, byManifest);
-  return versionDoubt(
+    return versionRisk(`${text}; add that version to status.storedVersions of its definition first`);
+  if (at(versionsOf(definition).get(version), "served") === true) return versionRisk(text, byManifest);
+  return versionRisk(
     text,
     (words) => `set served: true for that version in its definition, and ${byManifest(words)}`,
   );
 }
 
-function ofSealedVolume({ name, old }: Candidate): Doubt | undefined {
+function ofSealedVolume({ name, old }: Candidate): Risk | undefined {
   if (name.folder !== VOLUMES || old.encryptionKey === undefined) return undefined;
   return {
     code: "would_erase",
@@ -310,7 +310,7 @@ function ofSealedVolume({ name, old }: Candidate): Doubt | undefined {
 }
 
 /** Whether kvd can make the write look like an update by the API server. */
-function ofUpdate({ name, old, current, fixedPath }: Candidate): Doubt | undefined {
+function ofUpdate({ name, old, current, fixedPath }: Candidate): Risk | undefined {
   if (current === undefined) return undefined;
   if (fixedPath !== undefined)
     return {

@@ -11,7 +11,7 @@ import { leaveUnclaimed, refuseErasure } from "./erasure.ts";
 import { markKeyOf } from "./mark.ts";
 import { Ownership } from "./ownership.ts";
 import { type Cluster, nameOf, type Registry } from "./registry.ts";
-import { Doubts } from "./risks.ts";
+import { Risks } from "./risks.ts";
 
 /** By path, the revisions at which a restore has written its objects. Throws `bad_request` if the history lacks it. */
 export async function writesOfRestore(
@@ -51,7 +51,7 @@ export async function chooseUndo(
   written: ReadonlyMap<string, number>,
   isForced = false,
 ): Promise<Choice> {
-  const doubts = new Doubts();
+  const doubts = new Risks();
   const chosen: Candidate[] = [];
   const rescued: Candidate[] = [];
   const newcomers: { readonly one: Candidate; readonly isKubernetes: boolean }[] = [];

@@ -6,7 +6,7 @@ import { figureOf } from "../../../core/base/figures.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../node/runtime/members/backup-principal.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
-import { endRehearsal } from "./dry-run.ts";
+import { endDryRun } from "./dry-run.ts";
 import { fence } from "./fence.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Move, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
@@ -23,7 +23,7 @@ export type Aborted =
 /** Gives up a half-done move in either direction on this machine. Without `force`, it rejects if writes may be lost. */
 export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
   const { plan, machine } = move;
-  await endRehearsal(machine);
+  await endDryRun(machine);
   const journal = machine.journal();
   const hasEnded = journal?.stage === "returned" && !existsSync(machine.fileForEtcd());
   if (journal === undefined || hasEnded) return { outcome: "nothing_begun" };

@@ -32,7 +32,7 @@ import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 // the final settings and as the final user. Only its directory and its ports differ, and it is a cluster of one. Both stores
 // then get the same questions (questions.ts).
 
-export interface Rehearsed {
+export interface DryRunResult {
   /** From the stop of etcd until kvd would serve. */
   readonly pauseMs: number;
   /** How many callers have got the same answers from both stores. */
@@ -52,14 +52,14 @@ export async function rehearse(
   own: OwnEtcd,
   prepared: Prepared,
   call: RollCall,
-): Promise<Rehearsed> {
+): Promise<DryRunResult> {
   const { plan, machine, job } = move;
   const { member } = own;
   const flags = own.running?.flags ?? flagsOf(member);
   const login = loginOf(move.login, own.running?.variables);
   // An etcd that is stopping has closed its port, and a rehearsal would then only lengthen the outage.
   if (!isStopped(member)) await portsOf(own, flags, prepared.config);
-  const directory = rehearsalDirectory(machine);
+  const directory = dryRunDirectory(machine);
   return inTemporary(directory, async (made) => {
     const trial = await trialOf(move, prepared, directory);
     const node = await prepare(trial, present(trial.plan.members[0], "it has one member"), undefined);
@@ -97,7 +97,7 @@ export async function rehearse(
   });
 }
 
-export function rehearsedText({ name }: PlannedMember, { pauseMs, callers }: Rehearsed): string {
+export function dryRunText({ name }: PlannedMember, { pauseMs, callers }: DryRunResult): string {
   const compared =
     callers === 0
       ? ""
@@ -105,11 +105,11 @@ export function rehearsedText({ name }: PlannedMember, { pauseMs, callers }: Reh
   return `${name} has rehearsed the move${compared}; once etcd has stopped, kvd will serve in about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}`;
 }
 
-const rehearsalDirectory = (machine: Machine): string => `${machine.dataDirectory()}.rehearsal`;
+const dryRunDirectory = (machine: Machine): string => `${machine.dataDirectory()}.rehearsal`;
 
 /** Removes what a rehearsal has left, if its command was killed. */
-export async function endRehearsal(machine: Machine): Promise<void> {
-  const directory = rehearsalDirectory(machine);
+export async function endDryRun(machine: Machine): Promise<void> {
+  const directory = dryRunDirectory(machine);
   await directoryServices(directory).stopNode();
   await removeTree(directory);
 }

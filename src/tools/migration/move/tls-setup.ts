@@ -88,7 +88,7 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
  * The directory of the authority that signs the doors' certificates. Undefined if the doors use etcd's own files, so that no
  * client sees kvd's. Throws a ProgramError if this machine lacks it.
  */
-export function doorsAuthorityOf({ members: [member] }: Plan): string | undefined {
+export function etcdCaOf({ members: [member] }: Plan): string | undefined {
   const certificate = member?.settings["tls.cert"];
   if (!isKubeadms(certificate)) return undefined;
   const directory = dirname(certificate);

@@ -96,7 +96,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
         await check();
         meeting.tell({ isReady: true });
         if (journal !== begun) await meeting.gather("begun the way back", (note) => note.isReady);
-        await closeDoor(move, meeting, journal);
+        await closeEtcdApi(move, meeting, journal);
         revision = saves ? await save(move, meeting, journal, path) : await fetch(meeting, saver, path);
         if (revision < journal.revision)
           throw unsafe(
@@ -331,7 +331,7 @@ export function saveTo(
   return saveForEtcd(sink, dirname(machine.fileForEtcd()), fetching);
 }
 
-async function closeDoor({ machine }: Move, meeting: Meeting, journal: Returning): Promise<void> {
+async function closeEtcdApi({ machine }: Move, meeting: Meeting, journal: Returning): Promise<void> {
   await machine.record(journal);
   await machine.services.stopBackup();
   await machine.writeSettings(

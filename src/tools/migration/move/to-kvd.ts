@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { openEtcdFile, receiveEtcdFile } from "../snapshot/etcd-file.ts";
-import { endRehearsal, type Rehearsed, rehearse, rehearsedText } from "./dry-run.ts";
+import { type DryRunResult, dryRunText, endDryRun, rehearse } from "./dry-run.ts";
 import { demandLastProcess, keepRecord } from "./etcd-record.ts";
 import { fence } from "./fence.ts";
 import {
@@ -49,7 +49,7 @@ export interface Moved {
   /** Undefined after a dry run. */
   readonly origin?: Origin;
   /** Only after a dry run, and only if the node has not been made yet. */
-  readonly rehearsed?: Rehearsed;
+  readonly rehearsed?: DryRunResult;
 }
 
 type Started = Extract<Journal, { stage: "started" | "moved" }>;
@@ -79,11 +79,11 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   const { member } = own;
   const isRehearsing = mode === "wait" && !isStopped(member);
   const rehearsed = await RollCall.during(plan, member, async (call) => {
-    await endRehearsal(machine);
+    await endDryRun(machine);
     if (isRehearsing) await rehearseUntilStop(move, own, prepared, call);
     if (mode !== "dry-run") return undefined;
     if (isStopped(member)) await demandLastProcess(move, own, false);
-    return recordedRehearsal(move, own, prepared, call);
+    return recordedDryRun(move, own, prepared, call);
   });
   if (rehearsed !== undefined) return { member, rehearsed };
   // The wait may have been long.
@@ -96,12 +96,12 @@ export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): P
   return meet(move, prepared, unlock);
 }
 
-async function recordedRehearsal(
+async function recordedDryRun(
   move: Move,
   own: OwnEtcd,
   prepared: Prepared,
   call: RollCall,
-): Promise<Rehearsed> {
+): Promise<DryRunResult> {
   const rehearsed = await rehearse(move, own, prepared, call).catch(async (error: unknown) => {
     if (error instanceof BlockedError) await keepRecord(move, own, error.obstacles);
     throw error;
@@ -124,9 +124,9 @@ async function rehearseUntilStop(
   const isItself = (): boolean => process.geteuid?.() === process.getuid?.();
   const looking = setInterval(() => isItself() && isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
   try {
-    const rehearsed = await recordedRehearsal({ ...move, job: { ...job, signal } }, own, prepared, call);
+    const rehearsed = await recordedDryRun({ ...move, job: { ...job, signal } }, own, prepared, call);
     call.isReady = true;
-    say(rehearsedText(own.member, rehearsed));
+    say(dryRunText(own.member, rehearsed));
     for (let told = ""; ; await pause(CALL_EVERY_MS, signal)) {
       const missing = [...(await call.others(signal))].flatMap(([{ name }, state]) =>
         state === "ready" ? [] : name,

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { type Fetching, fetchSnapshot } from "../../backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
 import type { Saved } from "../../backup/snapshot/whole-snapshot.ts";
@@ -16,7 +16,7 @@ export type SavedForEtcd = Saved & { readonly access: EtcdAccess };
 export async function saveForEtcd(sink: Sink, directory: string, fetching: Fetching): Promise<SavedForEtcd> {
   const { client, timeoutMs, job } = fetching;
   const members = await awaitMembers(client, timeoutMs, hasLeader);
-  const home = await fetchSnapshot({ id: HOME_GROUP, operator: client.operator, members }, fetching);
+  const home = await fetchSnapshot({ id: ROOT_GROUP, operator: client.operator, members }, fetching);
   refuseSharded(home.manifest);
   const manifest = { ...home.manifest, bytes: 0 };
   const access = await ScratchFile.during(directory, async (scratch) => {

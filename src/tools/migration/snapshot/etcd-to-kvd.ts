@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_4 } from "../../../core/base/cluster-version.ts";
-import { HOME_GROUP, slot } from "../../../core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
@@ -21,7 +21,7 @@ import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { StoredRow } from "../../../node/storage/format/snapshot-chunks.ts";
 import { stateOperation } from "../../../node/storage/format/state-operation.ts";
 import { CHUNK_BYTES } from "../../../node/storage/snapshot.ts";
-import type { FoundingState } from "../../../node/storage/state/initial-state.ts";
+import type { InitialState } from "../../../node/storage/state/initial-state.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { sizeProblem } from "../census.ts";
 import type { EtcdChange, EtcdKeys } from "./etcd-keys.ts";
@@ -36,7 +36,7 @@ export function stateFromEtcd(
   membership: Membership,
   crypto: Crypto,
   founderId?: string,
-): FoundingState {
+): InitialState {
   read.census.demandFit();
   const store = founderId === undefined ? read : { ...read, principals: withFounder(read, founderId) };
   const counts = { eventRows: 0, tombstones: 0 };
@@ -138,7 +138,7 @@ async function* batches(
   const batch: StoredRow[] = [];
   let bytes = 0;
   for await (const row of rows) {
-    const { key, value } = stateOperation(crypto, HOME_GROUP, row);
+    const { key, value } = stateOperation(crypto, ROOT_GROUP, row);
     batch.push({ table: row.table, key, value });
     bytes += key.length + (value?.length ?? 0);
     if (bytes < CHUNK_BYTES) continue;

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -39,7 +39,7 @@ const EMPTY_BUCKETS = { alarm: [], cluster: [], members: [], members_removed: []
 
 /** Throws a ProgramError if etcd's file cannot express the snapshot. */
 export function refuseSharded({ machine }: SnapshotManifest): void {
-  if (new OwnedShards(HOME_GROUP, machine.sharding).isWhole) return;
+  if (new OwnedShards(ROOT_GROUP, machine.sharding).isWhole) return;
   const message =
     "etcd's file has one series of revisions, and this cluster has shards in groups with their own; save kvd's own format with kvadm snapshot save";
   throw new ProgramError(message, { reason: "refused", code: "sharded" });

@@ -23,15 +23,18 @@ function silent(command: Command, seen: Run["args"][]): Command {
   };
 }
 
-interface Verb {
+interface CommandHandler {
   readonly words: readonly string[];
   readonly command: Command;
 }
 
-function verbsOf(commands: readonly Command[], before: readonly string[] = []): readonly Verb[] {
+function subcommandsOf(
+  commands: readonly Command[],
+  before: readonly string[] = [],
+): readonly CommandHandler[] {
   return commands.flatMap((command) => {
     const words = [...before, nameOf(command)];
-    return command.commands === undefined ? [{ words, command }] : verbsOf(command.commands, words);
+    return command.commands === undefined ? [{ words, command }] : subcommandsOf(command.commands, words);
   });
 }
 
@@ -49,7 +52,7 @@ t.test("every option that is a yes or no takes the usual words for it, at every 
   for (const program of [KVCLI, KVADM, KVD, KVLAB]) {
     const seen: Run["args"][] = [];
     const harmless: Program = { ...program, commands: program.commands.map((one) => silent(one, seen)) };
-    for (const { words, command } of verbsOf(program.commands)) {
+    for (const { words, command } of subcommandsOf(program.commands)) {
       const flags = Object.entries({ ...program.options, ...command.options }).filter(
         ([, { type }]) => type === "boolean",
       );

@@ -6,9 +6,9 @@ import {
   BALLOT_ZERO,
   ballot,
   type GroupId,
-  HOME_GROUP,
   nodeId,
   offsetSlot,
+  ROOT_GROUP,
   slot,
 } from "../../../../src/core/base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
@@ -35,7 +35,7 @@ class Replica {
   #hash = 0;
   shortcuts = 0;
 
-  constructor(ownedShards = new OwnedShards(HOME_GROUP, undefined)) {
+  constructor(ownedShards = new OwnedShards(ROOT_GROUP, undefined)) {
     const { group, encoded: sharding } = ownedShards;
     const recovered = this.#disk.recovered();
     const meta = { ...recovered.meta, ...(sharding && { sharding }) };

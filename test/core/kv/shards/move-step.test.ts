@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { assert, present } from "../../../../src/core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { encodeShape } from "../../../../src/core/base/shape.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
@@ -26,7 +26,7 @@ const TARGET = 1 as GroupId;
 
 /** Home, which has begun to move all of `p/` to another group. */
 class Moving {
-  readonly home = new LoneReplica(HOME_GROUP, crypto);
+  readonly home = new LoneReplica(ROOT_GROUP, crypto);
   readonly target = new LoneReplica(TARGET, crypto);
   readonly move: Move;
   /** Changes the bytes of steps and of changes of the map. */
@@ -55,7 +55,7 @@ class Moving {
       deadlineMs: 1000,
     };
     const { effects, outcomes } = replica.apply(batch(1, encodedCommand(identity, operation).command));
-    for (const row of effects.rows) stateOperation(crypto, HOME_GROUP, row);
+    for (const row of effects.rows) stateOperation(crypto, ROOT_GROUP, row);
     return present(outcomes[0], "a command has an outcome");
   }
 
@@ -162,7 +162,7 @@ t.test("a group expects no rows for keys that it serves under another prefix", a
   const moving = new Moving();
   const { home, target, move } = moving;
   t.equal(
-    moving.step(home, { kind: "expect", move: { ...move, prefix: text("locks/"), to: HOME_GROUP } }),
+    moving.step(home, { kind: "expect", move: { ...move, prefix: text("locks/"), to: ROOT_GROUP } }),
     undefined,
   );
   moving.advance(100);

@@ -98,7 +98,7 @@ t.test("a longer setting bears a longer pause, and does not delay a proof", asyn
 t.test("one member's false proof, or its short setting, deposes no leader", async (t) => {
   const { cluster, leader, followers, ballot, write } = await serving(1, { timeoutsMs: [300, 1000, 1000] });
   const hasty = cluster.members[0] as Member;
-  if (leader() === hasty) hasty.groups[0]?.steering.handOver();
+  if (leader() === hasty) hasty.groups[0]?.placement.handOver();
   await cluster.runFor(500);
   const before = ballot();
   const { host, name } = leader();

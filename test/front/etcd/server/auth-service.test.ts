@@ -1,9 +1,9 @@
 import t from "tap";
 import { roleNameProblem } from "../../../../src/core/kv/access/access-change.ts";
-import { sharedDoor } from "../../../framework/etcd/shared-etcd-api.ts";
+import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 
 t.test("the role root leaves its users when it is deleted, but not when the delete fails", async (t) => {
-  const { etcd } = await sharedDoor(t);
+  const { etcd } = await sharedEtcdApi(t);
   const roles = async () => (await etcd.call("Auth.UserGet", { name: "bob" })).roles;
   await etcd.call("Auth.UserAdd", { name: "bob", options: { noPassword: true } });
   await etcd.call("Auth.UserGrantRole", { user: "bob", role: "root" });
@@ -19,7 +19,7 @@ t.test("the role root leaves its users when it is deleted, but not when the dele
 });
 
 t.test("a name that kvd cannot store is refused with the reason", async (t) => {
-  const { etcd } = await sharedDoor(t);
+  const { etcd } = await sharedEtcdApi(t);
   for (const length of [300, 100_000])
     await t.rejects(etcd.call("Auth.RoleAdd", { name: "r".repeat(length) }), {
       code: "InvalidArgument",

@@ -30,7 +30,7 @@ import {
 import { Listener } from "../../../../src/front/etcd/server/listener.ts";
 import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import type { OpenCall } from "../../../../src/front/etcd/server/open-call.ts";
-import type { DoorCall, Services } from "../../../../src/front/etcd/services/service.ts";
+import type { EtcdCall, Services } from "../../../../src/front/etcd/services/service.ts";
 import type { NodePort } from "../../../../src/front/port/node-port.ts";
 import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 import { Authority } from "../../../../src/system/certificates/authority.ts";
@@ -48,7 +48,7 @@ import { until } from "../../../framework/until.ts";
 const PUT = "/etcdserverpb.KV/Put";
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-async function openDoor(
+async function openEtcdApi(
   t: Test,
   {
     hasKeys = false,
@@ -64,7 +64,7 @@ async function openDoor(
     sent: 0,
     isLeftBehind: false,
     principals: undefined as NodeView["principals"],
-    calls: [] as DoorCall[],
+    calls: [] as EtcdCall[],
     faults: [] as unknown[],
   };
   const services: Services = {
@@ -203,7 +203,7 @@ function frame(flag: number, body: Uint8Array, length = body.length): Buffer {
 t.test(
   "one port answers gRPC and JSON, with all 64 bits of an id and the exact text of an error",
   async (t) => {
-    const { etcd, post, world, isIdle } = await openDoor(t);
+    const { etcd, post, world, isIdle } = await openEtcdApi(t);
     const value = Buffer.alloc(1.5 * 2 ** 20, 1);
     const { prevKv } = await etcd.call("KV.Put", { value, lease: 2n ** 63n - 1n });
     t.ok(value.equals(prevKv!.value));
@@ -232,7 +232,7 @@ t.test(
 );
 
 t.test("bad gRPC is refused without waiting for the rest, and the connection goes on", async (t) => {
-  const { raw, isIdle } = await openDoor(t);
+  const { raw, isIdle } = await openEtcdApi(t);
   const put = encodeFrame("PutRequest", { key: Buffer.from("a") });
   const gzip = { "grpc-encoding": "gzip" };
   t.match(
@@ -258,7 +258,7 @@ t.test("bad gRPC is refused without waiting for the rest, and the connection goe
 });
 
 t.test("a client goes on after requests and responses that were too large", async (t) => {
-  const { etcd, isIdle } = await openDoor(t);
+  const { etcd, isIdle } = await openEtcdApi(t);
   const [tooLarge, options] = [{ code: "ResourceExhausted" }, { timeoutMs: 30_000 }];
   for (let round = 0; round < 6; round++) {
     await t.rejects(etcd.call("KV.Put", { value: Buffer.alloc(2 * MESSAGE_BYTES_MAX) }, options), tooLarge);
@@ -269,7 +269,7 @@ t.test("a client goes on after requests and responses that were too large", asyn
 });
 
 t.test("bad JSON is refused, and so is a request of a web page", async (t) => {
-  const { post, isIdle, world } = await openDoor(t);
+  const { post, isIdle, world } = await openEtcdApi(t);
   for (const [path, body, expected] of [
     ["/v3/kv/put", "[]", /^400 .*must be a JSON object/],
     ["/v3/kv/put", "{a}", /^400 .*not valid JSON/],
@@ -288,7 +288,7 @@ t.test("bad JSON is refused, and so is a request of a web page", async (t) => {
 t.test(
   "a balancer's OPTIONS gets 200 at any path, and a JSON call keeps a lease id of 63 bits",
   async (t) => {
-    const { url, post } = await openDoor(t);
+    const { url, post } = await openEtcdApi(t);
     for (const path of ["/", "/v3/kv/put", "/any"])
       t.equal((await fetch(url + path, { method: "OPTIONS" })).status, 200);
     const renewal = post("/v3/lease/keepalive", '{"ID":7587891234567890123}');
@@ -297,7 +297,7 @@ t.test(
 );
 
 t.test("a JSON stream outlives its request, and ends when its caller leaves", async (t) => {
-  const { post, world, isIdle } = await openDoor(t);
+  const { post, world, isIdle } = await openEtcdApi(t);
   const response = await post(
     "/v3/watch",
     '{"create_request":{"watch_id":1}}{"createRequest":{"watchId":2}}',
@@ -315,7 +315,7 @@ t.test("a JSON stream outlives its request, and ends when its caller leaves", as
 });
 
 t.test("JSON calls that wait behind another one end with their connection", async (t) => {
-  const { address, world, isIdle } = await openDoor(t);
+  const { address, world, isIdle } = await openEtcdApi(t);
   const socket = connectTcp(address).on("error", () => {});
   for (const path of ["watch", "kv/put", "watch"])
     socket.write(`POST /v3/${path} HTTP/1.1\r\nHost: door\r\nContent-Length: 2\r\n\r\n{}`);
@@ -326,7 +326,7 @@ t.test("JSON calls that wait behind another one end with their connection", asyn
 });
 
 t.test("a caller that does not read holds up its stream, and is dropped in the end", async (t) => {
-  const { etcd, world, calls, figure, isIdle } = await openDoor(t);
+  const { etcd, world, calls, figure, isIdle } = await openEtcdApi(t);
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
   await until("the stream waits", async () => figure("held_bytes")! > 2 ** 20);
   for (let round = 0; round < 20; round++) await etcd.call("KV.Put", {});
@@ -340,7 +340,7 @@ t.test("a caller that does not read holds up its stream, and is dropped in the e
 });
 
 t.test("a pass of the event loop encodes only one large response of a stream", async (t) => {
-  const { etcd, world } = await openDoor(t);
+  const { etcd, world } = await openEtcdApi(t);
   const streams = 20;
   for (let count = 0; count < streams; count++) etcd.stream("Watch.Watch");
   await until("all streams", async () => world.calls.length === streams);
@@ -366,7 +366,7 @@ t.test("a pass of the event loop encodes only one large response of a stream", a
 });
 
 t.test("a deadline ends a call, and so does a request that never arrives whole", async (t) => {
-  const { raw, world, calls, figure, isIdle } = await openDoor(t);
+  const { raw, world, calls, figure, isIdle } = await openEtcdApi(t);
   const wait = encodeFrame("PutRequest", { key: Buffer.from("wait") });
   const [late, half] = [raw(wait, { "grpc-timeout": "2S" }, true), raw(wait.subarray(0, -1))];
   await until("both calls", async () => world.calls.length === 1 && figure("open_calls") === 2);
@@ -384,7 +384,7 @@ t.test("a deadline ends a call, and so does a request that never arrives whole",
 });
 
 t.test("a refused call whose caller never ends it soon frees its place", async (t) => {
-  const { session, world, calls, isIdle } = await openDoor(t);
+  const { session, world, calls, isIdle } = await openEtcdApi(t);
   const stream = session.request({ ":method": "POST", ":path": "/a/b", "content-type": "application/grpc" });
   t.match(
     (
@@ -402,7 +402,7 @@ t.test("a refused call whose caller never ends it soon frees its place", async (
 });
 
 t.test("without a leader, only the calls that ask for one end", async (t) => {
-  const { etcd, world, node, calls } = await openDoor(t);
+  const { etcd, world, node, calls } = await openEtcdApi(t);
   const metadata = { hasleader: "true" };
   const stream = etcd.stream("Watch.Watch", { metadata })[Symbol.asyncIterator]().next();
   const put = etcd.call("KV.Put", { key: Buffer.from("wait") }, { metadata });
@@ -431,7 +431,7 @@ t.test("without a leader, only the calls that ask for one end", async (t) => {
 t.test(
   "calls, but not renewals, are refused while the door's memory or its number of calls is used up",
   async (t) => {
-    const { etcd, world, calls, isIdle } = await openDoor(t);
+    const { etcd, world, calls, isIdle } = await openEtcdApi(t);
     const renew = async () => {
       const stream = etcd.stream("Lease.LeaseKeepAlive");
       stream.send({ ID: 7n });
@@ -457,7 +457,7 @@ t.test(
 );
 
 t.test("large requests wait to be read, and are refused if that takes too long", async (t) => {
-  const { etcd, world, calls, pending, figure, isIdle } = await openDoor(t);
+  const { etcd, world, calls, pending, figure, isIdle } = await openEtcdApi(t);
   const put = (key: string, bytes: number) =>
     etcd.call("KV.Put", { key: Buffer.from(key), value: new Uint8Array(bytes) }).then(
       () => "OK",
@@ -481,7 +481,7 @@ t.test("large requests wait to be read, and are refused if that takes too long",
 });
 
 t.test("large requests in JSON wait in the same line, whether they tell their size or not", async (t) => {
-  const { etcd, post, world, calls, pending, isIdle } = await openDoor(t);
+  const { etcd, post, world, calls, pending, isIdle } = await openEtcdApi(t);
   const fitting = CAPACITY_BYTES / 2 / 2 ** 20;
   const value = Buffer.alloc(2 ** 20);
   for (let count = 0; count < fitting; count++) void etcd.call("KV.Put", { key: Buffer.from("wait"), value });
@@ -503,7 +503,7 @@ t.test("large requests in JSON wait in the same line, whether they tell their si
 });
 
 t.test("a nearly full door soon drops the calls that stall, and keeps the others", async (t) => {
-  const { etcd, world, calls, figure } = await openDoor(t);
+  const { etcd, world, calls, figure } = await openEtcdApi(t);
   etcd.stream("Watch.Watch");
   const idle = await until("the idle stream", async () => world.calls[0]);
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
@@ -523,7 +523,7 @@ t.test("a nearly full door soon drops the calls that stall, and keeps the others
 });
 
 t.test("calls without a principal displace only each other", async (t) => {
-  const { calls, etcd } = await openDoor(t, { hasKeys: true });
+  const { calls, etcd } = await openEtcdApi(t, { hasKeys: true });
   for (const path of ["/etcdserverpb.Auth/Authenticate", PUT]) {
     for (let count = 0; count < 2 * STRANGER_CALLS_MAX; count++) calls.serve(idleExchange(path));
     await setImmediate();
@@ -544,7 +544,7 @@ function idleExchange(path = PUT): HttpExchange {
 t.test("a connection ends when its client certificate expires", async (t) => {
   const authority = await Authority.create();
   const [ca, own] = [authority.trusted.join(""), await authority.forNode("n1", [])];
-  const { url, world, listener } = await openDoor(t, { tls: { ca, cert: own, key: own } });
+  const { url, world, listener } = await openEtcdApi(t, { tls: { ca, cert: own, key: own } });
   const clientFor = async (days: number): Promise<GrpcClient> => {
     const pem = await authority.forClient("app", "tag", days * DAY_MS);
     const etcd = new GrpcClient(url.replace("http", "https"), { ca, cert: pem, key: pem });
@@ -564,14 +564,14 @@ t.test("a connection ends when its client certificate expires", async (t) => {
 });
 
 t.test("a URL as the authority does no harm, in the first request and in later ones", async (t) => {
-  const { raw, url } = await openDoor(t);
+  const { raw, url } = await openEtcdApi(t);
   const put = encodeFrame("PutRequest", {});
   t.equal(await raw(put, { ":authority": url }), "0 ");
   t.equal(await raw(put, { ":authority": url }), "0 ");
 });
 
 t.test("a connection that is silent, or speaks no known protocol, is closed", async (t) => {
-  const { address, pending, figure, etcd, raw } = await openDoor(t);
+  const { address, pending, figure, etcd, raw } = await openEtcdApi(t);
   const closed = (bytes: string | Buffer): Promise<unknown> => {
     const socket = connectTcp(address).on("error", () => {});
     socket.resume().write(bytes);
@@ -592,7 +592,7 @@ t.test("a connection that is silent, or speaks no known protocol, is closed", as
 
 t.test("the authority of client 3.5.0 does no harm, however many endpoints it lists", async (t) => {
   for (const count of [1, 30]) {
-    const { raw } = await openDoor(t);
+    const { raw } = await openEtcdApi(t);
     const headers = { ":authority": `#initially=[${"127.0.0.1:2379;".repeat(count)}]` };
     for (const call of ["first", "second"])
       t.equal(await raw(encodeFrame("PutRequest", {}), headers), "0 ", call);
@@ -600,13 +600,13 @@ t.test("the authority of client 3.5.0 does no harm, however many endpoints it li
 });
 
 t.test("changed settings are acknowledged before any request", async (t) => {
-  const session = connect((await openDoor(t)).url, { settings: { enablePush: false } });
+  const session = connect((await openEtcdApi(t)).url, { settings: { enablePush: false } });
   await t.resolves(once(session, "localSettings"));
   session.destroy();
 });
 
 t.test("a token that comes twice counts once", async (t) => {
-  const { raw, calls } = await openDoor(t);
+  const { raw, calls } = await openEtcdApi(t);
   const serve = calls.serve.bind(calls);
   let token: string | undefined;
   calls.serve = (exchange) => {
@@ -623,7 +623,7 @@ t.test(
     const root = issue("authority", "root");
     const [own, { pem }] = [issue("server", "n1", root).pem, issue("client", "app", root)];
     const tls = { ca: root.chain, cert: own, key: own };
-    const { address, url, listener, isIdle } = await openDoor(t, { tls });
+    const { address, url, listener, isIdle } = await openEtcdApi(t, { tls });
     const options = { ...address, ca: root.chain, cert: pem, key: pem };
     const old = connectTls({ ...options, maxVersion: "TLSv1.2" });
     await once(old, "secureConnect");
@@ -655,7 +655,7 @@ t.test(
 );
 
 t.test("a port with hosts serves at no other address of the machine", async (t) => {
-  const { address } = await openDoor(t, { hosts: ["localhost", "127.0.0.2"] });
+  const { address } = await openEtcdApi(t, { hosts: ["localhost", "127.0.0.2"] });
   const statusAt = (last: number) =>
     once(httpRequest(`http://127.0.0.${last}:${address.port}/version`).end(), "response").then(
       ([response]) => response.resume().statusCode,
@@ -665,7 +665,7 @@ t.test("a port with hosts serves at no other address of the machine", async (t) 
 });
 
 t.test("the streams of a silent node end with an error after which clients resume them", async (t) => {
-  const { etcd, world, node, calls } = await openDoor(t);
+  const { etcd, world, node, calls } = await openEtcdApi(t);
   const stream = etcd.stream("Watch.Watch", { metadata: { hasleader: "true" } });
   await until("the call", async () => world.calls.length === 1);
   node.tick(SILENT_MS + LEADERLESS_MS);
@@ -677,7 +677,7 @@ t.test("the streams of a silent node end with an error after which clients resum
 t.test(
   "a node that its disk has left behind ends its watches, and has gRPC repeat calls elsewhere",
   async (t) => {
-    const { etcd, session, world, node, calls, url } = await openDoor(t);
+    const { etcd, session, world, node, calls, url } = await openEtcdApi(t);
     const stream = etcd.stream("Watch.Watch");
     await until("the call", async () => world.calls.length === 1);
     world.isLeftBehind = true;
@@ -708,7 +708,7 @@ t.test(
 );
 
 t.test("a stream without a login gets no response once authentication is on", async (t) => {
-  const { etcd, world, node } = await openDoor(t);
+  const { etcd, world, node } = await openEtcdApi(t);
   const stream = etcd.stream("Watch.Watch");
   await until("the call", async () => world.calls.length === 1);
   const table = new Principals([]);
@@ -720,7 +720,7 @@ t.test("a stream without a login gets no response once authentication is on", as
 });
 
 t.test("a plain door serves nothing by a table that no leader has confirmed since the start", async (t) => {
-  const { etcd, node, world, pending } = await openDoor(t, { hasLeader: false });
+  const { etcd, node, world, pending } = await openEtcdApi(t, { hasLeader: false });
   world.ageMs = undefined;
   await node.look();
   const range = etcd.call("KV.Range", { key: Buffer.from("a"), serializable: true }, { timeoutMs: 5_000 });
@@ -732,19 +732,21 @@ t.test("a plain door serves nothing by a table that no leader has confirmed sinc
 });
 
 t.test("a node that waits for its first leader lets streams try again", async (t) => {
-  const { etcd, node } = await openDoor(t, { hasLeader: false });
+  const { etcd, node } = await openEtcdApi(t, { hasLeader: false });
   node.tick(LEADERLESS_MS + 1);
   const stream = etcd.stream("Watch.Watch", { metadata: { hasleader: "true" } });
   await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: request timed out" });
 });
 
 t.test("a scrape fails while the node does not answer, so that the member counts as down", async (t) => {
-  const { url } = await openDoor(t);
+  const { url } = await openEtcdApi(t);
   t.equal((await fetch(`${url}/metrics`)).status, 503);
 });
 
 t.test("a request ends with the key that authenticated it", async (t) => {
-  const { services, port, etcd, session, calls, world, node, isIdle } = await openDoor(t, { hasKeys: true });
+  const { services, port, etcd, session, calls, world, node, isIdle } = await openEtcdApi(t, {
+    hasKeys: true,
+  });
   Object.assign(port, { read: async () => ({}) });
   const rotate = async () => {
     const key = newToken("app");

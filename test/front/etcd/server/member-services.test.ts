@@ -1,7 +1,7 @@
 import t from "tap";
 import { LocalNode } from "../../../../src/front/etcd/server/local-node.ts";
 import { maintenanceService } from "../../../../src/front/etcd/server/member-services.ts";
-import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
+import type { EtcdCall } from "../../../../src/front/etcd/services/service.ts";
 import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 
 t.test("a member that its disk has left behind defragments without a current read", async (t) => {
@@ -18,7 +18,7 @@ t.test("a member that its disk has left behind defragments without a current rea
       },
     };
     const service = maintenanceService(node, "3.5.30", async () => view.status);
-    await service.Defragment({}, { port, header: () => ({}) } as unknown as DoorCall);
+    await service.Defragment({}, { port, header: () => ({}) } as unknown as EtcdCall);
     t.same(asked, [...(isLeftBehind ? [] : ["floor"]), "shorten-log", "status"]);
   }
 });

@@ -15,7 +15,7 @@ import { bytes, callOf, sent } from "./simulated-etcd-api.ts";
 const VALUE = new Uint8Array(4096).fill(7);
 const KEYS = Array.from({ length: 64 }, (_, index) => `pods/${100 + index}`);
 
-async function openDoor(t: Test) {
+async function openEtcdApi(t: Test) {
   const cluster = new KeyedCluster();
   const { revision } = await cluster.ended(cluster.admin.putAll(KEYS.map((key) => [key, VALUE] as const)));
   // Members that have just met measure their paths.
@@ -23,7 +23,7 @@ async function openDoor(t: Test) {
   const follower = cluster.nodes.findIndex((node) => node.status().role !== "leader");
   const [node, stream] = [
     present(cluster.nodes[follower], "one follows"),
-    present(cluster.frontStreams[follower], "one follows"),
+    present(cluster.gatewayStreams[follower], "one follows"),
   ];
   const front = cluster.front(follower);
   const { client, port } = front;
@@ -88,7 +88,7 @@ async function openDoor(t: Test) {
 t.test(
   "an update is one slot and one message each way, and its value crosses the network three times",
   async (t) => {
-    const door = await openDoor(t);
+    const door = await openEtcdApi(t);
     const { answer, cost } = await door.costOf(() => door.update("pods/100"));
     t.ok(answer.succeeded);
     t.same(cost, { slots: 1, toNode: [1], toDoor: [0], onNetwork: 3 });
@@ -103,7 +103,7 @@ t.test(
 );
 
 t.test("previous values need no second call, and do not cross the network", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const put = await door.costOf(() => door.put({ key: bytes("pods/100"), prevKv: true }));
   t.same(
     [put.answer.prevKv?.value.length, put.cost],
@@ -116,7 +116,7 @@ t.test("previous values need no second call, and do not cross the network", asyn
 });
 
 t.test("a range after a put of its transaction needs no second call", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const success = [
     { requestPut: { key: bytes("pods/0") } },
     { requestRange: { ...under("pods"), limit: 3 } },
@@ -129,7 +129,7 @@ t.test("a range after a put of its transaction needs no second call", async (t) 
 });
 
 t.test("a transaction that only reads is one call, and takes no slot", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const key = bytes("pods/100");
   const { answer, cost } = await door.costOf(() =>
     door.txn({
@@ -150,7 +150,7 @@ t.test("a transaction that only reads is one call, and takes no slot", async (t)
 t.test(
   "a nested guard that fails needs no second call, whether or not the transaction may write",
   async (t) => {
-    const door = await openDoor(t);
+    const door = await openEtcdApi(t);
     const key = bytes("pods/100");
     for (const [step, slots, toDoor] of [
       [{ requestPut: { key } }, 1, [1, 0]],
@@ -166,20 +166,20 @@ t.test(
 );
 
 t.test("a get is one message each way", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const { cost } = await door.costOf(() => door.list({ key: bytes("pods/100"), rangeEnd: bytes("") }));
   t.same(cost, { slots: 0, toNode: [0], toDoor: [1], onNetwork: 0 });
 });
 
 t.test("updates share slots as puts do", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const { answer, cost } = await door.costOf(() => Promise.all(KEYS.map((key) => door.update(key))));
   t.ok(answer.every(({ succeeded }) => succeeded));
   t.ok(cost.slots <= KEYS.length / 4, `${cost.slots} slots`);
 });
 
 t.test("a page with its count is one message each way, also after a page from another door", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const { revision } = door;
   const pages = [
     [{}, 64],
@@ -194,7 +194,7 @@ t.test("a page with its count is one message each way, also after a page from an
 });
 
 t.test("a compare of revisions and a list of keys read no value from the disk", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const { cluster, client } = door;
   const { leaseId } = await cluster.ended(client.grantLease({ ttlMs: 600_000 }));
   // The last flush that was written stays in memory, so another one has to follow it.
@@ -216,7 +216,7 @@ t.test("a compare of revisions and a list of keys read no value from the disk", 
 });
 
 t.test("an event is one message with both values, and the door does not ask for it", async (t) => {
-  const door = await openDoor(t);
+  const door = await openEtcdApi(t);
   const events = await door.watch();
   for (const key of KEYS.slice(0, 3)) {
     const { cost } = await door.costOf(() => door.cluster.admin.put(key, VALUE));
@@ -229,7 +229,7 @@ t.test("an event is one message with both values, and the door does not ask for 
 });
 
 t.test("a watch gets each change once, although pages fill and the stream is full", async (t) => {
-  const { cluster, stream, watch } = await openDoor(t);
+  const { cluster, stream, watch } = await openEtcdApi(t);
   const events = await watch();
   const revisions: number[] = [];
   for (let round = 0; round < 20; round++) {
@@ -247,7 +247,7 @@ t.test("a watch gets each change once, although pages fill and the stream is ful
 t.test(
   "the node checks the rights of the door's callers, also after the door has started again",
   async (t) => {
-    const { cluster, follower } = await openDoor(t);
+    const { cluster, follower } = await openEtcdApi(t);
     await cluster.principal(newToken("app"), "app/");
     const stored = present(cluster.nodes[follower]?.principals().get("app"), "it was created");
     // This door believes that the principal may do everything.

@@ -1,13 +1,13 @@
 import t from "tap";
 import { hashKeys } from "../../../../src/front/etcd/services/hash.ts";
-import { bytes, SimulatedDoor } from "./simulated-etcd-api.ts";
+import { bytes, SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
-const hashAt = (door: SimulatedDoor, revision = 0) => door.wait(hashKeys(revision, door.call()));
+const hashAt = (door: SimulatedEtcdApi, revision = 0) => door.wait(hashKeys(revision, door.call()));
 
 t.test("stores have the same hash only if their keys, values and revisions are the same", async (t) => {
   const stores = [["a=1", "b=2"], ["a=1", "b=2"], ["a=1", "b=3"], ["a=1", "c=2"], ["b=2", "a=1"], []];
   const hashes: number[] = [];
-  for (const entries of stores) hashes.push((await hashAt(await SimulatedDoor.with(t, ...entries))).hash);
+  for (const entries of stores) hashes.push((await hashAt(await SimulatedEtcdApi.with(t, ...entries))).hash);
   t.same(
     hashes.map((hash) => hashes.indexOf(hash)),
     [0, 0, 2, 3, 4, 5],
@@ -15,7 +15,7 @@ t.test("stores have the same hash only if their keys, values and revisions are t
 });
 
 t.test("a revision keeps its hash for as long as it can be read", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1", "b=2");
+  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2");
   const { hash, compactRevision } = await hashAt(door);
   t.equal(compactRevision, -1);
   await door.ask("KV.DeleteRange", { key: bytes("a") });

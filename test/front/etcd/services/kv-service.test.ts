@@ -3,12 +3,12 @@ import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { Writer } from "../../../../src/core/calls/writer.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { NodePort } from "../../../../src/front/port/node-port.ts";
-import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-etcd-api.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
 const key = bytes("a");
 
 t.test("a put can keep the value or the lease, and returns what it replaced", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1");
+  const door = await SimulatedEtcdApi.with(t, "a=1");
   await door.ask("Lease.LeaseGrant", { ID: 7n, TTL: 600 });
   await door.ask("KV.Put", { key, lease: 7n, ignoreValue: true });
   const { header, prevKv } = await door.ask("KV.Put", {
@@ -26,7 +26,7 @@ t.test("a put can keep the value or the lease, and returns what it replaced", as
 });
 
 t.test("a bad put gets the error that etcd names first, and writes nothing", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   for (const [request, message] of [
     [{ value: key, ignoreValue: true }, "key is not provided"],
     [{ key, value: key, ignoreValue: true, lease: 1n, ignoreLease: true }, "value is provided"],
@@ -41,7 +41,7 @@ t.test("a bad put gets the error that etcd names first, and writes nothing", asy
 });
 
 t.test("a delete counts its keys and returns them, and takes a revision only if it finds one", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3", "d=4");
+  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
   const inverted = await door.ask("KV.DeleteRange", { key: bytes("d"), rangeEnd: key });
   t.match(inverted, { deleted: 0, header: { revision: 5 } });
   t.match(await door.ask("KV.DeleteRange", { key }), { deleted: 1, header: { revision: 6 } });
@@ -53,7 +53,7 @@ t.test("a delete counts its keys and returns them, and takes a revision only if 
 t.test(
   "Compact ends reads below its revision for the door's callers, but not for kvd's own clients",
   async (t) => {
-    const door = await SimulatedDoor.with(t, "a=1", "a=2", "a=3");
+    const door = await SimulatedEtcdApi.with(t, "a=1", "a=2", "a=3");
     t.match(await door.ask("KV.Compact", { revision: 3 }), { header: { revision: 4 } });
     const past = await door.ask("KV.Range", { key, revision: 3 });
     t.same([pairs(past.kvs), past.header?.revision], [["a=2"], 4]);
@@ -67,7 +67,7 @@ t.test(
 );
 
 t.test("a cluster that cannot clear a range by one command deletes it in steps", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3", "d=4");
+  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
   const { execute } = NodePort.prototype;
   let stepsLeft = 1;
   t.capture(NodePort.prototype, "execute", async function (this: NodePort, operation: Operation) {
@@ -81,7 +81,7 @@ t.test("a cluster that cannot clear a range by one command deletes it in steps",
 
 t.test("a range delete whose outcome is unknown goes on in steps, and is executed only once", async (t) => {
   for (const wasExecuted of [false, true]) {
-    const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3");
+    const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
     const { execute } = NodePort.prototype;
     const { begin, requestIdText } = Writer.prototype;
     const begun = t.capture(Writer.prototype, "begin", begin);

@@ -1,16 +1,16 @@
 import { Readable } from "node:stream";
 import t from "tap";
 import { prefixGrant } from "../../../../src/core/kv/access/grants.ts";
-import { bytes, SimulatedDoor } from "./simulated-etcd-api.ts";
+import { bytes, SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
 /** Sends the ids on one stream, and returns each answer as `ID:TTL`. */
-async function renew(door: SimulatedDoor, ids: readonly bigint[]): Promise<string[]> {
+async function renew(door: SimulatedEtcdApi, ids: readonly bigint[]): Promise<string[]> {
   const responses = door.leases.LeaseKeepAlive(Readable.from(ids.map((ID) => ({ ID }))), door.call());
   return (await door.wait(Readable.from(responses).toArray())).map(({ ID, TTL }) => `${ID}:${TTL}`);
 }
 
 t.test("a grant reports the time to live that it got, and picks an id with large low bits", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   const { ID, TTL } = await door.ask("Lease.LeaseGrant", { TTL: -5 });
   t.equal(TTL, 2);
   t.ok(BigInt.asIntN(32, ID) >= 2 ** 24, `CoreDNS may take ${ID} as a TTL`);
@@ -27,7 +27,7 @@ t.test("a grant reports the time to live that it got, and picks an id with large
 });
 
 t.test("an id keeps all 64 bits in lists, keys, compares and the history", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   const key = bytes("a");
   for (const ID of [-1n, 1n - 2n ** 63n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 63n - 1n]) {
     t.equal((await door.ask("Lease.LeaseGrant", { ID, TTL: 60 })).ID, ID);
@@ -47,7 +47,7 @@ t.test("an id keeps all 64 bits in lists, keys, compares and the history", async
 });
 
 t.test("a lease lives while it is renewed, and is unknown once it has ended", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   await door.ask("Lease.LeaseGrant", { ID: 5n, TTL: 10 });
   await door.ask("KV.Put", { key: bytes("a"), lease: 5n });
   await door.cluster.runFor(6000);
@@ -64,14 +64,14 @@ t.test("a lease lives while it is renewed, and is unknown once it has ended", as
 });
 
 t.test("the list has every lease, also beyond one page", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   for (const ID of [1n, 2n, 3n]) await door.ask("Lease.LeaseGrant", { ID, TTL: 600 });
   door.intercept = (question) => ({ ...question, limit: 2 });
   t.same((await door.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }, { ID: 2n }, { ID: 3n }]);
 });
 
 t.test("a principal with a prefix reaches only its own leases", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   await door.ask("Lease.LeaseGrant", { ID: 1n, TTL: 600 });
   door.rights = { id: "app", role: "read-write", prefix: bytes("app/") };
   await door.ask("Lease.LeaseGrant", { ID: 2n, TTL: 600 });
@@ -83,7 +83,7 @@ t.test("a principal with a prefix reaches only its own leases", async (t) => {
 });
 
 t.test("a user gets the list, and a lease's keys, only if it may read them all", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   for (const [lease, key] of [
     [1n, "app/a"],
     [2n, "other"],

@@ -1,7 +1,7 @@
 import t from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { sharedDoor } from "../../../framework/etcd/shared-etcd-api.ts";
+import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { textOf } from "../../../framework/etcd/watcher.ts";
 
 const name = bytesOf("job");
@@ -25,7 +25,7 @@ async function changeOf<Result>(
 }
 
 t.test("a lock goes to the oldest key of its name, whoever wrote it", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const [first, second] = [await grant(client, 0xbb), await grant(client, 0xaa)];
   // Go's mutex writes such a key itself.
   await client.put("job/ff", "");
@@ -41,7 +41,7 @@ t.test("a lock goes to the oldest key of its name, whoever wrote it", async (t) 
 });
 
 t.test("a waiter that leaves gives up its place, and one whose lease has ended gets no lock", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const lease = await grant(client, 0xcc);
   const { key } = await etcd.call("Lock.Lock", { name });
   t.match(await client.get(key), { record: { leaseId: Number.parseInt(textOf(key).slice(4), 16) } });
@@ -62,7 +62,7 @@ t.test("a waiter that leaves gives up its place, and one whose lease has ended g
 });
 
 t.test("an observer sees each leader and each value that it proclaims", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const [first, second] = [await grant(client, 0xd2), await grant(client, 0xd1)];
   await t.rejects(etcd.call("Election.Leader", { name }), { message: "election: no leader" });
   const observing = etcd.stream("Election.Observe");

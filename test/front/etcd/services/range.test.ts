@@ -6,16 +6,16 @@ import { ListCounts } from "../../../../src/front/etcd/services/list-counts.ts";
 import { rangeParts } from "../../../../src/front/etcd/services/range.ts";
 import { select } from "../../../../src/front/etcd/services/selection.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
-import { ALL_KEYS, bytes, pairs, SimulatedDoor, sent } from "./simulated-etcd-api.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedEtcdApi, sent } from "./simulated-etcd-api.ts";
 
 /** Makes the store answer in pages of two keys, and calls `between` after each. */
-function shortenPages(door: SimulatedDoor, between = async (): Promise<unknown> => undefined): void {
+function shortenPages(door: SimulatedEtcdApi, between = async (): Promise<unknown> => undefined): void {
   door.intercept = (question) => ({ ...question, limit: Math.min(question.limit ?? 2, 2) });
   door.afterRead = between;
 }
 
 t.test("a range is filtered, sorted and cut, and its count ignores all three", async (t) => {
-  const door = await SimulatedDoor.with(t, "c=1", "a=4", "e=2", "b=5", "d=3", "c=9");
+  const door = await SimulatedEtcdApi.with(t, "c=1", "a=4", "e=2", "b=5", "d=3", "c=9");
   shortenPages(door);
   const cases: [RequestOf<"KV.Range">, string, more: boolean][] = [
     [{ limit: 3 }, "a=4 b=5 c=9", true],
@@ -43,7 +43,7 @@ t.test("a range is filtered, sorted and cut, and its count ignores all three", a
 t.test(
   "all pages of a range and its count have one revision, whatever is written between them",
   async (t) => {
-    const door = await SimulatedDoor.with(t, "a=1", "b=1", "c=1", "d=1", "e=1");
+    const door = await SimulatedEtcdApi.with(t, "a=1", "b=1", "c=1", "d=1", "e=1");
     shortenPages(door, () => door.client.deleteRange({ start: "c" }));
     const { kvs, count, header } = await door.ask("KV.Range", { ...ALL_KEYS, limit: 3 });
     t.same([pairs(kvs), count, header?.revision], [["a=1", "b=1", "c=1"], 5, 6]);
@@ -54,7 +54,7 @@ t.test(
 t.test(
   "a list in pages is counted once, and after that only the keys that another door has served",
   async (t) => {
-    const door = await SimulatedDoor.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
+    const door = await SimulatedEtcdApi.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
     const counted: number[] = [];
     door.afterRead = (page) => void counted.push((page as Page).counted);
     const leftFrom = async (start: string, revision: number): Promise<number> =>
@@ -109,7 +109,7 @@ t.test("a range beyond its bound is refused, and a sorted one holds only what it
 });
 
 t.test("the parts of a stream make up the reply to a range, and show one revision", async (t) => {
-  const door = await SimulatedDoor.with(t, "c=1", "a=4", "e=2", "b=5", "d=3");
+  const door = await SimulatedEtcdApi.with(t, "c=1", "a=4", "e=2", "b=5", "d=3");
   const partsOf = (request: RequestOf<"KV.Range">) => {
     const parts = rangeParts(
       sent("RangeRequest", { ...ALL_KEYS, ...request }),

@@ -3,7 +3,7 @@ import { present } from "../../../../src/core/base/assert.ts";
 import { type Failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { kvService } from "../../../../src/front/etcd/services/kv-service.ts";
 import { leaseService } from "../../../../src/front/etcd/services/lease-service.ts";
-import type { DoorCall } from "../../../../src/front/etcd/services/service.ts";
+import type { EtcdCall } from "../../../../src/front/etcd/services/service.ts";
 import { NodePort } from "../../../../src/front/port/node-port.ts";
 import { decode, encode, type MessageName } from "../../../../src/system/etcd-protocol/codec.ts";
 import { toEtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
@@ -36,7 +36,7 @@ export function sent<Name extends MessageName>(name: Name, message: Sparse<Messa
 }
 
 /** A call without a deadline or a limit on its memory. */
-export function callOf(port: NodePort, rights?: DoorCall["rights"]): DoorCall {
+export function callOf(port: NodePort, rights?: EtcdCall["rights"]): EtcdCall {
   const options = { timeoutMs: 7000, rights };
   return {
     port: port.with(options),
@@ -52,13 +52,13 @@ export function callOf(port: NodePort, rights?: DoorCall["rights"]): DoorCall {
 }
 
 /** The services for keys and leases at a node of a plain cluster in virtual time, without a server in front of them. */
-export class SimulatedDoor {
+export class SimulatedEtcdApi {
   readonly cluster: KeyedCluster;
   readonly node: number;
   readonly front: ReturnType<KeyedCluster["front"]>;
   readonly client: KeyedCluster["admin"];
   /** Those of the calls. */
-  rights: DoorCall["rights"];
+  rights: EtcdCall["rights"];
   heldBytes = 0;
   /** Sees each read and each poll first. It may refuse it, or return another question. */
   intercept: (question: Question) => Failure | Question | undefined = () => undefined;
@@ -92,26 +92,26 @@ export class SimulatedDoor {
 
   /** The node's end of its stream. */
   get nodeStream() {
-    return present(this.cluster.frontStreams[this.node], "a node has that role").other;
+    return present(this.cluster.gatewayStreams[this.node], "a node has that role").other;
   }
 
   /** The leader's door. Puts each `KEY=VALUE` at a revision of its own, from revision 2 on. */
-  static with(t: Test, ...entries: string[]): Promise<SimulatedDoor> {
-    return SimulatedDoor.at("leader", t, ...entries);
+  static with(t: Test, ...entries: string[]): Promise<SimulatedEtcdApi> {
+    return SimulatedEtcdApi.at("leader", t, ...entries);
   }
 
-  static async at(role: "leader" | "follower", t: Test, ...entries: string[]): Promise<SimulatedDoor> {
+  static async at(role: "leader" | "follower", t: Test, ...entries: string[]): Promise<SimulatedEtcdApi> {
     const cluster = new KeyedCluster({}, { isPlain: true });
     t.teardown(() => cluster.admin.close());
     await cluster.ended(cluster.admin.advanceRevision(1));
-    const door = new SimulatedDoor(t, cluster, role);
+    const door = new SimulatedEtcdApi(t, cluster, role);
     await door.ask("KV.Range", { key: bytes("a") });
     for (const [key = "", value = ""] of entries.map((entry) => entry.split("=")))
       await door.ask("KV.Put", { key: bytes(key), value: bytes(value) });
     return door;
   }
 
-  call(): DoorCall {
+  call(): EtcdCall {
     return {
       ...callOf(this.front.port, this.rights),
       hold: (count) => {
@@ -128,7 +128,7 @@ export class SimulatedDoor {
   async ask<Name extends Unary>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>> {
     const method = METHODS.find((one) => `${one.service}.${one.name}` === name);
     if (method === undefined) throw new Error(`there is no method ${name}`);
-    const handle = this.#methods[method.name] as (request: unknown, call: DoorCall) => Promise<object>;
+    const handle = this.#methods[method.name] as (request: unknown, call: EtcdCall) => Promise<object>;
     try {
       const response = await this.wait(handle(sent(method.request, request as object), this.call()));
       return sent(method.response, response) as ResponseOf<Name>;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { failure } from "../../../../src/core/base/errors.ts";
-import { FrontCall } from "../../../../src/node/runtime/requests/gateway-port.ts";
+import { GatewayCall } from "../../../../src/node/runtime/requests/gateway-port.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {
@@ -9,7 +9,7 @@ import type {
   RequestOp,
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
-import { ALL_KEYS, bytes, pairs, SimulatedDoor } from "./simulated-etcd-api.ts";
+import { ALL_KEYS, bytes, pairs, SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
 type Operation = Sparse<RequestOp>;
 
@@ -24,7 +24,7 @@ const LIST: Operation = { requestRange: ALL_KEYS };
 const NEVER: Sparse<Compare> = { key: bytes("a"), target: "VERSION", result: "LESS", version: 0 };
 
 t.test("each range sees the writes before it, and none after it", async (t) => {
-  const door = await SimulatedDoor.at("follower", t, "a=1", "b=2", "c=3", "d=4");
+  const door = await SimulatedEtcdApi.at("follower", t, "a=1", "b=2", "c=3", "d=4");
   const success = [LIST, put("b"), LIST, remove("c"), remove("c", "e"), LIST, put("aa"), LIST];
   const { responses, header } = await door.ask("KV.Txn", { success });
   const lists = responses.flatMap(({ responseRange }) => responseRange ?? []);
@@ -44,7 +44,7 @@ t.test("each range sees the writes before it, and none after it", async (t) => {
 t.test(
   "compares follow etcd for absent keys, empty ranges and numbers that kvd cannot represent",
   async (t) => {
-    const door = await SimulatedDoor.with(t, "a=1", "b=2");
+    const door = await SimulatedEtcdApi.with(t, "a=1", "b=2");
     const cases: [Sparse<Compare>, boolean][] = [
       [{ key: bytes("a"), target: "VALUE", result: "NOT_EQUAL", value: bytes("2") }, true],
       [{ key: bytes("none"), target: "VALUE", result: "NOT_EQUAL", value: bytes("2") }, false],
@@ -74,7 +74,7 @@ t.test(
 );
 
 t.test("a transaction with a fault is refused, and writes nothing", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1");
+  const door = await SimulatedEtcdApi.with(t, "a=1");
   const future: Operation = { requestRange: { key: bytes("a"), revision: 9 } };
   const foreignLease: Operation = { requestPut: { key: bytes("c"), lease: -1n } };
   const lists = (count: number): Operation[] => Array.from({ length: count }, () => LIST);
@@ -105,17 +105,17 @@ t.test("a transaction with a fault is refused, and writes nothing", async (t) =>
 
 t.test("a large reply is whole although the leader has died before it could answer", async (t) => {
   const old = `a=${"x".repeat(10_000)}`;
-  const door = await SimulatedDoor.at("follower", t, old);
+  const door = await SimulatedEtcdApi.at("follower", t, old);
   const { cluster } = door;
   const leader = cluster.nodes.findIndex((node) => node.status().role === "leader");
-  const repeats = t.capture(FrontCall.prototype, "repeatAt", FrontCall.prototype.repeatAt);
+  const repeats = t.capture(GatewayCall.prototype, "repeatAt", GatewayCall.prototype.repeatAt);
   const { onReply } = Relay.prototype;
   const replies = t.capture(
     Relay.prototype,
     "onReply",
     function (this: Relay, ...reply: Parameters<typeof onReply>) {
       if (replies.calls.length > 0) return onReply.apply(this, reply);
-      cluster.frontStreams[leader]?.timers.soon(() => cluster.kill(leader));
+      cluster.gatewayStreams[leader]?.timers.soon(() => cluster.kill(leader));
     },
   );
   const get: Operation = { requestRange: { key: bytes("a") } };
@@ -128,7 +128,7 @@ t.test("a large reply is whole although the leader has died before it could answ
 t.test(
   "the door reads the pages that its node has left out, and without them a write's outcome is unknown",
   async (t) => {
-    const door = await SimulatedDoor.with(t, "a=1");
+    const door = await SimulatedEtcdApi.with(t, "a=1");
     door.nodeStream.unsentBytes = 2 ** 20 + 1;
     const { responses } = await door.ask("KV.Txn", { success: [put("a", "2"), LIST] });
     t.same(pairs([responses[0]?.responsePut?.prevKv, responses[1]?.responseRange?.kvs[0]]), ["a=1", "a=2"]);
@@ -144,7 +144,7 @@ t.test(
 
 t.test("a reply is whole although its records exceed the pages of one call", async (t) => {
   const keys = ["a", "b", "c", "d"];
-  const door = await SimulatedDoor.with(t, ...keys.map((key) => `${key}=${key.repeat(600_000)}`));
+  const door = await SimulatedEtcdApi.with(t, ...keys.map((key) => `${key}=${key.repeat(600_000)}`));
   const gets = keys.map((key): Operation => ({ requestRange: { key: bytes(key) } }));
   const sizes = (kvs: readonly KeyValue[] = []) => kvs.map(({ value }) => value.length);
   const read = await door.ask("KV.Txn", { success: gets });
@@ -160,7 +160,7 @@ t.test("a reply is whole although its records exceed the pages of one call", asy
 });
 
 t.test("a principal's transaction that reads beyond its prefix writes nothing", async (t) => {
-  const door = await SimulatedDoor.with(t, "secret=1");
+  const door = await SimulatedEtcdApi.with(t, "secret=1");
   door.rights = { id: "app", role: "read-write", prefix: bytes("app/") };
   await t.rejects(door.ask("KV.Txn", { success: [put("app/a"), LIST] }), /permission denied/);
   await t.rejects(door.ask("KV.Range", { ...ALL_KEYS, countOnly: true }), /permission denied/);
@@ -172,7 +172,7 @@ t.test("a principal's transaction that reads beyond its prefix writes nothing", 
 });
 
 t.test("a transaction that deletes a range may take longer than other requests", async (t) => {
-  const door = await SimulatedDoor.with(t, "a=1", "b=2", "c=3");
+  const door = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
   const writes = t.capture(door.front.stream, "start", door.front.stream.start);
   for (const operation of [remove("c"), remove("a", "c")]) await door.ask("KV.Txn", { success: [operation] });
   t.same(
@@ -182,7 +182,7 @@ t.test("a transaction that deletes a range may take longer than other requests",
 });
 
 t.test("a serializable transaction counts none of the keys of a delete that is under way", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   const { client, cluster, node } = door;
   const { revision } = await door.wait(
     client.putAll(Array.from({ length: 300 }, (_, key) => [`a/${key}`, ""])),

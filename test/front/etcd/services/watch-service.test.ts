@@ -15,9 +15,9 @@ import type {
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
 import { keysOf } from "../../../../src/system/io/principal-token.ts";
-import { ownDoors, sharedDoor } from "../../../framework/etcd/shared-etcd-api.ts";
+import { ownDoors, sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { eventTexts, textOf, under, Watcher } from "../../../framework/etcd/watcher.ts";
-import { SimulatedDoor, sent } from "./simulated-etcd-api.ts";
+import { SimulatedEtcdApi, sent } from "./simulated-etcd-api.ts";
 
 const TOO_MANY = "rpc error: code = ResourceExhausted desc = etcdserver: too many requests";
 const DEFAULTS: WatchCreateRequest = {
@@ -32,15 +32,15 @@ const DEFAULTS: WatchCreateRequest = {
 };
 
 /** A test of the service in virtual time, which decides when a response is read. */
-function localTest(title: string, story: (t: Test, door: SimulatedDoor) => Promise<void>): void {
+function localTest(title: string, story: (t: Test, door: SimulatedEtcdApi) => Promise<void>): void {
   t.test(title, async (t) => {
-    const door = await SimulatedDoor.with(t);
+    const door = await SimulatedEtcdApi.with(t);
     await door.wait(story(t, door));
   });
 }
 
 /** It counts the polls of the service's feeds. */
-function localService(t: Test, door: SimulatedDoor, limits: Partial<WatchLimits> = {}) {
+function localService(t: Test, door: SimulatedEtcdApi, limits: Partial<WatchLimits> = {}) {
   const { follow } = NodePort.prototype;
   const counts = { polls: 0, open: 0 };
   t.capture(NodePort.prototype, "follow", function (this: NodePort, ...asked: Parameters<typeof follow>) {
@@ -50,7 +50,7 @@ function localService(t: Test, door: SimulatedDoor, limits: Partial<WatchLimits>
   });
   const service = watchService(door.front, {
     streamWatchesMax: 1000,
-    doorWatchesMax: 1000,
+    etcdWatchesMax: 1000,
     revisionBytesMax: 2 ** 20,
     catchUpsMax: 1,
     progressMs: 20,
@@ -73,7 +73,7 @@ function localService(t: Test, door: SimulatedDoor, limits: Partial<WatchLimits>
 }
 
 t.test("each watch of a stream gets its own keys, previous records and kinds of event", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const { revision } = await client.put("a/1", "old");
   const watcher = new Watcher(etcd);
   t.match(await watcher.create({ key: bytesOf("a/1") }), {
@@ -110,7 +110,7 @@ t.test("each watch of a stream gets its own keys, previous records and kinds of 
 t.test(
   "ids can be chosen, a cancelled watch gets nothing more, and a refusal leaves the stream open",
   async (t) => {
-    const { etcd, client } = await sharedDoor(t);
+    const { etcd, client } = await sharedEtcdApi(t);
     const watcher = new Watcher(etcd);
     const key = bytesOf("k");
     const ids = [];
@@ -133,7 +133,7 @@ t.test(
 );
 
 t.test("a watch starts in the past or in the future, but not below the floor", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const { revision: first } = await client.put("k", "1");
   await client.put("k", "2");
   await client.raiseFloor(first + 1);
@@ -155,7 +155,7 @@ t.test("a watch starts in the past or in the future, but not below the floor", a
 });
 
 t.test("progress names the cluster's revision, unless a watch starts in the future", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const watcher = new Watcher(etcd);
   await watcher.create({ key: bytesOf("quiet") });
   const { revision } = await client.put("other", "1");
@@ -169,7 +169,7 @@ t.test("progress names the cluster's revision, unless a watch starts in the futu
 });
 
 t.test("under load, progress follows exactly the events up to its revision", async (t) => {
-  const { etcd, client } = await sharedDoor(t);
+  const { etcd, client } = await sharedEtcdApi(t);
   const watcher = new Watcher(etcd);
   let seen = (await watcher.create(under("a"))).header?.revision ?? 0;
   const last = seen + 200;
@@ -192,7 +192,7 @@ t.test("under load, progress follows exactly the events up to its revision", asy
 t.test(
   "a revision of several pages comes in one response, or in fragments if they are asked for",
   async (t) => {
-    const { etcd, client } = await sharedDoor(t);
+    const { etcd, client } = await sharedEtcdApi(t);
     const watcher = new Watcher(etcd);
     await watcher.create(under("a"));
     await watcher.create({ ...under("a"), fragment: true });
@@ -231,7 +231,7 @@ localTest(
 );
 
 t.test("requests that are sent at once are answered in their order", async (t) => {
-  const { etcd } = await sharedDoor(t);
+  const { etcd } = await sharedEtcdApi(t);
   const watcher = new Watcher(etcd);
   const expected = [];
   for (let watchId = 1n; watchId <= 100n; watchId++) {
@@ -276,7 +276,7 @@ localTest("only a watch that asks is told its progress while it is quiet", async
 
 localTest("watches share one poll, which ends with them, and their number is limited", async (t, door) => {
   const { client } = door;
-  const { open, counts } = localService(t, door, { streamWatchesMax: 50, doorWatchesMax: 51 });
+  const { open, counts } = localService(t, door, { streamWatchesMax: 50, etcdWatchesMax: 51 });
   const [first, second] = [open(), open()];
   for (let count = 0; count < 50; count++) await first.create(under("a"));
   t.match(await first.create(under("a")), { canceled: true, cancelReason: TOO_MANY });

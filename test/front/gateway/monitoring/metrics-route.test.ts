@@ -7,7 +7,7 @@ import { metricsRoute } from "../../../../src/front/gateway/monitoring/metrics-r
 import { nodeMetrics } from "../../../../src/front/gateway/monitoring/node-metrics.ts";
 import { processMetrics } from "../../../../src/front/process/process-metrics.ts";
 import { processReporter } from "../../../../src/node/daemon/process-report.ts";
-import type { SteeringNotice } from "../../../../src/node/runtime/health/notices.ts";
+import type { PlacementNotice } from "../../../../src/node/runtime/health/notices.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("node and HTTP metrics are served without a token", async (t) => {
@@ -74,7 +74,7 @@ t.test("a figure that only rises is a counter, and ends in _total; times are sec
 });
 
 t.test("events are counted from zero on", async (t) => {
-  const events: Readonly<Record<Exclude<(Notice | SteeringNotice)["kind"], "probe">, number>> = {
+  const events: Readonly<Record<Exclude<(Notice | PlacementNotice)["kind"], "probe">, number>> = {
     alarm: 0,
     "became-candidate": 0,
     "became-leader": 0,

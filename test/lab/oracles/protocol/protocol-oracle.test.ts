@@ -3,9 +3,9 @@ import {
   BALLOT_ZERO,
   type Ballot,
   ballot,
-  HOME_GROUP,
   NOBODY,
   nodeId,
+  ROOT_GROUP,
   type Slot,
   slot,
 } from "../../../../src/core/base/ids.ts";
@@ -71,7 +71,7 @@ class World {
     this.#views[index] = { ...(this.#views[index] ?? VIEW), ...view };
     const writeSequence = effects.writes === undefined ? 0 : ++this.#sequence;
     this.#oracle.onStep(index, {
-      group: HOME_GROUP,
+      group: ROOT_GROUP,
       nowMs: 0,
       input,
       effects: { ...NO_EFFECTS, ...effects, writeSequence },
@@ -82,7 +82,7 @@ class World {
   /** The writes of one step, and then that they are on disk. */
   write(index: number, input: Input, writes: readonly Write[], view: Partial<ReplicaView> = {}): void {
     this.step(index, input, { writes }, view);
-    (this.disks[index] as DiskRecord).log(HOME_GROUP).apply(writes);
+    (this.disks[index] as DiskRecord).log(ROOT_GROUP).apply(writes);
     this.step(index, { kind: "durable", writeSequence: this.#sequence });
   }
 
@@ -223,7 +223,7 @@ t.test("a new leader gives what it asked of the one before, and no index of its 
 t.test("the log is truncated below what every state holds", async (t) => {
   const world = new World().choose();
   t.throws(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }), /^I17/);
-  for (const disk of world.disks) disk.stateWatermarks.set(HOME_GROUP, slot(2));
+  for (const disk of world.disks) disk.stateWatermarks.set(ROOT_GROUP, slot(2));
   t.doesNotThrow(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }));
 });
 

@@ -1,6 +1,6 @@
 import t from "tap";
 import { nodeId } from "../../../../src/core/base/ids.ts";
-import { HOME_AGE_MS_MAX } from "../../../../src/core/base/limits.ts";
+import { ROOT_AGE_MS_MAX } from "../../../../src/core/base/limits.ts";
 import { awaitMoves, awaitOrder } from "../../../../src/lab/shards/recovery.ts";
 import { Groups } from "../../../../src/node/runtime/groups/groups.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
@@ -31,7 +31,7 @@ t.test("a group stops serving when its nodes cannot learn of revoked principals"
   await ended(client.put("p/{1}", "v"));
   for (const id of [3, 4]) node(id).kill();
   await t.resolves(ended(client.put("p/{1}", "w")), "the group has a majority, though home has none");
-  await cluster.runFor(HOME_AGE_MS_MAX);
+  await cluster.runFor(ROOT_AGE_MS_MAX);
   await t.rejects(ended(client.get("p/{1}", { timeoutMs: 2000 })), /not heard from home/);
   await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from home/);
 });

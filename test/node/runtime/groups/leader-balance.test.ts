@@ -5,7 +5,7 @@ import { preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { LeaderBalance } from "../../../../src/node/runtime/groups/leader-balance.ts";
 
 /** The times of the hand-overs in 20 s. The leader chooses a slot for each heartbeat. */
-function handOvers({ lag = 1, hasResigned = false }): number[] {
+function transfers({ lag = 1, hasResigned = false }): number[] {
   const balance = new LeaderBalance(2 as NodeId);
   if (hasResigned) balance.onResigned(0);
   return Array.from({ length: 400 }, (_, beat) => beat * 50).filter((nowMs, beat) => {
@@ -15,12 +15,12 @@ function handOvers({ lag = 1, hasResigned = false }): number[] {
 }
 
 t.test("only a member that keeps up gets the lead, and attempts become rarer", async (t) => {
-  t.same(handOvers({}), [50, 2050, 6050, 14050]);
-  t.same(handOvers({ lag: 20 }), []);
+  t.same(transfers({}), [50, 2050, 6050, 14050]);
+  t.same(transfers({ lag: 20 }), []);
 });
 
 t.test("a member that gave the lead away gets it back late", async (t) => {
-  t.equal(handOvers({ hasResigned: true })[0], 10_000);
+  t.equal(transfers({ hasResigned: true })[0], 10_000);
 });
 
 t.test("a leader that cannot serve gives way", async (t) => {

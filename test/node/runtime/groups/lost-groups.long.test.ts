@@ -1,7 +1,7 @@
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { present } from "../../../../src/core/base/assert.ts";
-import { type GroupId, HOME_GROUP, nodeId } from "../../../../src/core/base/ids.ts";
+import { type GroupId, nodeId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { keyText, textBytes } from "../../../../src/core/kv/key-text.ts";
 import { ALL_HOME, groupOf } from "../../../../src/core/kv/shards/map.ts";
 import type { MovePart } from "../../../../src/core/kv/shards/owned-shards.ts";
@@ -65,7 +65,7 @@ t.test(
   "a move to a group without a majority is cancelled, and the group deletes its copy when it returns",
   async (t) => {
     const { cluster, ended, node, change, assign, failAt, entries } = await fiveNodes();
-    await failAt(ONE, HOME_GROUP, "offered");
+    await failAt(ONE, ROOT_GROUP, "offered");
     await change(() => [{ kind: "cancel-moves" }]);
     await awaitMoves(cluster);
     t.same(cluster.ledger.map.prefixes, []);
@@ -85,7 +85,7 @@ t.test(
 
 for (const [group, kind] of [
   [ONE, "copying"],
-  [HOME_GROUP, "released"],
+  [ROOT_GROUP, "released"],
   [ONE, "adopted"],
 ] as const) {
   t.test(`no key is lost with a target group that fails at '${kind}'`, async (t) => {
@@ -105,16 +105,16 @@ for (const [group, kind] of [
 }
 
 for (const [group, kind] of [
-  [HOME_GROUP, "copying"],
+  [ROOT_GROUP, "copying"],
   [ONE, "offered"],
   [ONE, "released"],
-  [HOME_GROUP, "adopted"],
+  [ROOT_GROUP, "adopted"],
 ] as const) {
   t.test(`a source group that fails at '${kind}' is recovered from its survivor`, async (t) => {
     const { cluster, ended, assign, failAt, lose, entries } = await fiveNodes();
     await ended(assign(ONE));
     await awaitMoves(cluster);
-    await failAt(HOME_GROUP, group, kind);
+    await failAt(ROOT_GROUP, group, kind);
     await lose(3);
     await awaitMoves(cluster);
     t.same(await entries(), ALL);
@@ -175,7 +175,7 @@ t.test("a group that is only cut off has stopped serving before another one star
 t.test("a move that waits for a lost majority raises an alarm, until it goes on", async (t) => {
   const { cluster, client, ended, node, failAt, entries } = await fiveNodes();
   const alarms = async () => (await ended(client.status(node(1).address))).alarms.join();
-  await failAt(ONE, HOME_GROUP, "offered");
+  await failAt(ONE, ROOT_GROUP, "offered");
   t.notMatch(await alarms(), /a move of shards waits/);
   await cluster.runFor(45_000);
   t.match(await alarms(), /a move of shards waits for group 1/);

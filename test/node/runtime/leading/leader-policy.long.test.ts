@@ -1,7 +1,7 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
-import { sickMembers } from "../../../../src/tools/monitor/degraded-members.ts";
+import { degradedMembers } from "../../../../src/tools/monitor/degraded-members.ts";
 import { moveText } from "../../../../src/tools/monitor/last-move.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
@@ -68,7 +68,7 @@ t.test("a distant member is not sick, and leads if it is preferred", async (t) =
   await set({ preferred: [other.name] });
   await write(40);
   t.same(await write(30), [other.name]);
-  t.same(sickMembers(await poll()), []);
+  t.same(degradedMembers(await poll()), []);
 });
 
 t.test("a preferred member does not lead while its loss comes and goes", async (t) => {
@@ -77,7 +77,7 @@ t.test("a preferred member does not lead while its loss comes and goes", async (
   cluster.network.makeLossy(first.host, 0.3);
   await write(30);
   t.match(await lastMove(), /because a write took [\d.]+ ms \(packet loss\), and would take/);
-  t.match(sickMembers(await poll()), [{ name: first.name, cause: "loss" }]);
+  t.match(degradedMembers(await poll()), [{ name: first.name, cause: "loss" }]);
   for (const chance of [0, 0.3, 0, 0.3, 0, 0.3]) {
     cluster.network.makeLossy(first.host, chance);
     t.notOk((await write(15)).includes(first.name));
@@ -85,7 +85,7 @@ t.test("a preferred member does not lead while its loss comes and goes", async (
   cluster.network.heal();
   await write(60);
   t.same(await write(1), [first.name], "it leads again once it stays sound");
-  t.same(sickMembers(await poll()), []);
+  t.same(degradedMembers(await poll()), []);
 });
 
 t.test("a slow leader stays while moves for speed are off", async (t) => {

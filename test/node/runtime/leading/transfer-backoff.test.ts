@@ -1,9 +1,9 @@
 import t from "tap";
-import { HOME_GROUP, nodeId } from "../../../../src/core/base/ids.ts";
-import { Patience } from "../../../../src/node/runtime/leading/transfer-backoff.ts";
+import { nodeId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
+import { TransferBackoff } from "../../../../src/node/runtime/leading/transfer-backoff.ts";
 
 const MOVE = {
-  group: HOME_GROUP,
+  group: ROOT_GROUP,
   from: nodeId(1),
   to: nodeId(2),
   reason: "speed",
@@ -13,20 +13,20 @@ const MOVE = {
 } as const;
 
 function after(streak: number) {
-  const patience = new Patience();
-  patience.onMoved({ ...MOVE, streak }, 0);
-  return patience;
+  const backoff = new TransferBackoff();
+  backoff.onMoved({ ...MOVE, streak }, 0);
+  return backoff;
 }
 
 /** For how many seconds this cost has to last. */
-function seconds(patience: Patience, fromMs: number, startMs = 0) {
+function seconds(backoff: TransferBackoff, fromMs: number, startMs = 0) {
   for (let ms = 0; ; ms += 250)
-    if (patience.weigh({ ...MOVE, fromMs }, startMs + ms) === "move") return ms / 1000;
+    if (backoff.weigh({ ...MOVE, fromMs }, startMs + ms) === "move") return ms / 1000;
 }
 
 t.test("a small gain has to last longer than a large one", async (t) => {
   t.same(
-    [82, 12].map((ms) => seconds(new Patience(), ms)),
+    [82, 12].map((ms) => seconds(new TransferBackoff(), ms)),
     [3, 15],
   );
 });
@@ -42,10 +42,10 @@ t.test("a move that has not helped makes the next one wait, each time longer", a
 t.test(
   "a member that was slow gets the lead back only after it has been sound without a break",
   async (t) => {
-    const patience = after(1);
-    patience.onRelapse(20_000);
+    const backoff = after(1);
+    backoff.onRelapse(20_000);
     t.same(
-      [49_000, 50_000].map((ms) => patience.isOnProbation(MOVE.from, ms)),
+      [49_000, 50_000].map((ms) => backoff.isOnProbation(MOVE.from, ms)),
       [true, false],
     );
     t.ok(after(2).isOnProbation(MOVE.from, 59_000));
@@ -54,19 +54,19 @@ t.test(
 
 t.test("advice that holds in most rounds adds up, and advice that holds in few does not", async (t) => {
   const moves = (roundsOfTen: number) => {
-    const patience = new Patience();
+    const backoff = new TransferBackoff();
     for (let round = 0; round < 80; round++)
-      if (round % 10 >= roundsOfTen) patience.doubt(250 * round);
-      else if (patience.weigh(MOVE, 250 * round) === "move") return true;
+      if (round % 10 >= roundsOfTen) backoff.doubt(250 * round);
+      else if (backoff.weigh(MOVE, 250 * round) === "move") return true;
     return false;
   };
   t.same([7, 4].map(moves), [true, false]);
 });
 
 t.test("a small gain that comes from loss need not last longer", async (t) => {
-  const patience = new Patience();
+  const backoff = new TransferBackoff();
   const verdicts = Array.from({ length: 13 }, (_, round) =>
-    patience.weigh({ ...MOVE, cause: "loss", fromMs: 12 }, 250 * round),
+    backoff.weigh({ ...MOVE, cause: "loss", fromMs: 12 }, 250 * round),
   );
   t.equal(verdicts.indexOf("move"), 12);
 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ballot, type GroupId, HOME_GROUP, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import { ballot, type GroupId, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import type { LinkId, Withdrawable } from "../../../../src/core/transport/service.ts";
 import { GRACE_BYTES_MAX, GRACE_MS } from "../../../../src/node/runtime/members/late-accepts.ts";
 import { PeerSender } from "../../../../src/node/runtime/members/peer-sender.ts";
@@ -19,7 +19,7 @@ class Leader {
   #next = 1;
   #withdrawn = 0;
 
-  constructor(group = HOME_GROUP) {
+  constructor(group = ROOT_GROUP) {
     const context = fakeContext({
       group,
       clock: { nowMs: () => this.nowMs },

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
 import { settledPromises } from "../../../../src/system/io/settled-promises.ts";
@@ -49,8 +49,8 @@ for (const [name, isPaused, heldWrites] of [
     // The lab's checks would end the run as soon as the logs differ.
     const { scheduler } = cluster;
     cluster.ledger.onChosen = () => undefined;
-    cluster.protocolOf(HOME_GROUP).onStep = () => undefined;
-    cluster.protocolOf(HOME_GROUP).onDeath = () => undefined;
+    cluster.protocolOf(ROOT_GROUP).onStep = () => undefined;
+    cluster.protocolOf(ROOT_GROUP).onDeath = () => undefined;
     cluster.runFor = async (ms, isDone = () => false) => {
       for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= 50)
         await scheduler.run(scheduler.nowMs + 50, settledPromises, () => false);
@@ -60,7 +60,7 @@ for (const [name, isPaused, heldWrites] of [
       const leading = cluster.members.find(
         ({ isUp, host, isServing }) => isUp && host.state !== "paused" && isServing,
       );
-      leading?.groups[0]?.steering.handOver(member.id);
+      leading?.groups[0]?.placement.handOver(member.id);
       await cluster.runFor(500);
     };
     const [copied, holder, lagging] = [node(1), node(2), node(3)];

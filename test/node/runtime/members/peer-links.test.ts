@@ -5,7 +5,7 @@ import {
   CLUSTER_0_4,
   type ClusterVersion,
 } from "../../../../src/core/base/cluster-version.ts";
-import { BALLOT_ZERO, ballot, HOME_GROUP, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ballot, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { withDisks } from "../../../../src/core/paxos/membership/founding.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without } from "../../../../src/core/paxos/membership/membership-step.ts";
@@ -100,12 +100,12 @@ function harness(records: readonly PeerRecord[] = [], pins?: PinnedKeys) {
     () => home.clusterVersion,
     pins,
   );
-  disks.onOpened(HOME_GROUP, {
+  disks.onOpened(ROOT_GROUP, {
     promised: ballot(5, nodeId(1)),
     acceptedMax: ballot(4, nodeId(1)),
     end: slot(9),
   });
-  const witness = (message: Message): void => disks.witness(nodeId(1), received(HOME_GROUP, message));
+  const witness = (message: Message): void => disks.witness(nodeId(1), received(ROOT_GROUP, message));
   const links = new PeerLinks({ identity, roster, transport }, disks, new HostNames(), pins);
   return { transport, home, links, disks, witness, roster, remembered, dialed, closed };
 }

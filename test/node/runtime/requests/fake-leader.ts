@@ -2,7 +2,7 @@ import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { Input, ReplicaView } from "../../../../src/core/paxos/effects.ts";
 import type { ChangeRefusal } from "../../../../src/core/paxos/membership/change-refusal.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
-import type { Steering } from "../../../../src/node/runtime/leading/leader-placement.ts";
+import type { LeaderPlacement } from "../../../../src/node/runtime/leading/leader-placement.ts";
 import { type MovedMember, Roster } from "../../../../src/node/runtime/members/roster.ts";
 
 /** A group whose membership changes when the test says so. */
@@ -38,11 +38,11 @@ export class FakeLeader {
     if (input.kind === "change") this.begun = input.membership;
   }
 
-  readonly steering = {
+  readonly placement = {
     handOver: () => {
       this.handedOver++;
     },
-  } as Steering;
+  } as LeaderPlacement;
 
   /** Chooses the pending change, and optionally settles it. */
   choose(isSettled: boolean): void {

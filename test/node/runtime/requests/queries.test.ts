@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Failure } from "../../../../src/core/base/errors.ts";
 import { failure } from "../../../../src/core/base/errors.ts";
-import { HOME_GROUP, nodeId, type Slot } from "../../../../src/core/base/ids.ts";
+import { nodeId, ROOT_GROUP, type Slot } from "../../../../src/core/base/ids.ts";
 import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import type { ReplyBody } from "../../../../src/core/wire/reply-messages.ts";
@@ -18,7 +18,7 @@ function world() {
   const answers = new Map<string, ReplyBody["kind"]>();
   let refusal: Failure | undefined;
   const machine = {
-    ownedShards: new OwnedShards(HOME_GROUP, undefined),
+    ownedShards: new OwnedShards(ROOT_GROUP, undefined),
     principals,
     clearings: [],
     revision: 1,

@@ -1,5 +1,5 @@
 import t from "tap";
-import { type GroupId, HOME_GROUP, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
+import { type GroupId, type NodeId, nodeId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeReply, decodeRequest } from "../../../../src/core/wire/client-codec.ts";
@@ -36,7 +36,7 @@ class Bench {
     isCurrent: true,
   });
 
-  ask(timeoutMs = 10, group = HOME_GROUP): void {
+  ask(timeoutMs = 10, group = ROOT_GROUP): void {
     const command = new Uint8Array(1);
     this.relay.send(
       ORIGIN,

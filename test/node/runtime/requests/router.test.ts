@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { type GroupId, HOME_GROUP, nodeId, slot } from "../../../../src/core/base/ids.ts";
+import { type GroupId, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import type { Principal } from "../../../../src/core/kv/access/principal.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
@@ -91,7 +91,7 @@ class Bench {
       changeRefusal: () => "busy",
     };
     const group = {
-      id: HOME_GROUP,
+      id: ROOT_GROUP,
       voters: ["n1", "n2", "n3"],
       consensus,
       replies,
@@ -154,7 +154,7 @@ class Bench {
       answering: [],
       isCurrent: false,
       salvage: () => undefined,
-      shrinker: { request: () => undefined, canAwait: true },
+      defragmenter: { request: () => undefined, canAwait: true },
       wake: () => group,
     };
     this.router = new Router(context, groups, new Relay(context, groups), {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { Shrinker } from "../../../../src/node/runtime/space/defragmenter.ts";
+import { Defragmenter } from "../../../../src/node/runtime/space/defragmenter.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test(
@@ -7,11 +7,14 @@ t.test(
   async (t) => {
     const { client, ended, node } = virtualCluster(1);
     await ended(client.get("a"));
-    const shrinker = new Shrinker(node(1).groups[0]!.context as never, { all: [], wake: () => undefined });
-    const stages = new Set([shrinker.stage]);
+    const defragmenter = new Defragmenter(node(1).groups[0]!.context as never, {
+      all: [],
+      wake: () => undefined,
+    });
+    const stages = new Set([defragmenter.stage]);
     for (const nowMs of [0, 1]) {
-      shrinker.request(() => stages.add(shrinker.stage));
-      shrinker.tick(nowMs);
+      defragmenter.request(() => stages.add(defragmenter.stage));
+      defragmenter.tick(nowMs);
     }
     t.equal(stages.size, 3);
   },

@@ -60,7 +60,7 @@ t.test("neither an election nor a hand-over goes to a full member", async (t) =>
       const candidacies = () => full.status()?.counters.get("became_candidate");
       const before = candidacies();
       if (loss === "crash") leader().keepDown();
-      else leader().groups[0]?.steering.handOver();
+      else leader().groups[0]?.placement.handOver();
       await cluster.runFor(4000);
       t.same([leader().name, candidacies()], [follower(1 - index).name, before], loss);
     }

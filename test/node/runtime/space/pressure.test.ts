@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { assess } from "../../../../src/node/runtime/space/pressure.ts";
 
 const MIB = 2 ** 20;
@@ -84,7 +84,7 @@ function decide(given: Partial<typeof USUAL>) {
     ...(logDisk !== undefined && { logDisk: { freeBytes: logDisk * MIB, totalBytes: 1000 * MIB } }),
   };
   const group = {
-    group: HOME_GROUP,
+    group: ROOT_GROUP,
     spareBytes: stateSpare * MIB,
     unflushedBytes: unflushed * MIB,
     rewrittenBytes: 0,
@@ -99,7 +99,7 @@ function decide(given: Partial<typeof USUAL>) {
 t.test("measurements decide the pressure and the actions", async (t) => {
   for (const [name, given, pressure, actions] of DECISIONS) {
     const decided = decide(given);
-    const due = Object.entries(decided.due.get(HOME_GROUP) ?? {}).flatMap(([action, isDue]) =>
+    const due = Object.entries(decided.due.get(ROOT_GROUP) ?? {}).flatMap(([action, isDue]) =>
       isDue ? [action] : [],
     );
     t.same([decided.pressure, due.sort().join(" ")], [pressure, actions.split(" ").sort().join(" ")], name);

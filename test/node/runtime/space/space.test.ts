@@ -1,5 +1,5 @@
 import t from "tap";
-import { type GroupId, HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
 import type { GroupSpace, SpaceLimits } from "../../../../src/node/runtime/space/room.ts";
 import { Space } from "../../../../src/node/runtime/space/space.ts";
@@ -37,7 +37,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
   space.watch(() => [
     {
       ...idle,
-      group: HOME_GROUP,
+      group: ROOT_GROUP,
       spareBytes: Math.max(0, now.stateFileBytes - now.usedBytes * (1 - now.logPart)),
       ...home,
     },
@@ -51,7 +51,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
     Object.assign(now, { ms: now.ms + 1_000 }, change);
     tick();
     return {
-      code: space.refusal(HOME_GROUP)?.code,
+      code: space.refusal(ROOT_GROUP)?.code,
       exhausted: space.fitness === "exhausted",
       alarms: alarms.texts.length,
     };
@@ -94,7 +94,7 @@ t.test("the quota warns twice before it refuses", async (t) => {
   t.match(used(0.7), { code: undefined, alarms: 1 });
   t.match(used(0.85), { code: undefined, alarms: 1 });
   t.match(used(1), { code: "no_space", alarms: 1 });
-  t.match(space.refusal(HOME_GROUP)?.message, /disk\.quota/);
+  t.match(space.refusal(ROOT_GROUP)?.message, /disk\.quota/);
   for (let second = 0; second < 3; second++) t.match(used(0.99), { code: undefined, alarms: 1 });
   t.match(used(0.1), { code: undefined, alarms: 0 });
   t.match(lines, [/70 %/, /85 %/, /used up/, /85 %/]);
@@ -117,7 +117,7 @@ t.test("a full node goes on refusing while it writes snapshots, until a client c
   home.snapshotBytes = MIB;
   t.equal(look({}).code, "no_space");
   home.reclaimer = { canFree: true };
-  t.equal(space.refusal(HOME_GROUP)?.code, "overloaded", "even before the next look");
+  t.equal(space.refusal(ROOT_GROUP)?.code, "overloaded", "even before the next look");
 });
 
 t.test("free pages in both files count as space", async (t) => {
@@ -147,7 +147,7 @@ t.test("writes that are still on their way to the disk take their space at once"
   const { look, space } = watched({}, 200 * MIB);
   look({ freeBytes: 30 * MIB });
   space.onAdmitted(7 * MIB);
-  t.equal(space.refusal(HOME_GROUP)?.code, "overloaded", "also between two looks");
+  t.equal(space.refusal(ROOT_GROUP)?.code, "overloaded", "also between two looks");
   t.ok(space.isDue);
 });
 
@@ -156,10 +156,10 @@ t.test(
   async (t) => {
     const { look, space, home } = watched({}, 200 * MIB);
     t.equal(look({ freeBytes: 9 * MIB }).code, "no_space");
-    t.notOk(space.callsFor("truncate-log", HOME_GROUP), "a shorter log would not help");
+    t.notOk(space.callsFor("truncate-log", ROOT_GROUP), "a shorter log would not help");
     home.spareBytes = 90 * MIB;
     t.equal(look({}).code, undefined);
-    t.ok(space.callsFor("truncate-log", HOME_GROUP));
+    t.ok(space.callsFor("truncate-log", ROOT_GROUP));
     t.same([space.hasSpaceFor(MIB), space.hasSpaceFor(5 * MIB)], [true, false]);
   },
 );
@@ -178,10 +178,10 @@ t.test("the disk is looked at once a second", async (t) => {
   now.freeBytes = 0;
   now.ms += 999;
   tick();
-  t.equal(space.refusal(HOME_GROUP), undefined);
+  t.equal(space.refusal(ROOT_GROUP), undefined);
   now.ms += 1;
   tick();
-  t.equal(space.refusal(HOME_GROUP)?.code, "no_space");
+  t.equal(space.refusal(ROOT_GROUP)?.code, "no_space");
 });
 
 t.test("samples of free space are kept for a day", async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { BALLOT_ZERO, HOME_GROUP, type Slot, slot } from "../../../../src/core/base/ids.ts";
+import { BALLOT_ZERO, ROOT_GROUP, type Slot, slot } from "../../../../src/core/base/ids.ts";
 import { OVERLAY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import type { Batch } from "../../../../src/core/kv/command.ts";
 import type { LogEntry } from "../../../../src/core/paxos/log/log-reader.ts";
@@ -40,7 +40,7 @@ function harness(applied: number, chosen: number) {
   const values: Value[] = [];
   const disk = diskAt(applied);
   const state = new State(
-    HOME_GROUP,
+    ROOT_GROUP,
     {
       storage: { state: () => disk },
       crypto: new SystemCrypto(),

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { putU32 } from "../../../../src/core/base/layout.ts";
 import { cutEntry, type EntryRow, joinEntry } from "../../../../src/node/storage/format/entry-rows.ts";
 import {
@@ -19,7 +19,7 @@ const REMAINDER_CHECKSUM_OFFSET = 23;
 
 function cut(bytes: number) {
   const [entry, rows] = [entryAt(1, pattern(bytes, 1)), [] as EntryRow[]];
-  cutEntry(crypto, HOME_GROUP, entry, rows);
+  cutEntry(crypto, ROOT_GROUP, entry, rows);
   return { entry, rows };
 }
 
@@ -40,7 +40,7 @@ t.test("a large entry of the formats before 21, which has only short rows, is re
   const { entry, rows } = cut(HEAD + 20 * SHORT);
   const checksums = new Uint8Array(20 * 4);
   const short = Array.from({ length: 20 }, (_, index) => {
-    const key = entryKey(HOME_GROUP, slot(1), index + 1);
+    const key = entryKey(ROOT_GROUP, slot(1), index + 1);
     const part = entry.value.bytes.subarray(HEAD + index * SHORT, HEAD + (index + 1) * SHORT);
     const value = makeRecord(crypto, RECORD_TYPE.entryRemainder, key, part);
     putU32(checksums, index * 4, checksumOf(value));

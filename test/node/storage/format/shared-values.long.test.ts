@@ -3,7 +3,7 @@ import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import { CLUSTER_0_4, CLUSTER_0_5 } from "../../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { decodeStoredRow } from "../../../../src/node/storage/format/stored-row.ts";
@@ -23,7 +23,7 @@ async function savedKeys(storage: Storage, manifest: SnapshotManifest): Promise<
     const writer = new SnapshotFileWriter(crypto, manifest, 0);
     yield writer.header();
     for (let index = 0; index < manifest.chunks; index++)
-      yield writer.chunk(present(storage.snapshots(HOME_GROUP).readChunk(index), "it is sound"));
+      yield writer.chunk(present(storage.snapshots(ROOT_GROUP).readChunk(index), "it is sound"));
     yield writer.trailer();
   }
   const read = new TestState();
@@ -84,11 +84,11 @@ t.test("members and files get the right keys, wherever a write falls into the wa
   await writeSlot(200);
   for (let round = 0; round < 3; round++) {
     const snapshot = snapshotOf(storage);
-    while (storage.snapshots(HOME_GROUP).isWriting) await writeSlot(random.pick([8, 8, 8, 50]));
+    while (storage.snapshots(ROOT_GROUP).isWriting) await writeSlot(random.pick([8, 8, 8, 50]));
     const manifest = await snapshot;
     const { content, keys } = present(expected[manifest.watermark - 2], "the slot was written");
     await installFrom(storage, other, manifest);
-    deepStrictEqual(contentOf(other.state(HOME_GROUP), manifest.machine.compacted), content);
+    deepStrictEqual(contentOf(other.state(ROOT_GROUP), manifest.machine.compacted), content);
     deepStrictEqual(await savedKeys(storage, manifest), keys);
   }
   await Promise.all([storage.close(), other.close()]);

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import t from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { eventKey } from "../../../../src/node/storage/format/schema.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { readAhead } from "../../../../src/node/storage/lmdb/lmdb-read-ahead.ts";
 import { scratch } from "../../../framework/storage/scratch.ts";
 
-const keyAt = (revision: number) => eventKey(HOME_GROUP, revision, 0);
+const keyAt = (revision: number) => eventKey(ROOT_GROUP, revision, 0);
 
 t.test("reading ahead takes the pages of the first rows of a range, up to a bound", async (t) => {
   const path = join(scratch(t), "state");

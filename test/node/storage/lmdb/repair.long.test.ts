@@ -2,7 +2,7 @@ import { cpSync, existsSync, linkSync, readFileSync, writeFileSync } from "node:
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { findPageDamage } from "../../../../src/node/daemon/census-thread.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { openMarks } from "../../../../src/node/storage/directory/directory-contents.ts";
@@ -41,8 +41,8 @@ async function start(path: string, disk = SYSTEM_DISK) {
     onRepair: (reason) => repairs.push(reason),
     onStateLost: (reason) => losses.push(reason),
   });
-  const content = losses.length === 0 && contentOf(storage.state(HOME_GROUP));
-  const { learned } = storage.recoverLog(HOME_GROUP);
+  const content = losses.length === 0 && contentOf(storage.state(ROOT_GROUP));
+  const { learned } = storage.recoverLog(ROOT_GROUP);
   await storage.close();
   return { repairs, losses, content, learned };
 }
@@ -115,10 +115,10 @@ t.test("a census that cannot be taken counts as failed, until a later one passes
   let census = (): Promise<undefined> => Promise.reject(new Error("no thread"));
   const storage = await openDataDirectory(path, { ...deps, findPageDamage: () => census() });
   for (const outcome of ["failed", "passed"]) {
-    storage.verifyPages?.(HOME_GROUP);
-    t.equal(storage.censusOf?.(HOME_GROUP), "running");
+    storage.verifyPages?.(ROOT_GROUP);
+    t.equal(storage.censusOf?.(ROOT_GROUP), "running");
     await new Promise(setImmediate);
-    t.equal(storage.censusOf?.(HOME_GROUP), outcome);
+    t.equal(storage.censusOf?.(ROOT_GROUP), outcome);
     census = async () => undefined;
   }
   await storage.close();

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from "node:assert";
 import t, { type Test } from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { PAGE_BYTES } from "../../../../src/node/storage/disk.ts";
 import { eventKey, TAILS_TABLE } from "../../../../src/node/storage/format/schema.ts";
 import { checkLmdbFile } from "../../../../src/node/storage/lmdb/lmdb-check.ts";
@@ -13,7 +13,7 @@ const LENGTHS = [1, 2, 3, 4, 5].flatMap((pages) =>
   [-1, 0, 1, 130, 1300, 1301].map((more) => pages * PAGE_BYTES - 24 + more),
 );
 
-const keyAt = (revision: number) => eventKey(HOME_GROUP, revision, 0);
+const keyAt = (revision: number) => eventKey(ROOT_GROUP, revision, 0);
 const rowsOf = (lengths: readonly number[], seed: number) =>
   lengths.map((length, at) => ({ table: "events", key: keyAt(at), value: pattern(length, seed + at) }));
 const hex = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString("hex");

@@ -1,7 +1,7 @@
 import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { SYSTEM_DISK } from "../../../../src/node/storage/lmdb/system-disk.ts";
 import { readIdentity, readLogOffline } from "../../../../src/node/storage/offline/offline-log.ts";
@@ -32,7 +32,7 @@ function copyOf(t: Test, path: string): string {
 async function started(path: string) {
   const storage = await open(path);
   await storage.close();
-  return storage.recoverLog(HOME_GROUP);
+  return storage.recoverLog(ROOT_GROUP);
 }
 
 const stopped = await initialised(t);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { lmdb } from "../../../../src/system/io/lmdb-engine.ts";
@@ -30,7 +30,7 @@ t.test("a few large slots that were truncated leave the disk without another wri
   await write(storage, promise(1));
   for (let at = 1; at <= 12; at++)
     await write(storage, entryWrite(at, pattern(500_000, at)), learned(at + 1));
-  await flush(storage.state(HOME_GROUP), flushOf(1, 13, [], 0));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, 13, [], 0));
   await write(storage, truncate(13));
   const before = storage.logBytes();
   t.ok(before > 6_000_000);

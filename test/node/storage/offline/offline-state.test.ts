@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import {
   readSnapshotsOffline,
@@ -29,7 +29,7 @@ t.test("a state says how far it is, while its node runs and afterwards", async (
   });
   const storage = await openDataDirectory(path, deps);
   await write(storage, promise(1), ...[1, 2, 3].map((at) => entryWrite(at, pattern(9, at))), learned(4));
-  await flush(storage.state(HOME_GROUP), flushOf(1, 4, [], 0));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, 4, [], 0));
   const running = await readStateOffline(path, 1, crypto);
   t.match(running, { kind: "state", mark: { watermark: slot(4) } });
   await storage.close();

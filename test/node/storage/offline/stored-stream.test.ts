@@ -2,7 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { openChunk } from "../../../../src/node/storage/format/snapshot-chunks.ts";
 import { NodeSnapshot } from "../../../../src/node/storage/offline/stored-stream.ts";
@@ -32,10 +32,10 @@ async function snapshotWith(t: Test, keys: number, valueBytes: number) {
   await write(storage, promise(1), entryWrite(1, pattern(9, 1)), learned(2));
   const value = pattern(valueBytes, 1);
   const rows = Array.from({ length: keys }, (_, at) => keyRow(bytesOf(`k${1000 + at}`), record(value)));
-  await flush(storage.state(HOME_GROUP), flushOf(1, 2, rows, keys));
+  await flush(storage.state(ROOT_GROUP), flushOf(1, 2, rows, keys));
   const manifest = await snapshotOf(storage);
   const contents = Array.from({ length: manifest.chunks }, (_, index) => {
-    const chunk = present(storage.snapshots(HOME_GROUP).readChunk(index), "the chunk is sound");
+    const chunk = present(storage.snapshots(ROOT_GROUP).readChunk(index), "the chunk is sound");
     return present(openChunk(crypto, index, chunk), "the chunk is sound");
   });
   const open = async () => {

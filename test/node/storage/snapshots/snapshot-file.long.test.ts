@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import t from "tap";
 import { CLUSTER_LATEST, CLUSTER_VERSIONS } from "../../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { makeManifest } from "../../../../src/node/storage/format/snapshot-manifest.ts";
 import type { SnapshotManifest } from "../../../../src/node/storage/snapshot.ts";
@@ -30,11 +30,11 @@ const KEYS = 2000;
 const storage = await openDataDirectory(IN_MEMORY, { ...deps, disk: await initialisedInMemory() });
 const rows = Array.from({ length: KEYS }, (_, at) => keyRow(bytesOf(`key-${at}`), record(pattern(300, at))));
 const flushed = flushOf(1, 9, rows, KEYS);
-await flush(storage.state(HOME_GROUP), {
+await flush(storage.state(ROOT_GROUP), {
   ...flushed,
   meta: { ...flushed.meta, clusterVersion: CLUSTER_LATEST },
 });
-const snapshots = storage.snapshots(HOME_GROUP);
+const snapshots = storage.snapshots(ROOT_GROUP);
 const manifest = await new Promise<SnapshotManifest>((resolve) => snapshots.write(resolve));
 const chunks = Array.from(
   { length: manifest.chunks },

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { STATE_TABLES, userKey } from "../../../../src/node/storage/format/schema.ts";
@@ -27,7 +27,7 @@ t.test("the main thread reads no row of a large snapshot", async (t) => {
   const manifest = await snapshotOf(storage);
   t.equal(ranges().length, 0);
   await installFrom(storage, other, manifest);
-  deepStrictEqual(contentOf(other.state(HOME_GROUP)), contentOf(model));
+  deepStrictEqual(contentOf(other.state(ROOT_GROUP)), contentOf(model));
   await Promise.all([storage.close(), other.close()]);
 });
 
@@ -40,7 +40,7 @@ t.test("steps between small and large commits give the state at the snapshot's w
       : put(random.below(KEYS), random.isLucky(0.05) ? 3000 : 20, random.below(99));
   const slots: Operation[][] = [];
   const snapshot = snapshotOf(storage);
-  while (storage.snapshots(HOME_GROUP).isWriting) {
+  while (storage.snapshots(ROOT_GROUP).isWriting) {
     const compact = { kind: "compact", revision: model.meta.revision - 9000 } as const;
     const operations = [compact, ...Array.from({ length: slots.length % 4 === 1 ? 1500 : 100 }, draw)];
     slots.push(operations);
@@ -53,13 +53,13 @@ t.test("steps between small and large commits give the state at the snapshot's w
   const other = (await newStorage(t)).storage;
   await installFrom(storage, other, manifest);
   const { compacted } = manifest.machine;
-  deepStrictEqual(contentOf(other.state(HOME_GROUP), compacted), contentOf(twin.model, compacted));
+  deepStrictEqual(contentOf(other.state(ROOT_GROUP), compacted), contentOf(twin.model, compacted));
   await Promise.all([storage.close(), other.close(), twin.storage.close()]);
 });
 
 t.test("a storage closes in the middle of a step", async (t) => {
   const { storage } = await filled(t);
-  storage.snapshots(HOME_GROUP).write(() => t.fail("the snapshot was given up"));
+  storage.snapshots(ROOT_GROUP).write(() => t.fail("the snapshot was given up"));
   await new Promise(setImmediate);
   await t.resolves(storage.close());
 });
@@ -71,13 +71,13 @@ t.test("damage that the thread finds ends the process, and condemns the state", 
     tables: STATE_TABLES,
     mode: "write",
   });
-  const key = userKey(HOME_GROUP, text("k5555"));
+  const key = userKey(ROOT_GROUP, text("k5555"));
   await environment.commit([{ table: "keys", key, value: environment.get("keys", key)?.fill(0, 50) }]);
   await environment.close();
-  const state = storage.state(HOME_GROUP) as GroupState;
+  const state = storage.state(ROOT_GROUP) as GroupState;
   // A start would have found the damage, so the running state moves on to that commit.
   state.advance(state.mark);
-  state.walk({ table: "keys", after: userKey(HOME_GROUP, text("k5550")), sharesValues: false }, () =>
+  state.walk({ table: "keys", after: userKey(ROOT_GROUP, text("k5550")), sharesValues: false }, () =>
     t.fail("no step is returned"),
   );
   await t.rejects(state.walked, /fails its checks: it will be rebuilt/);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { broken, present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { decodeReceipt } from "../../../../src/node/storage/format/receipt.ts";
@@ -49,8 +49,8 @@ t.test("a key refers to its change, and gets its value back when a later row rem
   };
   const [key, made] = [bytesOf("key"), { ...record(pattern(300)), createRevision: 5, modRevision: 5 }];
   const events = [{ key, revision: 5, previousRevision: 0, record: made }];
-  const change = stateOperation(crypto, HOME_GROUP, { table: "events", revision: 5, part: 0, events });
-  const whole = stateOperation(crypto, HOME_GROUP, keyRow(key, made));
+  const change = stateOperation(crypto, ROOT_GROUP, { table: "events", revision: 5, part: 0, events });
+  const whole = stateOperation(crypto, ROOT_GROUP, keyRow(key, made));
   const stored = () => Buffer.from(present(environment.get("keys", whole.key), "the key is there"));
 
   await write(change, whole);
@@ -89,8 +89,8 @@ function heldPut(name: string, revision: number) {
   const key = bytesOf(name);
   const made = { ...record(pattern(2000, revision)), createRevision: revision, modRevision: revision };
   const events = [{ key, revision, previousRevision: 0, record: made }];
-  const row = stateOperation(crypto, HOME_GROUP, { table: "events", revision, part: 0, events });
-  return { change: { ...row, holdsKey: true }, whole: stateOperation(crypto, HOME_GROUP, keyRow(key, made)) };
+  const row = stateOperation(crypto, ROOT_GROUP, { table: "events", revision, part: 0, events });
+  return { change: { ...row, holdsKey: true }, whole: stateOperation(crypto, ROOT_GROUP, keyRow(key, made)) };
 }
 
 t.test("the keys of large values reach their table together, and the last row of each counts", async (t) => {
@@ -135,9 +135,9 @@ t.test("a step that was cut short is written again, also in other portions", asy
     const key = bytesOf(`key${random.below(12)}`);
     const made = { ...record(pattern(300, revision)), createRevision: revision, modRevision: revision };
     const row = (at: number, events: ChangeRecord[]) =>
-      stateOperation(crypto, HOME_GROUP, { table: "events", revision: at, part: 0, events });
+      stateOperation(crypto, ROOT_GROUP, { table: "events", revision: at, part: 0, events });
     const events = [{ key, revision, previousRevision: 0, record: made }];
-    const whole = stateOperation(crypto, HOME_GROUP, keyRow(key, made));
+    const whole = stateOperation(crypto, ROOT_GROUP, keyRow(key, made));
     rows.push(row(revision, events), whole);
     last.set(Buffer.from(whole.key).toString("hex"), whole.value);
     if (revision > 5) rows.push({ ...row(revision - 5, events), value: undefined });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { compareBytes } from "../../../../src/core/base/bytes.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { ChangeSearch } from "../../../../src/node/storage/state/change-search.ts";
@@ -24,7 +24,7 @@ function searchOf(compacted = 0) {
     record: record(key),
   }));
   const rows = cutEvents(events).map((row) => {
-    const { key, value = text("") } = stateOperation(crypto, HOME_GROUP, row);
+    const { key, value = text("") } = stateOperation(crypto, ROOT_GROUP, row);
     return { key, value };
   });
   const read = { rows: 0 };
@@ -40,7 +40,7 @@ function searchOf(compacted = 0) {
     compacted,
   );
   const finds = (key: number, seed = key) => {
-    const row = stateOperation(crypto, HOME_GROUP, {
+    const row = stateOperation(crypto, ROOT_GROUP, {
       table: "keys",
       key: text(`k${key}`),
       record: record(seed),

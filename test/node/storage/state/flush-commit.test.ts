@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP, slot } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { Generation } from "../../../../src/core/kv/memtable/generation.ts";
 import { NEVER, runToEnd } from "../../../../src/core/kv/pausable.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
@@ -37,7 +37,7 @@ for (const [where, length] of [
       onDetached: (work) => void work.catch(() => undefined),
     });
     const rows = Array.from({ length }, (_, key) => keyRow(text(`k${key}`), record(pattern(9))));
-    storage.state(HOME_GROUP).flush(flushOf(1, 2, rows, length - 1), () => end("readers see it"));
+    storage.state(ROOT_GROUP).flush(flushOf(1, 2, rows, length - 1), () => end("readers see it"));
     t.match(await outcome, `it holds ${length} keys instead of ${length - 1}`);
     await storage.close();
   });
@@ -45,7 +45,7 @@ for (const [where, length] of [
 
 t.test("a key that comes with its shard counts as new, also if the same flush changes it", async (t) => {
   const { storage } = await newStorage(t);
-  const state = storage.state(HOME_GROUP);
+  const state = storage.state(ROOT_GROUP);
   await flush(state, flushOf(1, 2, [], 0));
   const [changed, kept, old] = [text("changed"), text("kept"), record(pattern(9))];
   const flushBatch = flushOf(2, 3, [], 2);
@@ -68,7 +68,7 @@ t.test("a key that comes with its shard counts as new, also if the same flush ch
   await flush(state, { ...flushBatch, ...generation.flushBatch() });
   t.same(
     comparable(checks()[0]?.args),
-    comparable(["keys", [changed, kept].map((key) => userKey(HOME_GROUP, key))]),
+    comparable(["keys", [changed, kept].map((key) => userKey(ROOT_GROUP, key))]),
   );
   await storage.close();
 });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
 import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import { ALL_SHARDS, shardBit } from "../../../../src/core/kv/shards/shard.ts";
@@ -17,7 +17,7 @@ function restore({ encoded }: OwnedShards) {
 }
 
 t.test("a snapshot of one group founds a cluster only if that group has every key", async (t) => {
-  const home = new OwnedShards(HOME_GROUP, undefined);
+  const home = new OwnedShards(ROOT_GROUP, undefined);
   home.setMap({ ...EMPTY_MAP, epoch: 1, prefixes: [{ prefix, owners: ALL_HOME, targets: ALL_HOME }] });
   t.equal(restore(home).mark.machine.sharding, undefined);
 

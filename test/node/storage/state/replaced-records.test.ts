@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { openStateThread } from "../../../../src/node/daemon/state-thread.ts";
 import { ReplacedDrop } from "../../../../src/node/storage/state/replaced-drop.ts";
@@ -15,7 +15,7 @@ const KEYS = Array.from({ length: 80 }, (_, key) => key);
 /** Every tenth value is large. All have left the history, and one slot has replaced them. */
 async function withOldKeysReplaced({ storage }: Awaited<ReturnType<typeof newStorage>>): Promise<PastStore> {
   await learn(storage, 10);
-  const store = new PastStore(storage.state(HOME_GROUP));
+  const store = new PastStore(storage.state(ROOT_GROUP));
   store.plan(...KEYS.map((key) => put(key, key % 10 === 0 ? 50_000 : 500)));
   store.planCompaction(0);
   store.apply();

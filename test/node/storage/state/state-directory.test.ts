@@ -1,6 +1,6 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { initDataDirectory, openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import type { StoredRow } from "../../../../src/node/storage/format/snapshot-chunks.ts";
@@ -17,7 +17,7 @@ function row(key: number, value?: string): StoredRow {
     key: bytesOf(`k${key}`),
     record: value === undefined ? undefined : record(bytesOf(value)),
   } as const;
-  return { ...stateOperation(crypto, HOME_GROUP, given), table };
+  return { ...stateOperation(crypto, ROOT_GROUP, given), table };
 }
 
 t.test("a new state takes many pages of rows in one commit, and the last row of a key counts", async (t) => {
@@ -40,7 +40,7 @@ t.test("a new state takes many pages of rows in one commit, and the last row of 
   const storage = await openDataDirectory(path, deps);
   t.same(
     Array.from(
-      storage.state(HOME_GROUP).range(EMPTY_BYTES, undefined),
+      storage.state(ROOT_GROUP).range(EMPTY_BYTES, undefined),
       ([key, { value }]) => `${keyText(key)} ${keyText(value)}`,
     ),
     keys.filter((key) => key !== 150).map((key) => `k${key} ${key === 100 || key === 199 ? "new" : "old"}`),

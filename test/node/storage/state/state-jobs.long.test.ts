@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { Timers } from "../../../../src/core/base/seams.ts";
 import { NO_CHANGES } from "../../../../src/core/kv/memtable/packed-rows.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
@@ -91,7 +91,7 @@ t.test(
       return base.timers.after(delayMs, action);
     };
     const storage = await openDataDirectory(path, { ...base, timers: { ...base.timers, after } });
-    const state = storage.state(HOME_GROUP) as GroupState;
+    const state = storage.state(ROOT_GROUP) as GroupState;
     const rows = Array.from({ length: 3000 }, (_, key) => keyRow(text(`k${key}`), record(pattern(1800))));
     const write = async (at: number, isBehind: boolean) => {
       await new Promise<void>((done) =>
@@ -132,7 +132,7 @@ t.test("a commit that fails late leaves nothing, and damage is told from other f
     tables: STATE_TABLES,
     mode: "write",
   });
-  await environment.commit([{ table: "events", key: eventKey(HOME_GROUP, 1, 0), value: new Uint8Array(50) }]);
+  await environment.commit([{ table: "events", key: eventKey(ROOT_GROUP, 1, 0), value: new Uint8Array(50) }]);
   const thread = present(await openStateThread(environment.options), "it starts");
   const rows = [
     streamOf(
@@ -161,7 +161,7 @@ t.test("the main thread hashes no chunk of a large snapshot, and writes none of 
   await installFrom(storage, other, await snapshotOf(storage));
   t.same(hashes().filter(({ args: [bytes] }) => bytes.length > 1000).length, 0);
   t.notOk(commits().some(({ args: [rows] }) => [...rows].some(({ table }) => table === "keys")));
-  deepStrictEqual(contentOf(other.state(HOME_GROUP)), contentOf(model));
+  deepStrictEqual(contentOf(other.state(ROOT_GROUP)), contentOf(model));
   await Promise.all([storage.close(), other.close()]);
 });
 
@@ -187,7 +187,7 @@ t.test("without a thread the same work is done, with a warning", async (t) => {
   await write(...large());
   const other = (await newStorage(t, fail)).storage;
   await installFrom(storage, other, await snapshotOf(storage));
-  deepStrictEqual(contentOf(other.state(HOME_GROUP)), contentOf(model));
+  deepStrictEqual(contentOf(other.state(ROOT_GROUP)), contentOf(model));
   t.match(await warning, { message: /their thread did not start/ });
   await Promise.all([storage.close(), other.close()]);
 });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { compareBytes } from "../../../../src/core/base/bytes.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { EnvironmentFile } from "../../../../src/lab/disk/environment-file.ts";
 import { SimulatedEnvironment } from "../../../../src/lab/disk/simulated-environment.ts";
 import { STATE_TABLES, userKey } from "../../../../src/node/storage/format/schema.ts";
@@ -19,7 +19,7 @@ class Damaged extends Error {}
 function operationOf([name, version]: readonly [string, number]) {
   const record = { value: text("v"), createRevision: 1, modRevision: version, version, leaseId: 0 };
   const key = text(name);
-  return stateOperation(crypto, HOME_GROUP, { table: "keys", key, record: version > 0 ? record : undefined });
+  return stateOperation(crypto, ROOT_GROUP, { table: "keys", key, record: version > 0 ? record : undefined });
 }
 
 /** Flips a bit in the key of one row, writes the changes, and says what a reader of all keys gets. */
@@ -33,7 +33,7 @@ function outcomeOf(changes: readonly (readonly [string, number])[], flip?: { row
   environment.commitNow(changes.map(operationOf));
   const added = changes
     .filter(([name]) => !versions.has(name))
-    .map(([name]) => userKey(HOME_GROUP, text(name)));
+    .map(([name]) => userKey(ROOT_GROUP, text(name)));
   for (const [name, version] of changes) versions.set(name, version);
   const keyCount = [...versions.values()].filter((version) => version > 0).length;
   const mark = { machine: { keyCount }, counts: { eventRows: 0, tombstones: 0 } } as StateMark;

@@ -2,7 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { LOG_ROW_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
@@ -179,7 +179,7 @@ t.test("a state whose undo rows are damaged or missing is not used", async (t) =
     );
     t.match(await restart(half), why);
     const storage = await openDataDirectory(half, deps);
-    t.equal(storage.state(HOME_GROUP).recovered.watermark, 1, "it is rebuilt from the log");
+    t.equal(storage.state(ROOT_GROUP).recovered.watermark, 1, "it is rebuilt from the log");
     await storage.close();
   }
 });

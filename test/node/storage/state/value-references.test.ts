@@ -2,7 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { encodeKeyRecord } from "../../../../src/core/kv/row-bodies.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
@@ -32,7 +32,7 @@ t.test("a large value takes its space once: when written, installed, and compact
   t.ok(manifest.bytes <= state.snapshotBytesMax());
   const other = (await newStorage(t)).storage;
   await installFrom(storage, other, manifest);
-  t.equal(copies(other.state(HOME_GROUP).bytes()), 1);
+  t.equal(copies(other.state(ROOT_GROUP).bytes()), 1);
   await write({ kind: "compact", revision: 100 });
   t.same([...state.eventRows(0)], []);
   t.equal(copies(state.bytes()), 1);
@@ -63,7 +63,7 @@ t.test("a state that is built from a snapshot is no larger than its source", asy
   await write(...Array.from({ length: 400 }, (_, key) => put((key * 7) % 400, 800)));
   const other = (await newStorage(t)).storage;
   await installFrom(storage, other, await snapshotOf(storage));
-  const built = other.state(HOME_GROUP);
+  const built = other.state(ROOT_GROUP);
   t.ok(built.bytes() <= state.bytes(), `${built.bytes()} beside ${state.bytes()} bytes`);
   deepStrictEqual(contentOf(built), contentOf(model));
   await Promise.all([storage.close(), other.close()]);
@@ -131,16 +131,16 @@ t.test("the references of formats 15 to 17 are followed, and a compaction dissol
     tables: STATE_TABLES,
     mode: "write",
   });
-  const key = userKey(HOME_GROUP, text("k1"));
+  const key = userKey(ROOT_GROUP, text("k1"));
   const body = encodeKeyRecord({
     ...present(model.get(text("k1")), "written"),
-    value: eventKey(HOME_GROUP, 1, 0),
+    value: eventKey(ROOT_GROUP, 1, 0),
   });
   const value = makeRecord(crypto, RECORD_TYPE.largeKeyReference, key, body);
   await environment.commit([{ table: "keys", key, value }]);
   await environment.close();
   const again = await openDataDirectory(path, deps);
-  const state = again.state(HOME_GROUP);
+  const state = again.state(ROOT_GROUP);
   deepStrictEqual(contentOf(state), contentOf(model));
   await flush(state, { ...flushOf(2, 3, [], 0), meta: { ...model.meta, compacted: 1 } });
   t.same([...state.eventRows(0)], []);
@@ -175,7 +175,7 @@ t.test(
     const other = (await newStorage(t)).storage;
     await installFrom(storage, other, manifest);
     deepStrictEqual(
-      contentOf(other.state(HOME_GROUP), manifest.machine.compacted),
+      contentOf(other.state(ROOT_GROUP), manifest.machine.compacted),
       expected.get(manifest.watermark),
     );
     await Promise.all([storage.close(), other.close()]);
@@ -189,7 +189,7 @@ t.test("a large value that one flush compacts and overwrites gives its space bac
   t.ok(state.bytes() < 40_000, `${state.bytes()} bytes`);
   await storage.close();
   const again = await openDataDirectory(path, deps);
-  deepStrictEqual(contentOf(again.state(HOME_GROUP)), contentOf(model, 4));
+  deepStrictEqual(contentOf(again.state(ROOT_GROUP)), contentOf(model, 4));
   await again.close();
 });
 
@@ -213,11 +213,11 @@ t.test("a stopped node's rows are whole records, and a damaged value is noticed"
     tables: STATE_TABLES,
     mode: "write",
   });
-  const key = eventKey(HOME_GROUP, 1, 0);
+  const key = eventKey(ROOT_GROUP, 1, 0);
   await environment.commit([{ table: "events", key, value: environment.get("events", key)?.fill(0, 4000) }]);
   await environment.close();
   await t.rejects(readOffline, /missing or damaged/);
   const again = await openDataDirectory(path, deps);
-  t.throws(() => again.state(HOME_GROUP).get(text("k1")), /missing or damaged/);
+  t.throws(() => again.state(ROOT_GROUP).get(text("k1")), /missing or damaged/);
   await again.close();
 });

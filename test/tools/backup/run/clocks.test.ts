@@ -1,7 +1,7 @@
 import t from "tap";
 import { pause } from "../../../../src/core/calls/pause.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
-import { CLOCK_ERROR_MS, doubtIn } from "../../../../src/tools/backup/format/round-times.ts";
+import { CLOCK_ERROR_MS, uncertaintyIn } from "../../../../src/tools/backup/format/round-times.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { believedMs } from "../../../../src/tools/backup/run/clocks.ts";
 import { Rounds } from "../../../../src/tools/backup/run/rounds.ts";
@@ -33,5 +33,5 @@ t.test("a round that is held up after its poll keeps the times of later changes"
   await cluster.runFor(1000);
   const { changes, last } = await ended(rounds.next());
   t.equal(changes, 1);
-  t.equal(doubtIn(last), undefined);
+  t.equal(uncertaintyIn(last), undefined);
 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { KeptSnapshots } from "../../../../src/tools/backup/snapshot/kept-snapshots.ts";
 import { manifestAt } from "../../../framework/fixtures/fake-snapshots.ts";
 
@@ -14,7 +14,7 @@ t.test("a save that makes no progress for five minutes stops keeping its snapsho
     },
   });
   let renewals = 0;
-  await kept.add(HOME_GROUP, {
+  await kept.add(ROOT_GROUP, {
     manifest: manifestAt(1),
     servedBy: "n1",
     chunks: async function* () {},

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
-import { type GroupId, HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { textBytes } from "../../../../src/core/kv/key-text.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
 import { reassigned } from "../../../../src/core/kv/shards/map-change.ts";
@@ -27,7 +27,7 @@ interface Moment {
 function journey(route: readonly number[]): readonly (readonly Moment[])[] {
   const groups = [0, 1, 2].map((id) => new OwnedShards(id as GroupId, undefined));
   const moments = groups.map((): Moment[] => []);
-  const values = new Map([[HOME_GROUP, 0]]);
+  const values = new Map([[ROOT_GROUP, 0]]);
   const setOwner = (owner: GroupId): void => {
     const owners = reassigned(ALL_HOME, shards, owner);
     groups[0]?.setMap({ ...EMPTY_MAP, epoch: 1, prefixes: [{ prefix, owners, targets: owners }] });
@@ -49,7 +49,7 @@ function journey(route: readonly number[]): readonly (readonly Moment[])[] {
       });
     }
   };
-  setOwner(HOME_GROUP);
+  setOwner(ROOT_GROUP);
   for (let epoch = 1; epoch < route.length; epoch++) {
     const move = { prefix, shards, epoch, from: route[epoch - 1] as GroupId, to: route[epoch] as GroupId };
     step(move.to, { kind: "copying", move, cursor: firstCursor(prefix), newest: 0 });
@@ -113,7 +113,7 @@ t.test("a salvage says when a former owner stands in for a lost one", async (t) 
 t.test(
   "a source group that has reclaimed a shard counts, not the lost group that had adopted it",
   async (t) => {
-    const home = new OwnedShards(HOME_GROUP, HOMES[2]?.ownedShards.encoded);
+    const home = new OwnedShards(ROOT_GROUP, HOMES[2]?.ownedShards.encoded);
     const lost = present(ONES[3], "the moment of the adoption").ownedShards;
     home.undoRelease();
     home.setPart({ kind: "forgotten", move: present(home.part, "the release").move });

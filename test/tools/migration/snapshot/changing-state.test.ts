@@ -3,7 +3,7 @@ import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
@@ -49,7 +49,7 @@ t.test(
     await write(...Array.from({ length: KEYS }, (_, key) => putOf(key)));
     const states = new Map<number, Map<string, string>>();
     const snapshot = nodeSnapshotOf(storage);
-    while (storage.snapshots(HOME_GROUP).isWriting) {
+    while (storage.snapshots(ROOT_GROUP).isWriting) {
       const compact = { kind: "compact", revision: model.meta.revision - 3000 } as const;
       await write(compact, ...Array.from({ length: 100 }, draw));
       const keys = Array.from(

@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import t from "tap";
-import { HOME_GROUP } from "../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
 import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
 import { leaseIdsOf } from "../../../../src/core/kv/lease-id.ts";
@@ -54,7 +54,7 @@ function converted(
   const crypto = new SystemCrypto();
   const bytes = damage(
     streamOf(
-      given.map((row) => ({ ...stateOperation(crypto, HOME_GROUP, row), holdsKey: row.holdsKey === true })),
+      given.map((row) => ({ ...stateOperation(crypto, ROOT_GROUP, row), holdsKey: row.holdsKey === true })),
     ),
   );
   const manifest = { machine: { ...FRESH_META, ...meta }, bytes: bytes.length } as SnapshotManifest;

@@ -1,4 +1,4 @@
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { MOMENT_FORMS, momentOf } from "../../../../core/base/text/point-in-time.ts";
 import { HOLD_MS } from "../../../../core/kv/backup-holds.ts";
@@ -133,6 +133,6 @@ function existing(group: AskedGroup, revision: number): number {
 function leaderIn({ id, members }: AskedGroup): PolledMember {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
-  const message = id === HOME_GROUP ? "no leader" : `group ${id} has no leader`;
+  const message = id === ROOT_GROUP ? "no leader" : `group ${id} has no leader`;
   throw new ProgramError(message, { reason: "notApplied", code: "no_leader" });
 }

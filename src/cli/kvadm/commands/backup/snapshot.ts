@@ -8,7 +8,7 @@ import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
 import { initDataDirectory } from "../../../../node/storage/data-directory.ts";
 import type { SnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
 import {
-  type FoundingState,
+  type InitialState,
   refusePartial,
   restoredClusterId,
   restoredState,
@@ -159,7 +159,7 @@ async function restore(run: Run): Promise<Result> {
 /** `commands` would restore the snapshot's shards. */
 async function createNode(
   node: NewNode & { readonly ifMissing: boolean },
-  founding: FoundingState,
+  founding: InitialState,
   snapshot: SnapshotOrigin,
   commands: readonly string[] = [],
 ): Promise<Result> {

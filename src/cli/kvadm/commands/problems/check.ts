@@ -1,6 +1,6 @@
 import type { Operator } from "../../../../client/operator.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { type GroupId, HOME_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
 import { formatStateHash } from "../../../../core/kv/state-hash.ts";
 import type { HashAnswer } from "../../../../core/wire/reply-messages.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
@@ -69,7 +69,7 @@ function check(run: Run): Promise<Result> {
     const members = await awaitMembers(client, timeoutOf(run));
     const namedMs = namedTimeoutOf(run);
     const turns: Turns = { endMs: namedMs === undefined ? undefined : performance.now() + namedMs };
-    const home = await compare(run, { id: HOME_GROUP, operator: client.operator, members }, turns);
+    const home = await compare(run, { id: ROOT_GROUP, operator: client.operator, members }, turns);
     const poll = await pollGroups(client, members);
     const others: Checked[] = [];
     for (const group of poll === undefined ? [] : groupsInUse(poll))

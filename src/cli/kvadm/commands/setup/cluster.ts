@@ -283,8 +283,8 @@ async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   const lost = run.args.optionalPath("replaces");
   if (lost === undefined || existsSync(join(lost, AUTHORITY_CERT_FILE))) return lost;
   const { PLAN_FILE, readPlan } = await import("../../../../tools/migration/move/plan-file.ts");
-  const { doorsAuthorityOf } = await import("../../../../tools/migration/move/tls-setup.ts");
-  return existsSync(join(lost, PLAN_FILE)) ? doorsAuthorityOf(await readPlan(lost)) : lost;
+  const { etcdCaOf } = await import("../../../../tools/migration/move/tls-setup.ts");
+  return existsSync(join(lost, PLAN_FILE)) ? etcdCaOf(await readPlan(lost)) : lost;
 }
 
 /** The same files with an authority, and with certificates for the first admin and the nodes. */

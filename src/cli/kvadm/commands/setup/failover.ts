@@ -2,7 +2,7 @@ import type { Client } from "../../../../client/client.ts";
 import type { Operator } from "../../../../client/operator.ts";
 import { unreachable } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import {
@@ -45,7 +45,7 @@ async function failover(run: Run): Promise<ExitCode> {
   const id = groupOption(run);
   const leads = await withClient(run, async (client) => {
     await client.ping();
-    const group = id === HOME_GROUP ? undefined : await askNamedGroup(run, client);
+    const group = id === ROOT_GROUP ? undefined : await askNamedGroup(run, client);
     const names = (group ?? client).members.map((member) => member.name);
     if (to !== "" && !names.includes(to)) {
       throw usageError(`no member is called '${to}'; the members are ${names.join(", ")}`);
@@ -61,7 +61,7 @@ async function failover(run: Run): Promise<ExitCode> {
   });
   if (leads === undefined) return EXIT_CODES.done;
   printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
-  if (id !== HOME_GROUP)
+  if (id !== ROOT_GROUP)
     print(run, {
       note: "kvadm: the cluster spreads the leaders of groups evenly, and may hand this one back\n",
     });

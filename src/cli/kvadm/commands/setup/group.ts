@@ -1,4 +1,4 @@
-import { type GroupId, HOME_GROUP, type NodeId } from "../../../../core/base/ids.ts";
+import { type GroupId, type NodeId, ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { groupOf } from "../../../../core/kv/shards/map.ts";
 import { leastLoaded, removalPlan, replacementPlan } from "../../../../core/kv/shards/plans.ts";
@@ -134,7 +134,7 @@ function groupIn({ args }: Run): GroupId {
 
 function besidesHome(text: string): GroupId {
   const id = parseGroup(text);
-  if (id === HOME_GROUP) throw usageError("home consists of all members of the cluster: see kvadm member");
+  if (id === ROOT_GROUP) throw usageError("home consists of all members of the cluster: see kvadm member");
   return id;
 }
 

@@ -270,7 +270,7 @@ async function onMachine<Value>(
 
 async function toKvd(run: Run): Promise<Result> {
   const { moveToKvd } = await import("../../../../tools/migration/move/to-kvd.ts");
-  const { rehearsedText } = await import("../../../../tools/migration/move/dry-run.ts");
+  const { dryRunText } = await import("../../../../tools/migration/move/dry-run.ts");
   const mode = (["dry-run", "wait"] as const).find((flag) => run.args.flag(flag)) ?? "now";
   const [{ member, origin, rehearsed, backup }, plan] = await onMachine(run, async (move) => ({
     ...(await moveToKvd(move, mode)),
@@ -281,10 +281,7 @@ async function toKvd(run: Run): Promise<Result> {
     return {
       kind: "move_run",
       json: { ...json, pause_ms: rehearsed ? Math.round(rehearsed.pauseMs) : null },
-      text: [
-        rehearsed ? `${rehearsedText(member, rehearsed)}\n` : "",
-        `${member.name} is ready for the move\n`,
-      ],
+      text: [rehearsed ? `${dryRunText(member, rehearsed)}\n` : "", `${member.name} is ready for the move\n`],
     };
   const { from, keys, revision, hash, clusterId } = origin;
   const key = plan.is_encrypted ? ` --key-file ${join(plan.directory, "admin.key")}` : "";

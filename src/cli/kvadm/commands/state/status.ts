@@ -1,11 +1,11 @@
 import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
 import { copyText, shrinkText } from "../../../../tools/monitor/copy-text.ts";
-import { sickMembers } from "../../../../tools/monitor/degraded-members.ts";
+import { degradedMembers } from "../../../../tools/monitor/degraded-members.ts";
 import { answeredOf, disagreements, lacksOldData } from "../../../../tools/monitor/findings.ts";
 import { frontOf } from "../../../../tools/monitor/front-state.ts";
 import { type GroupPoll, groupsInUse, pollGroups } from "../../../../tools/monitor/group-poll.ts";
@@ -94,7 +94,7 @@ interface Seen {
 
 async function look(run: Run, client: Client): Promise<Seen> {
   const { id, members } = await askNamedGroup(run, client);
-  return { members, groups: id === HOME_GROUP ? await pollGroups(client, members) : undefined };
+  return { members, groups: id === ROOT_GROUP ? await pollGroups(client, members) : undefined };
 }
 
 function textOf(run: Run, seen: Seen, columns: number): string {
@@ -147,7 +147,7 @@ function verdictOn({ members, groups }: Seen): {
       return [`${name} is catching up, so old data has fewer copies than usual`];
     return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
   });
-  for (const { name, text } of sickMembers(answeredOf(members))) troubles.push(`${name} ${text}`);
+  for (const { name, text } of degradedMembers(answeredOf(members))) troubles.push(`${name} ${text}`);
   if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
   return { verdict: "degraded", reason: `${leading}, but ${troubles.join(", ")}; see kvadm doctor` };
 }
@@ -186,7 +186,11 @@ function resultOf(run: Run, seen: Seen): Result {
       upgrade: jsonUpgrade(upgradeOf(members)),
       nodes: members.map(jsonMember),
       last_move: move === undefined ? null : jsonMove(move),
-      sick: sickMembers(answeredOf(members)).map(({ name, cause, text }) => ({ node: name, cause, text })),
+      sick: degradedMembers(answeredOf(members)).map(({ name, cause, text }) => ({
+        node: name,
+        cause,
+        text,
+      })),
       ...(groups && { groups: jsonGroups(groups) }),
     },
     text: textOf(run, seen, columnsOf(run.terminal)),

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { openClient } from "../../../../client/open.ts";
-import { whyUnmended } from "../../../../system/io/lmdb-engine.ts";
+import { whyUnpatched } from "../../../../system/io/lmdb-engine.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { END_SIGNALS, onSignals } from "../../../../system/processes/signals.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
@@ -16,9 +16,9 @@ import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
 const ENGINE_TEXT =
-  whyUnmended === undefined
+  whyUnpatched === undefined
     ? "The nodes run on the mended storage engine."
-    : `The nodes run on the unmended storage engine: ${whyUnmended}.\nThat will do for a demo. For real data, kvadm doctor gives the remedy.`;
+    : `The nodes run on the unmended storage engine: ${whyUnpatched}.\nThat will do for a demo. For real data, kvadm doctor gives the remedy.`;
 const REFRESH_MS = 1_000;
 const POLL_MS = 2_000;
 

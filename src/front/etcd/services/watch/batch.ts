@@ -2,7 +2,7 @@ import { failure, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
 import { pause } from "../../../../core/calls/pause.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
-import type { DoorCall } from "../service.ts";
+import type { EtcdCall } from "../service.ts";
 import { type Cursor, changeBytes, LAG_MS } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
 
@@ -33,7 +33,7 @@ export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): Wat
 }
 
 interface PastSource {
-  readonly call: DoorCall;
+  readonly call: EtcdCall;
   readonly timers: Timers;
   readonly revisionBytesMax: number;
 }

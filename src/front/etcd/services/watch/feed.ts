@@ -6,7 +6,7 @@ import { pause } from "../../../../core/calls/pause.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { Changes } from "../../../../core/wire/port-codec.ts";
-import type { Door } from "../service.ts";
+import type { EtcdApi } from "../service.ts";
 import { asKvdError, type Cursor, LAG_MS, type Scope } from "./cursor.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
@@ -27,7 +27,7 @@ export class Feed {
   /** The feed has seen all changes up to and including this revision. */
   revision: number;
   recent: RecentChanges;
-  readonly #door: Door;
+  readonly #api: EtcdApi;
   readonly #listener: FeedListener;
   readonly #index = new IntervalIndex<Cursor>();
   /** The cursors that must be told when their revision is complete. */
@@ -38,8 +38,8 @@ export class Feed {
   #wanted = 0;
   #poll = new AbortController();
 
-  constructor(door: Door, listener: FeedListener, scope: Scope, revision: number) {
-    this.#door = door;
+  constructor(api: EtcdApi, listener: FeedListener, scope: Scope, revision: number) {
+    this.#api = api;
     this.#listener = listener;
     this.scope = scope;
     this.revision = revision;
@@ -77,7 +77,7 @@ export class Feed {
   }
 
   async #run(): Promise<void> {
-    const { port, timers } = this.#door;
+    const { port, timers } = this.#api;
     const onPart = (part: Changes): void => this.#take(part);
     while (this.cursors.size > 0) {
       if (this.#poll.signal.aborted) this.#poll = new AbortController();

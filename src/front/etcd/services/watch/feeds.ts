@@ -5,7 +5,7 @@ import { decodeShape } from "../../../../core/base/shape.ts";
 import { shownKey } from "../../../../core/kv/key-text.ts";
 import { overlapsPrefix } from "../../../../core/kv/shards/location.ts";
 import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
-import type { Door } from "../service.ts";
+import type { EtcdApi } from "../service.ts";
 import { asKvdError, type Cursor, type Scope } from "./cursor.ts";
 import { Feed, type FeedListener } from "./feed.ts";
 
@@ -15,14 +15,14 @@ export class Feeds implements FeedListener {
   readonly waiters = new Set<() => void>();
   /** The cursors that hold a large batch of the past. */
   readonly catchUps = new Set<Cursor>();
-  readonly #door: Door;
+  readonly #api: EtcdApi;
   readonly #feeds = new Set<Feed>();
   readonly #feedOf = new Map<Cursor, Feed>();
   /** The sharded prefixes, as they were when a feed last broke. */
   #sharded: readonly Uint8Array[] = [];
 
-  constructor(door: Door) {
-    this.#door = door;
+  constructor(api: EtcdApi) {
+    this.#api = api;
   }
 
   get cursorCount(): number {
@@ -40,7 +40,7 @@ export class Feeds implements FeedListener {
     this.#sharded = this.#sharded.filter((prefix) => !overlapsPrefix(cursor.scope, prefix));
     const feed =
       [...this.#feeds].find(({ scope }) => this.#shardedIn(hullOf(scope, cursor.scope)) === undefined) ??
-      new Feed(this.#door, this, cursor.scope, revision);
+      new Feed(this.#api, this, cursor.scope, revision);
     this.#feeds.add(feed);
     this.#feedOf.set(cursor, feed);
     const hull = hullOf(feed.scope, cursor.scope);
@@ -75,7 +75,7 @@ export class Feeds implements FeedListener {
    * the gap by itself, and so finds out whether it has lost changes.
    */
   async onBroken(feed: Feed): Promise<void> {
-    const found = await this.#door.port.read({ kind: "map", known: 0 }).catch(asKvdError);
+    const found = await this.#api.port.read({ kind: "map", known: 0 }).catch(asKvdError);
     if (found instanceof KvdError) return;
     const view = decodeShape(SHARD_VIEW, found.content);
     assert(typeof view !== "string", "the front can read the map of its own node");

@@ -8,7 +8,7 @@ import type {
   WatchCreateRequest,
   WatchRequest,
 } from "../../../../system/etcd-protocol/messages.generated.ts";
-import type { DoorCall } from "../service.ts";
+import type { EtcdCall } from "../service.ts";
 import { asKvdError, type Scope } from "./cursor.ts";
 
 /** A client that reconnects creates all of its watches again. This many share a round trip to the node. */
@@ -37,7 +37,7 @@ export type CheckedRequest =
 /** The requests of a stream, in their order. They wait in a queue, so they must be small whatever the caller has sent. */
 export function checkedRequests(
   requests: AsyncIterable<WatchRequest>,
-  call: DoorCall,
+  call: EtcdCall,
   timers: Timers,
 ): AsyncIterator<CheckedRequest> {
   return Readable.from(requests)
@@ -45,7 +45,7 @@ export function checkedRequests(
     [Symbol.asyncIterator]();
 }
 
-function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRequest | Promise<Creation> {
+function check(request: WatchRequest, call: EtcdCall, timers: Timers): CheckedRequest | Promise<Creation> {
   const { createRequest, cancelRequest, progressRequest } = request;
   if (cancelRequest !== undefined) return { kind: "cancel", watchId: cancelRequest.watchId };
   if (createRequest === undefined) return { kind: progressRequest === undefined ? "empty" : "progress" };
@@ -60,7 +60,7 @@ function check(request: WatchRequest, call: DoorCall, timers: Timers): CheckedRe
   return throughOutages(() => askNode(kept, scope, call), timers, call.signal);
 }
 
-async function askNode(settings: Settings, scope: Scope | undefined, call: DoorCall): Promise<Creation> {
+async function askNode(settings: Settings, scope: Scope | undefined, call: EtcdCall): Promise<Creation> {
   const [port, consistency] = [call.port.with({ signal: call.signal }), call.serializable];
   // As in etcd, a watch begins at the node's revision and needs no leader. The feed has every right. So one key is read
   // with the caller's rights, which also finds a sharded range.

@@ -6,7 +6,7 @@ import type { Encoded } from "../../../../system/etcd-protocol/codec.ts";
 import { type EtcdError, etcdError, toEtcdError } from "../../../../system/etcd-protocol/errors.ts";
 import type { Event, WatchResponse } from "../../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../system/etcd-protocol/schema.ts";
-import type { Door, DoorCall } from "../service.ts";
+import type { EtcdApi, EtcdCall } from "../service.ts";
 import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
 import { asKvdError, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
@@ -20,7 +20,7 @@ const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
 
 export interface WatchLimits {
   readonly streamWatchesMax: number;
-  readonly doorWatchesMax: number;
+  readonly etcdWatchesMax: number;
   /** A revision is sent whole, so the door has to hold it. A larger one cancels the watch. */
   readonly revisionBytesMax: number;
   /** The watches of a door that may hold a large batch at the same time. The others get ordinary ones. */
@@ -54,11 +54,11 @@ interface Watch
  * before. So it holds one batch of events at most.
  */
 export class WatchStream {
-  readonly #door: Door;
+  readonly #api: EtcdApi;
   readonly #feeds: Feeds;
   readonly #limits: WatchLimits;
   readonly #progressTimer: ProgressTimer;
-  readonly #call: DoorCall;
+  readonly #call: EtcdCall;
   readonly #watches = new Map<bigint, Watch>();
   /** The watches that may have events to send, in round-robin order. */
   readonly #due = new Set<Watch>();
@@ -75,8 +75,8 @@ export class WatchStream {
     this.#wake();
   };
 
-  constructor(door: Door, { feeds, limits, progressTimer }: SharedByStreams, call: DoorCall) {
-    this.#door = door;
+  constructor(api: EtcdApi, { feeds, limits, progressTimer }: SharedByStreams, call: EtcdCall) {
+    this.#api = api;
     this.#feeds = feeds;
     this.#limits = limits;
     this.#progressTimer = progressTimer;
@@ -161,8 +161,8 @@ export class WatchStream {
   #refusal({ watchId }: Creation): string | undefined {
     if (watchId !== 0n && this.#watches.has(watchId))
       return "mvcc: duplicate watch ID provided on the WatchStream";
-    const { streamWatchesMax, doorWatchesMax } = this.#limits;
-    const isFull = this.#watches.size >= streamWatchesMax || this.#feeds.cursorCount >= doorWatchesMax;
+    const { streamWatchesMax, etcdWatchesMax } = this.#limits;
+    const isFull = this.#watches.size >= streamWatchesMax || this.#feeds.cursorCount >= etcdWatchesMax;
     return isFull ? reasonOf(etcdError("tooManyRequests")) : undefined;
   }
 
@@ -210,7 +210,7 @@ export class WatchStream {
     const { cursor } = watch;
     const source = {
       call: this.#call,
-      timers: this.#door.timers,
+      timers: this.#api.timers,
       revisionBytesMax: this.#limits.revisionBytesMax,
     };
     const read = this.#feeds.catchUps.has(cursor) ? catchUpBatch : pastBatch;
@@ -221,7 +221,7 @@ export class WatchStream {
     if (batch instanceof KvdError) {
       if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
       this.#due.add(watch);
-      return await pauseForOutage(this.#door.timers, this.#call.signal);
+      return await pauseForOutage(this.#api.timers, this.#call.signal);
     }
     assert(batch.next <= upTo + 1, "a watch never passes its feed, or a progress report that waits");
     cursor.next = batch.next;
@@ -259,7 +259,7 @@ export class WatchStream {
   async *#reportProgress(): Responses {
     const { port, signal } = this.#call;
     const ask = () => port.with({ signal }).read({ kind: "floor" });
-    const { revision } = await throughOutages(ask, this.#door.timers, signal);
+    const { revision } = await throughOutages(ask, this.#api.timers, signal);
     const target = Math.max(revision, this.#revision);
     await this.#reach(target);
     for (const watch of [...this.#due]) {

@@ -1,5 +1,5 @@
 import { failure } from "../../../../core/base/errors.ts";
-import { type Ballot, HOME_GROUP, NOBODY } from "../../../../core/base/ids.ts";
+import { type Ballot, NOBODY, ROOT_GROUP } from "../../../../core/base/ids.ts";
 import type { Request } from "../../../../core/wire/request-messages.ts";
 import type { Group } from "../../group.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -16,14 +16,14 @@ interface WaitingOperator {
 }
 
 /** Requests of operators for another leader, answered once there is one. */
-export class HandOvers {
+export class LeadershipTransfers {
   readonly #context: GroupContext;
-  readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "steering">;
+  readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">;
   #waiting: WaitingOperator[] = [];
 
   constructor(
     context: GroupContext,
-    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "steering">,
+    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">,
   ) {
     this.#context = context;
     this.#group = group;
@@ -44,11 +44,11 @@ export class HandOvers {
     const target = to === "" ? undefined : roster.idNamed(to);
     if (to !== "" && target === undefined) return this.#refuse(origin, `no member is named ${to}`);
     if (target !== undefined && !group.voters.includes(to)) {
-      const why = group.id === HOME_GROUP ? "is a learner" : `is not a member of group ${group.id}`;
+      const why = group.id === ROOT_GROUP ? "is a learner" : `is not a member of group ${group.id}`;
       return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
     }
     if (to === name) {
-      group.steering.onNamed();
+      group.placement.onNamed();
       return replies.answer(origin, { kind: "handed-over", to });
     }
     if (target !== undefined && group.consensus.mustStepAside(target))
@@ -57,7 +57,7 @@ export class HandOvers {
         `${to} cannot lead while its disk is nearly full or stalled; see kvadm status, or name another member`,
       );
     this.#await(origin, timeoutMs, false);
-    group.steering.handOver(target, target === undefined ? "failover" : "named");
+    group.placement.handOver(target, target === undefined ? "failover" : "named");
   }
 
   /** This node is to lead, when no leader answers. */

@@ -37,13 +37,13 @@ interface WaitingChange {
  */
 export class MemberChanges {
   readonly #context: GroupContext;
-  readonly #group: Pick<Group, "step" | "steering">;
+  readonly #group: Pick<Group, "step" | "placement">;
   readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
   #waiting: WaitingChange[] = [];
 
   constructor(
     context: GroupContext,
-    group: Pick<Group, "step" | "steering">,
+    group: Pick<Group, "step" | "placement">,
     groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] },
   ) {
     this.#context = context;
@@ -156,7 +156,7 @@ export class MemberChanges {
   /** A leader that is to be removed hands over first, and the next one makes the change. */
   #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
     if (dryRun) return this.#viewOf(next);
-    this.#group.steering.handOver(undefined, "failover");
+    this.#group.placement.handOver(undefined, "failover");
     const message = `${step.name} is the leader, and must hand over before it is removed`;
     return asBody(failure("not_leader", "not_applied", message), false);
   }

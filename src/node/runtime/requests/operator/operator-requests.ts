@@ -1,5 +1,5 @@
 import { failure } from "../../../../core/base/errors.ts";
-import { HOME_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot, slot } from "../../../../core/base/ids.ts";
 import { KEY_BYTES } from "../../../../core/base/seams.ts";
 import type { AuditKind } from "../../../../core/kv/audit/entry.ts";
 import { isWord } from "../../../../core/wire/fields.ts";
@@ -10,7 +10,7 @@ import type { Groups } from "../../groups/groups.ts";
 import { historyReport } from "../../health/history-size.ts";
 import type { Status } from "../../health/status.ts";
 import type { Origin } from "../../replies.ts";
-import { HandOvers } from "./leadership-transfers.ts";
+import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { logPage } from "./log-page.ts";
 import { MemberChanges } from "./member-changes.ts";
 
@@ -51,7 +51,7 @@ export function isOperatorRequest(request: Request): request is OperatorRequest 
 }
 
 export interface ShrinkRequests {
-  readonly shrinker: Pick<Groups["shrinker"], "request" | "canAwait">;
+  readonly defragmenter: Pick<Groups["defragmenter"], "request" | "canAwait">;
 }
 
 /** Answers the requests of operators. */
@@ -59,8 +59,8 @@ export class OperatorRequests {
   readonly #context: GroupContext;
   readonly #group: Group;
   readonly #status: Pick<Status, "report">;
-  readonly #shrinker: ShrinkRequests["shrinker"];
-  readonly #handOvers: HandOvers;
+  readonly #defragmenter: ShrinkRequests["defragmenter"];
+  readonly #transfers: LeadershipTransfers;
   readonly #memberChanges: MemberChanges;
 
   constructor(
@@ -71,8 +71,8 @@ export class OperatorRequests {
     this.#context = group.context;
     this.#group = group;
     this.#status = status;
-    this.#shrinker = groups.shrinker;
-    this.#handOvers = new HandOvers(group.context, group);
+    this.#defragmenter = groups.defragmenter;
+    this.#transfers = new LeadershipTransfers(group.context, group);
     this.#memberChanges = new MemberChanges(group.context, group, groups);
   }
 
@@ -80,7 +80,7 @@ export class OperatorRequests {
     const { storage } = this.#context;
     const group = this.#group;
     const { writes, consensus, replies } = group;
-    if (group.id !== HOME_GROUP && (request.kind === "members" || request.kind === "change-members"))
+    if (group.id !== ROOT_GROUP && (request.kind === "members" || request.kind === "change-members"))
       return this.#refuse(origin, "only home changes its members; see kvadm group members");
     switch (request.kind) {
       case "status":
@@ -90,9 +90,9 @@ export class OperatorRequests {
       case "change-members":
         return this.#memberChanges.ask(origin, request);
       case "hand-over":
-        return this.#handOvers.begin(origin, request);
+        return this.#transfers.begin(origin, request);
       case "stand":
-        return this.#handOvers.stand(origin, request.timeoutMs);
+        return this.#transfers.stand(origin, request.timeoutMs);
       case "measure":
         return this.#measurePaths(origin);
       case "shorten-log":
@@ -130,12 +130,12 @@ export class OperatorRequests {
 
   /** Whether an operator waits for another leader. */
   get isWaiting(): boolean {
-    return this.#handOvers.isWaiting;
+    return this.#transfers.isWaiting;
   }
 
   /** Answers the requests whose change is made, or whose time is up. */
   settle(): void {
-    this.#handOvers.settle();
+    this.#transfers.settle();
     this.#memberChanges.settle();
   }
 
@@ -151,7 +151,7 @@ export class OperatorRequests {
 
   #shortenLog(origin: Origin, { keep, shrink, defragment }: Extract<Request, { kind: "shorten-log" }>): void {
     const group = this.#group;
-    if (defragment && !this.#shrinker.canAwait) {
+    if (defragment && !this.#defragmenter.canAwait) {
       const message = "too many callers wait for this member's defragmentation; try again later";
       return group.replies.refuse(origin, failure("overloaded", "not_applied", message));
     }
@@ -161,9 +161,9 @@ export class OperatorRequests {
     const answer = (): void => group.replies.answer(origin, { kind: "shortening", below });
     if (defragment) {
       group.state.dropReplaced(group.state.machine.floor);
-      return this.#shrinker.request(answer);
+      return this.#defragmenter.request(answer);
     }
-    if (shrink) this.#shrinker.request();
+    if (shrink) this.#defragmenter.request();
     else group.snapshots.onShortening();
     answer();
   }
@@ -220,7 +220,7 @@ export class OperatorRequests {
     if (body.kind === "snapshot" && body.offered !== undefined) {
       const { id, context } = this.#group;
       const revision = context.snapshotStorage.latest?.machine.revision;
-      const part = id === HOME_GROUP ? "" : ` of group ${id}`;
+      const part = id === ROOT_GROUP ? "" : ` of group ${id}`;
       this.#note(origin, "snapshot", `fetched revision ${revision}${part} from ${context.name}`);
     }
     this.#context.replies.answer(origin, body);

@@ -1,6 +1,6 @@
 import { assert } from "../../../../core/base/assert.ts";
 import { type Failure, failure, STILL_DELETING } from "../../../../core/base/errors.ts";
-import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
 import type { Freshness } from "../../../../core/wire/reply-messages.ts";
@@ -12,7 +12,7 @@ import type { PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
 import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
-import { doubtReason, revisionAt } from "./time-reads.ts";
+import { revisionAt, uncertaintyReason } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
 const NO_LEADER = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
@@ -65,7 +65,7 @@ export class Reads {
     };
     const { consistency } = request;
     // A session's token is a slot of home, and says nothing in other groups.
-    const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== HOME_GROUP;
+    const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== ROOT_GROUP;
     if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
     this.#await(
@@ -221,7 +221,7 @@ export class Reads {
     const { origin, request } = read;
     const found = revisionAt(atMs, request, state, clock.wallMs());
     if ("code" in found) return replies.refuse(origin, found);
-    const doubt = doubtReason(atMs, this.#context);
+    const doubt = uncertaintyReason(atMs, this.#context);
     if (doubt !== undefined) return replies.refuse(origin, doubt);
     const { revision, wallMs } = found;
     if (request.kind === "get" || request.kind === "range")

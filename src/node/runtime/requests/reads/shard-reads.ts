@@ -1,7 +1,7 @@
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import { compacted } from "../../../../core/base/errors.ts";
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { keyAccess } from "../../../../core/kv/access/key-access.ts";
 import type { EventReader } from "../../../../core/kv/history/change-record.ts";
 import type { KeyInterval } from "../../../../core/kv/key-record.ts";
@@ -95,7 +95,7 @@ export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): numbe
   if (wanted === undefined) return movedAway(ownedShards);
   if (foreign !== undefined) return compacted(request.from, foreign.revision + 1);
   const now =
-    entryFor(ownedShards.held, prefix)?.shards ?? (ownedShards.group === HOME_GROUP ? ALL_SHARDS : 0n);
+    entryFor(ownedShards.held, prefix)?.shards ?? (ownedShards.group === ROOT_GROUP ? ALL_SHARDS : 0n);
   const then = later.reduceRight(
     (held, { isArrival, shards }) => (isArrival ? held & ~shards : held | shards),
     now,

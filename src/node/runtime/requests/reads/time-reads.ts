@@ -55,7 +55,7 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
 }
 
 /** Returns the refusal for a read at a time that the audit trail marks as uncertain, because a clock has jumped. */
-export function doubtReason(
+export function uncertaintyReason(
   atMs: number,
   { state, auditNotes, group, clock }: Pick<GroupContext, "state" | "auditNotes" | "group" | "clock">,
 ): Failure | undefined {

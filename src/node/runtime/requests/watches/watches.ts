@@ -281,7 +281,7 @@ export class Watches {
   /** A watch that does not wait has passed the queue, and the front has only a few that take parts. */
   #awaitsFront({ origin, request }: Watch): boolean {
     if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
-    return (this.#context.frontStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
+    return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
   }
 
   /** Advances one watch through the old events. Returns the cost, in events. */

@@ -1,5 +1,5 @@
 import { hasRule } from "../../../../core/base/cluster-version.ts";
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import {
   type ClockEvent,
@@ -46,7 +46,7 @@ export class ClockWatch {
     const event = this.#look(isBatchDue);
     if (event === undefined) return undefined;
     const note = { what: "setting", who: "", source: "", detail: clockText(group, event) } as const;
-    if (group !== HOME_GROUP) return void auditNotes.add(note);
+    if (group !== ROOT_GROUP) return void auditNotes.add(note);
     return { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, [{ ...note, wallMs: 0 }]) };
   }
 

@@ -3,7 +3,7 @@
 // discard history gives its reason, and `discardable` says how far that reason reaches.
 
 import { unreachable } from "../../../../core/base/assert.ts";
-import { HOME_GROUP } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import type { Hold } from "../../../../core/kv/backup-holds.ts";
 import type { GroupContext } from "../../group-context.ts";
 
@@ -96,5 +96,5 @@ export function warnOfOverride(context: GroupContext, revision: number, because:
 
 /** Whether etcd's clients can reach this group. */
 export function hasDoors({ group, roster, disks }: GroupContext): boolean {
-  return group === HOME_GROUP && roster.members.some(({ id }) => disks.doorUrlOf(id) !== undefined);
+  return group === ROOT_GROUP && roster.members.some(({ id }) => disks.etcdUrlOf(id) !== undefined);
 }

@@ -11,7 +11,7 @@ import {
   releaseOf,
 } from "../../../../core/base/cluster-version.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
-import { HOME_GROUP, slot } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../../core/base/limits.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import { type Batch, type Command, type Operation, versionNeeded } from "../../../../core/kv/command.ts";
@@ -36,7 +36,7 @@ export function raisedVersion(
 export function usableVersion(context: GroupContext): ClusterVersion {
   const { group, state, disks } = context;
   const { clusterVersion, hasBegun } = state.machine;
-  if (group !== HOME_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
+  if (group !== ROOT_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
   const { commonVersion } = disks;
   // A cluster that has not begun is new, also a restored one, and has no release to go back to.
   if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
@@ -46,7 +46,7 @@ export function usableVersion(context: GroupContext): ClusterVersion {
 /** A member without a link may have gone back since its last hello, and could then never join again. */
 export function unfinishableReason(context: GroupContext): Failure | undefined {
   const { group, self, roster, peers } = context;
-  if (group !== HOME_GROUP) return badRequest("only home finishes an upgrade; the other groups follow it");
+  if (group !== ROOT_GROUP) return badRequest("only home finishes an upgrade; the other groups follow it");
   const absent = roster.members.find(({ id }) => id !== self && peers.linkTo(id) === undefined);
   return (
     absent &&
@@ -59,7 +59,7 @@ export function hasUnappliedFinish({ state, consensus, storage }: GroupContext):
   if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
   const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_AUTOMATIC_MAX);
   const { end } = consensus.view;
-  const log = storage.logReader(HOME_GROUP);
+  const log = storage.logReader(ROOT_GROUP);
   for (let at = Math.max(state.applied, end - IN_FLIGHT_SLOTS_MAX); at < end; at++) {
     const entry = log.read(slot(at));
     const batch = typeof entry === "object" && entry.value.kind === "batch" && decodeBatch(entry.value.bytes);

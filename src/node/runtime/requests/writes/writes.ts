@@ -1,14 +1,14 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { CLUSTER_LATEST, type ClusterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
-import { HOME_GROUP, type Slot } from "../../../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import {
   COMMAND_BYTES_MAX,
   DEADLINE_AHEAD_MS_MAX,
   EXPIRIES_MAX,
-  HOME_STAMP_MS,
   OVERLAY_BYTES_MAX,
   PRINCIPALS_MAX,
+  ROOT_STAMP_MS,
 } from "../../../../core/base/limits.ts";
 import type { Principal } from "../../../../core/kv/access/principal.ts";
 import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
@@ -217,7 +217,7 @@ export class Writes {
 
   #becomeReady(): void {
     const { consensus, state, time, group, keys } = this.#context;
-    const founder = group === HOME_GROUP ? keys?.founder : undefined;
+    const founder = group === ROOT_GROUP ? keys?.founder : undefined;
     const { role, ballot } = consensus.view;
     if (this.#readyAt === undefined || state.applied < this.#readyAt || role !== "leader") return;
     const isFounding = founder !== undefined && !state.hasBegun;
@@ -249,7 +249,7 @@ export class Writes {
     if (!state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
-    if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
+    if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + ROOT_STAMP_MS) return true;
     // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
     return stampedMs === 0 || time.timeMs >= dueMs;
   }

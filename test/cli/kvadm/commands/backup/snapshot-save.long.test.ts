@@ -9,7 +9,7 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
@@ -64,7 +64,7 @@ t.test("a cluster that has never stored a key is saved, inspected and restored",
   const fresh = join(dir, "fresh-empty");
   t.match(await kvadm("snapshot", "restore", empty, "--single", "--data-dir", fresh), { status: 0 });
   const storage = await openDataDirectory(fresh, deps);
-  t.same([...storage.state(HOME_GROUP).range(new Uint8Array(0), undefined)], []);
+  t.same([...storage.state(ROOT_GROUP).range(new Uint8Array(0), undefined)], []);
   await storage.close();
 });
 
@@ -107,7 +107,7 @@ t.test("a snapshot saved under load has all acknowledged writes, and founds a ne
   const fresh = join(dir, "fresh");
   t.match(await kvadm("snapshot", "restore", file, "--single", "--data-dir", fresh), { status: 0 });
   const storage = await openDataDirectory(fresh, deps);
-  t.equal([...storage.state(HOME_GROUP).range(new Uint8Array(0), undefined)].length, 18);
+  t.equal([...storage.state(ROOT_GROUP).range(new Uint8Array(0), undefined)].length, 18);
   await storage.close();
 });
 

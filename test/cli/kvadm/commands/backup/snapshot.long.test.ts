@@ -5,7 +5,7 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { openClient } from "../../../../../src/client/open.ts";
-import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../../../src/node/storage/snapshot.ts";
 import { SnapshotFileWriter } from "../../../../../src/node/storage/snapshots/snapshot-file.ts";
@@ -54,7 +54,7 @@ async function statusOf(cluster: DevCluster): Promise<{ applied: number; state_d
 
 async function saveFrom(path: string): Promise<void> {
   const storage = await openDataDirectory(path, deps);
-  const snapshots = storage.snapshots(HOME_GROUP);
+  const snapshots = storage.snapshots(ROOT_GROUP);
   const manifest = await new Promise<SnapshotManifest>((resolve) => snapshots.write(resolve));
   const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.UTC(2031, 4, 6));
   const parts = [writer.header()];
@@ -133,13 +133,13 @@ t.test(
       ),
     });
     const storage = await openDataDirectory(fresh, deps);
-    const state = storage.state(HOME_GROUP);
+    const state = storage.state(ROOT_GROUP);
     t.equal([...state.range(new Uint8Array(0), undefined)].length, KEYS);
     t.equal([...state.recovered.expiries()].length, 1);
     t.same([...state.recovered.executed()], [], "requests of the old cluster are none of the new one's");
     t.same([...state.eventRows(0)], []);
     t.same([...state.tombstones(new Uint8Array(0), undefined)], []);
-    t.match(storage.recoverLog(HOME_GROUP), {
+    t.match(storage.recoverLog(ROOT_GROUP), {
       firstKept: 2,
       learned: 2,
       end: 2,

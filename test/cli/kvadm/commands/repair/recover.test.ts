@@ -5,7 +5,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
-import { HOME_GROUP, nodeId, slot } from "../../../../../src/core/base/ids.ts";
+import { nodeId, ROOT_GROUP, slot } from "../../../../../src/core/base/ids.ts";
 import { without } from "../../../../../src/core/paxos/membership/membership-step.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import {
@@ -67,7 +67,7 @@ async function recovered(...paths: string[]) {
   const restored = await kvadm("snapshot", "restore", file, "--single", "--data-dir", home);
   if (restored.status !== 0) throw new Error(restored.stderr);
   const storage = await openDataDirectory(home, deps);
-  for (const [key, { value }] of storage.state(HOME_GROUP).range(new Uint8Array(0), undefined))
+  for (const [key, { value }] of storage.state(ROOT_GROUP).range(new Uint8Array(0), undefined))
     keys.set(new TextDecoder().decode(key), new TextDecoder().decode(value));
   await storage.close();
   return { ...result, keys };
@@ -107,7 +107,7 @@ async function tamper(
 }
 
 const flipped = (value: Uint8Array): Uint8Array => value.with(value.length - 1, (value.at(-1) ?? 0) ^ 1);
-const entry = (at: number): Uint8Array => entryKey(HOME_GROUP, slot(at), 0);
+const entry = (at: number): Uint8Array => entryKey(ROOT_GROUP, slot(at), 0);
 
 t.test("accepted values not known to be chosen are recovered, and the directory is unchanged", async (t) => {
   const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
@@ -243,7 +243,7 @@ t.test("another directory's value stands for a damaged record, and the slot is n
 });
 
 t.test("a damaged state is replaced by a snapshot, or by the log, and never taken as it is", async (t) => {
-  const key = userKey(HOME_GROUP, bytesOf("k2"));
+  const key = userKey(ROOT_GROUP, bytesOf("k2"));
   const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3, hasSnapshot: true });
   await tamper(path, "keys", key, flipped);
   const result = await recovered(path);
@@ -268,7 +268,7 @@ t.test(
   async (t) => {
     const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
     await tamper(path, "entries", entry(2), flipped);
-    await tamper(path, "keys", userKey(HOME_GROUP, bytesOf("k2")), flipped);
+    await tamper(path, "keys", userKey(ROOT_GROUP, bytesOf("k2")), flipped);
     t.match((await planned(path)).plan, { base: "state-1 of n1", end: 7 });
     t.match(await recovered(path), {
       status: 7,

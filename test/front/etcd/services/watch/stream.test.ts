@@ -9,7 +9,7 @@ import type {
 } from "../../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../../src/system/etcd-protocol/schema.ts";
 import { eventTexts, under } from "../../../../framework/etcd/watcher.ts";
-import { bytes, SimulatedDoor, sent } from "../simulated-etcd-api.ts";
+import { bytes, SimulatedEtcdApi, sent } from "../simulated-etcd-api.ts";
 
 function linesOf(response: Sparse<WatchResponse>): string[] {
   const { created, canceled, cancelReason, compactRevision, events, header } = response;
@@ -19,7 +19,7 @@ function linesOf(response: Sparse<WatchResponse>): string[] {
 }
 
 /** Returns a function that sends requests, lets a moment pass, and returns all that has arrived since its last call. */
-function openStream(t: Test, door: SimulatedDoor) {
+function openStream(t: Test, door: SimulatedEtcdApi) {
   const ending = new AbortController();
   t.teardown(() => ending.abort());
   const input = new PassThrough({ objectMode: true });
@@ -38,7 +38,7 @@ function openStream(t: Test, door: SimulatedDoor) {
 }
 
 t.test("a watch gets each change of its own keys once, from its start on", async (t) => {
-  const door = await SimulatedDoor.with(t, "a/1=early", "a/1=past");
+  const door = await SimulatedEtcdApi.with(t, "a/1=early", "a/1=past");
   const exchange = openStream(t, door);
   t.same(await exchange({ createRequest: { ...under("a"), startRevision: 3 } }), ["created", "PUT a/1=past"]);
   await exchange({ createRequest: under("c") });
@@ -49,7 +49,7 @@ t.test("a watch gets each change of its own keys once, from its start on", async
 });
 
 t.test("a watch starts at the floor, but not below it", async (t) => {
-  const door = await SimulatedDoor.with(t, "a/1=1", "a/1=2");
+  const door = await SimulatedEtcdApi.with(t, "a/1=1", "a/1=2");
   await door.ask("KV.Compact", { revision: 3 });
   const exchange = openStream(t, door);
   t.same(await exchange({ createRequest: { ...under("a"), startRevision: 2 } }), [
@@ -60,13 +60,13 @@ t.test("a watch starts at the floor, but not below it", async (t) => {
 });
 
 t.test("a watch needs the right to read its keys", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   door.rights = { id: "app", role: "read-only", prefix: bytes("a/") };
   t.match(await openStream(t, door)({ createRequest: under("b") }), ["permission denied"]);
 });
 
 t.test("progress waits for the events up to its revision", async (t) => {
-  const door = await SimulatedDoor.with(t);
+  const door = await SimulatedEtcdApi.with(t);
   const exchange = openStream(t, door);
   door.intercept = ({ kind }) =>
     kind === "watch" ? failure("overloaded", "not_applied", "busy") : undefined;
@@ -79,7 +79,7 @@ t.test("progress waits for the events up to its revision", async (t) => {
 
 for (const code of ["no_leader", "overloaded"] as const) {
   t.test(`a stream outlasts a long time of ${code}`, async (t) => {
-    const door = await SimulatedDoor.with(t, "a/1=1");
+    const door = await SimulatedEtcdApi.with(t, "a/1=1");
     const exchange = openStream(t, door);
     door.intercept = () => failure(code, "not_applied", "not now");
     await exchange({ progressRequest: {} }, { createRequest: { ...under("a"), startRevision: 2 } });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../../../src/core/base/assert.ts";
-import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { Expiries } from "../../../../../src/core/kv/expiries.ts";
 import { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
@@ -31,7 +31,7 @@ function past() {
     events.change(...keys);
   events.compacted = 3;
   const expiries = new Expiries({ leases: () => [], expiries: () => [] });
-  const machine = { floor: 0, expiries, ownedShards: new OwnedShards(HOME_GROUP, undefined) };
+  const machine = { floor: 0, expiries, ownedShards: new OwnedShards(ROOT_GROUP, undefined) };
   return { events, state: stateOf(events), machine };
 }
 

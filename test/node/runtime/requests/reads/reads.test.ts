@@ -1,6 +1,6 @@
 import t from "tap";
 import { type Failure, failure } from "../../../../../src/core/base/errors.ts";
-import { HOME_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import type { Freshness } from "../../../../../src/core/wire/reply-messages.ts";
@@ -49,7 +49,7 @@ class Bench {
         return bench.refusal;
       },
       machine: {
-        ownedShards: new OwnedShards(HOME_GROUP, undefined),
+        ownedShards: new OwnedShards(ROOT_GROUP, undefined),
         get revision() {
           return bench.revision;
         },

@@ -1,6 +1,6 @@
 import t from "tap";
 import type { GroupId } from "../../../../../src/core/base/ids.ts";
-import { HOME_GROUP } from "../../../../../src/core/base/ids.ts";
+import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { keyAccess } from "../../../../../src/core/kv/access/key-access.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../../../src/core/kv/shards/map.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
@@ -22,7 +22,7 @@ const RANGE = {
 } as const;
 
 t.test("a scope cannot hide that a range spans several tags", async (t) => {
-  const ownedShards = new OwnedShards(HOME_GROUP, undefined);
+  const ownedShards = new OwnedShards(ROOT_GROUP, undefined);
   ownedShards.setMap({
     ...EMPTY_MAP,
     prefixes: [{ prefix: text("u/{1}/"), owners: ALL_HOME, targets: ALL_HOME }],

@@ -1,6 +1,6 @@
 import t from "tap";
 import { prefixEnd } from "../../../../../src/core/base/bytes.ts";
-import { HOME_GROUP, NOBODY, nodeId, type Slot, slot } from "../../../../../src/core/base/ids.ts";
+import { NOBODY, nodeId, ROOT_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
 import { OwnedShards } from "../../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
@@ -32,7 +32,7 @@ class Bench {
     log?.(this.log);
     this.hub = new Watches(
       fakeContext({
-        state: { machine: { ownedShards: new OwnedShards(HOME_GROUP, undefined) }, events: this.log },
+        state: { machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined) }, events: this.log },
         replies: {
           answer: ({ id }, body) => void this.answers.set(id, body),
           refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),

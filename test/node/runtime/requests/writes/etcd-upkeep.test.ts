@@ -14,7 +14,7 @@ function newLeader({ hasDoor = true, compacted = 0, leaseEndsMs = [] as number[]
       state: { machine: { revision: 9, floor: 5, compacted, expiries, clusterVersion: CLUSTER_LATEST } },
       proposals: { isEmpty: true, isFull: false, queued: 0 },
       roster: { members: [{} as Member] },
-      disks: { doorUrlOf: () => (hasDoor ? "http://127.0.0.1:2379" : undefined) },
+      disks: { etcdUrlOf: () => (hasDoor ? "http://127.0.0.1:2379" : undefined) },
     }),
   );
   upkeep.onLeading();

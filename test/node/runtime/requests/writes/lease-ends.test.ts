@@ -1,7 +1,7 @@
 import t from "tap";
 import { present } from "../../../../../src/core/base/assert.ts";
 import { CLUSTER_0_8 } from "../../../../../src/core/base/cluster-version.ts";
-import { HOME_GROUP, slot } from "../../../../../src/core/base/ids.ts";
+import { ROOT_GROUP, slot } from "../../../../../src/core/base/ids.ts";
 import type { Operation } from "../../../../../src/core/kv/command.ts";
 import { Machine } from "../../../../../src/core/kv/machine.ts";
 import type { GroupContext } from "../../../../../src/node/runtime/group-context.ts";
@@ -34,7 +34,7 @@ function leaderWith(...endsMs: readonly number[]) {
   const proposals = new Proposals();
   const state = { machine: bench.machine, applied: 10 };
   const view = { chosen: 10, inFlight: 0 };
-  const doors = { group: HOME_GROUP, roster: { members: [{ id: 1 }] }, disks: { doorUrlOf: () => "url" } };
+  const doors = { group: ROOT_GROUP, roster: { members: [{ id: 1 }] }, disks: { etcdUrlOf: () => "url" } };
   const ends = new LeaseEnds({ ...doors, proposals, state, consensus: { view } } as unknown as GroupContext);
   const enqueue = (operation: Operation) =>
     proposals.enqueue({ command: command(operation, { sequence: 1 }), bytes: text("") } as Admitted);
@@ -101,7 +101,7 @@ for (const version of [CLUSTER_0_8 - 1, CLUSTER_0_8])
       await ended(client.put("first", ""));
       const { context, state } = present(leader().groups[0], "the leader runs");
       t.equal(state.machine.clusterVersion, version);
-      context.disks.doorUrlOf = () => "http://127.0.0.1:2379";
+      context.disks.etcdUrlOf = () => "http://127.0.0.1:2379";
       const leases = await ended(
         Promise.all(Array.from({ length: 21 }, () => client.grantLease({ ttlMs: 3000 }))),
       );

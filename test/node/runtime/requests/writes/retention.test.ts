@@ -50,7 +50,7 @@ t.test("the needs follow from the settings, the doors and the time", async (t) =
   const { client, ended, context } = await heldAtThree();
   await ended(client.raiseFloor(6));
   t.has(needsOf(context), { etcd: NONE, backups: 3 });
-  context.disks.doorUrlOf = () => "http://127.0.0.1:2379";
+  context.disks.etcdUrlOf = () => "http://127.0.0.1:2379";
   t.has(needsOf(context), { etcd: 5 });
   const options = { ...context.options, history: { ageMs: 1, revisions: 2, compactsForEtcd: true } };
   t.has(needsOf({ ...context, options }), { etcd: NONE, excess: 7 });
