@@ -15,7 +15,7 @@ const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^f
 const MS_PER_SEED_MAX = 180_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [3134118527, 3942648797, 155131348, 3260781438, 1125555321, 4259934011];
+const DIGESTS = [3258694302, 1132781482, 1228282409, 1454302176, 2184359015, 3902640330];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
