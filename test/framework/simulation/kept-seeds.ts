@@ -27,7 +27,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
   },
   {
-    seed: 34,
+    seed: 591,
     run: "swarm",
     about: "large values meet a damaged entry and a blackout",
     reaches: ["fault:damage", "fault:blackout", "situation:large-value"],
