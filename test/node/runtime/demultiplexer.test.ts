@@ -30,7 +30,8 @@ function taken({ entries = 0, isLogOversized = false, isExhausted = false }): bo
     quiescence: { onReceived: NOTHING },
   };
   const members = {
-    peers: { followRoster: NOTHING, memberOf: () => 2, hears: () => true },
+    followRoster: NOTHING,
+    peers: { memberOf: () => 2 },
     founding: { allows: () => true },
     disks: { witness: NOTHING },
   };
