@@ -57,11 +57,14 @@ export interface Advice {
 export function betterLeader(contest: Contest): Advice | undefined {
   const { leader, movesForSpeed, namedAtCostMs } = contest;
   const isFavourite = (one: Contender): boolean => one.isPreferred && isSound(one, contest);
+  // An ineligible leader acts at once, so the last survey may have missed a disk that has just stalled.
+  const rankMs = (one: Contender): number =>
+    Math.max(costMsOf(one), isUnfit(leader.fitness) ? one.writeAgeMs : 0);
   const ranked = contest.others.toSorted(
     (one, other) =>
       FITNESS_LEVELS.indexOf(one.fitness) - FITNESS_LEVELS.indexOf(other.fitness) ||
       Number(isFavourite(other)) - Number(isFavourite(one)) ||
-      costMsOf(one) - costMsOf(other),
+      rankMs(one) - rankMs(other),
   );
   const advise = (reason: Advice["reason"], suits: (one: Contender) => boolean): Advice | undefined => {
     const to = ranked.find(suits);
