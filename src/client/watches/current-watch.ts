@@ -14,6 +14,7 @@ import type { WatchOptions } from "../options.ts";
 import type { WatchEvent } from "../replies.ts";
 import { KnownKeys } from "./known-keys.ts";
 import { Watch } from "./watch.ts";
+import { midDeletePosition } from "./watch-poll.ts";
 
 /** A list does not tell how a key has come to be. */
 const LISTED = {
@@ -127,12 +128,15 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
 
   async *#listAndFollow(): Events {
     for await (const change of this.#differences((await this.#start()) - 1)) yield* this.#hold(change);
-    this.#known.markVerified();
+    this.#known.needsVerifying = false;
     const watch = this.#watch;
     // The first event is a progress event, which completes the listing.
     for await (const event of watch) {
       if (event.kind !== "progress") yield* this.#hold(event);
-      if (Watch.isMidRevision(watch)) continue;
+      const midDelete = midDeletePosition(event);
+      if (midDelete !== undefined) this.#known.needsVerifying = true;
+      // Verifying lists all keys, so it happens at most once a page.
+      if (midDelete === "inner" || Watch.isMidRevision(watch)) continue;
       if (await this.#known.awaitsDeletes(() => Watch.list(watch, event.revision, true))) continue;
       this.#cursor = watch.cursor;
       yield* this.#release(true);

@@ -11,7 +11,7 @@ import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
 import { formatCursor } from "./watch-cursor.ts";
 import type { WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, pollPage, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
 
@@ -122,6 +122,7 @@ export class SpreadWatch {
       items.filter(({ key, revision }) => revision >= this.nextRevisionOf(key)),
       next,
     );
+    if (outcome.page.midDelete) markMidDelete(events);
     this.#movedInARow = 0;
     this.#reading = { lane, next };
     this.#unfinished = skip === 0 ? undefined : { lane: { ...lane, from: next }, skip };

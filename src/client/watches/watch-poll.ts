@@ -64,6 +64,18 @@ export function eventsOf(items: readonly EventItem[], next: number): readonly Wa
   });
 }
 
+const MID_DELETE = new WeakMap<WatchEvent, "inner" | "last">();
+
+/** Remembers the events of a page that may overlap a range delete, without showing that to applications. */
+export function markMidDelete(events: readonly WatchEvent[]): void {
+  for (const event of events) MID_DELETE.set(event, event === events.at(-1) ? "last" : "inner");
+}
+
+/** The position of an event in a page that may overlap a range delete; undefined for other pages. */
+export function midDeletePosition(event: WatchEvent): "inner" | "last" | undefined {
+  return MID_DELETE.get(event);
+}
+
 export function changeOf(item: EventItem): KeyChange {
   const { key, revision, previousRevision, record, wallMs, author, timeLeftMs } = item;
   const time = wallMs === undefined ? undefined : new Date(wallMs);

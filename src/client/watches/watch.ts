@@ -6,7 +6,7 @@ import type { WatchEvent } from "../replies.ts";
 import { type Listing, listLanes } from "./listing.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, pollPage, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
 
 /** Undefined once the watch has ended. */
 type Page = readonly WatchEvent[] | undefined;
@@ -146,7 +146,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
       const reply = await pollPage(this.#source, this.#plan, poll, { signal: this.#stop.signal });
       this.#from = reply.next;
       this.#skip = reply.skip;
-      return eventsOf(reply.events, reply.next);
+      const events = eventsOf(reply.events, reply.next);
+      if (reply.midDelete) markMidDelete(events);
+      return events;
     } catch (error) {
       if (!hasCode(error, "moved")) throw error;
       return this.#beginSpread().first();

@@ -105,6 +105,7 @@ export class Machine {
   #sinceMs: number;
   #mustSkip: boolean;
   #clearings: readonly Clearing[];
+  #lastClearingRevision: number;
 
   constructor(
     reader: MachineReader,
@@ -134,6 +135,7 @@ export class Machine {
     this.#sinceMs = recovered.meta.wall?.sinceMs ?? 0;
     this.#mustSkip = recovered.meta.mustSkip === true;
     this.#clearings = recovered.meta.clearings ?? [];
+    this.#lastClearingRevision = this.#revision;
     this.#authors = new Authors(recovered.meta.authors);
   }
 
@@ -194,6 +196,11 @@ export class Machine {
   /** Whether the revision may still be below one that clients know from before a restore. */
   get mustSkip(): boolean {
     return this.#mustSkip;
+  }
+
+  /** Whether a range delete may have been in progress at this revision or later. It is assumed for the time before a restart. */
+  mayHaveClearedSince(revision: number): boolean {
+    return this.#clearings.length > 0 || revision <= this.#lastClearingRevision;
   }
 
   /** The range deletes that are not finished. */
@@ -343,6 +350,7 @@ export class Machine {
     // After a reset of the time, the history begins at the new time.
     this.#sinceMs = Math.min(this.#sinceMs, this.#wallMs);
     this.#floor = draft.floor;
+    if (this.#clearings.length > 0) this.#lastClearingRevision = this.#revision;
     this.#clearings = draft.clearings;
     this.#leaderLeaseMs = draft.leaderLeaseMs;
     this.#leaderPolicy = draft.leaderPolicy;

@@ -128,6 +128,8 @@ export type ReplyBody =
       readonly skip: number;
       /** For a request with `atMs`: the time of the revision before `next`. */
       readonly wallMs?: number;
+      /** A range delete may have been in progress at a revision of this page. Nodes before 0.9.0 do not say so. */
+      readonly midDelete?: true;
       /** Another reply to the same request follows. Only the front's port carries this. */
       readonly isPart?: true;
     }

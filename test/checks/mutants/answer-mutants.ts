@@ -5,6 +5,7 @@ import { slot } from "../../../src/core/base/ids.ts";
 import * as call from "../../../src/core/calls/call.ts";
 import * as bindings from "../../../src/core/kv/exactly-once/bindings.ts";
 import { PastRecord } from "../../../src/core/kv/history/past-record.ts";
+import { Machine } from "../../../src/core/kv/machine.ts";
 import { Replies } from "../../../src/node/runtime/replies.ts";
 import { Queries } from "../../../src/node/runtime/requests/queries.ts";
 import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
@@ -135,6 +136,13 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
         (passed) => (revision) => passed(revision + Number(isInstalling())),
       );
     },
+  },
+  {
+    name: "live-copy-half-delete",
+    breaks: "a node does not tell a live copy that a range delete is in progress",
+    invariants: [],
+    detectors: [testFile("client/watches/live-copy")],
+    apply: () => override(Machine.prototype, "mayHaveClearedSince", () => () => false),
   },
   {
     name: "live-copy-half-revision",

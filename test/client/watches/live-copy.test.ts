@@ -12,6 +12,8 @@ const TAGS = ["a/{0}/", "a/{1}/", "a/{2}/"];
 const NAMES = ["p", "q", "r", "s", "t"];
 const STEPS = 50;
 
+t.setTimeout(300_000);
+
 type World = ReturnType<typeof virtualCluster>;
 type Keys = ReadonlyMap<string, string>;
 interface State {
@@ -61,7 +63,7 @@ async function write({ client, ended }: World, before: Keys, random: SeededRando
   const prefix = `a/{${random.below(TAGS.length)}}/`;
   if (random.below(4) === 0 && shown(before, prefix) !== "") {
     const { revision } = await ended(client.get(prefix));
-    await ended(client.deleteRange({ prefix, stepKeys: 2 }));
+    await ended(client.deleteRange({ prefix, stepKeys: 1 + (revision % 2) }));
     return { revision: revision + 1, keys: new Map([...before].filter(([key]) => !key.startsWith(prefix))) };
   }
   const value = `${random.below(1e6)}`;

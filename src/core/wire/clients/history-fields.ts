@@ -12,8 +12,8 @@ import { principalIdField } from "./principal-fields.ts";
 const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
 
 export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
-  const { next, skip, wallMs = null } = body;
-  return { next, skip, wallMs, events: body.events.map(eventBody), ...head };
+  const { next, skip, wallMs = null, midDelete = null } = body;
+  return { next, skip, wallMs, midDelete, events: body.events.map(eventBody), ...head };
 }
 
 export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
@@ -25,6 +25,7 @@ export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
     next,
     skip,
     ...(body.wallMs !== 0 && { wallMs: wallMsField(body.wallMs) }),
+    ...(body.midDelete && { midDelete: true }),
   };
 }
 

@@ -354,6 +354,15 @@ export class Watches {
     return { end: "all-seen", cost };
   }
 
+  #sendPage({ origin, request, page }: Watch): void {
+    const { state, replies } = this.#context;
+    const body = page.answer();
+    replies.answer(
+      origin,
+      state.machine.mayHaveClearedSince(request.from) ? { ...body, midDelete: true } : body,
+    );
+  }
+
   #keepBookmark({ request, page, bookmark }: Watch): void {
     if (bookmark?.revision !== page.revision) return;
     const { next, skip } = page.answer();
@@ -412,17 +421,17 @@ export class Watches {
       // It begins anew instead of keeping its page, so that many of them need little memory.
       const isPutOff =
         this.#awaitsFront(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
-      return isPutOff ? undefined : replies.answer(origin, page.answer());
+      return isPutOff ? undefined : this.#sendPage(watch);
     }
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
     // A poll that only reads the past learns something true from any node.
-    if (request.waitMs === 0 && page.revision > request.from) return replies.answer(origin, page.answer());
+    if (request.waitMs === 0 && page.revision > request.from) return this.#sendPage(watch);
     // A node that is stalled or cut off would answer for ever that nothing has changed.
     if (this.#awaitsSnapshot()) {
       const stalled = "this node waits for a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));
     }
-    if (consensus.view.leader !== NOBODY) return replies.answer(origin, page.answer());
+    if (consensus.view.leader !== NOBODY) return this.#sendPage(watch);
     const message = "no leader is known at this node, which may miss changes; try another node";
     replies.refuse(origin, failure("no_leader", "not_applied", message));
   }

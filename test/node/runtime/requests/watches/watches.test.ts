@@ -32,7 +32,10 @@ class Bench {
     log?.(this.log);
     this.hub = new Watches(
       fakeContext({
-        state: { machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined) }, events: this.log },
+        state: {
+          machine: { ownedShards: new OwnedShards(ROOT_GROUP, undefined), mayHaveClearedSince: () => false },
+          events: this.log,
+        },
         replies: {
           answer: ({ id }, body) => void this.answers.set(id, body),
           refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
