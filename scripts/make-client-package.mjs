@@ -30,6 +30,14 @@ async function writeCommonJs(entry) {
   writeFileSync("commonjs/package.json", '{ "type": "commonjs" }\n');
 }
 
+/** The client guides as one page. Links become text, because the package does not include the rest of the manual. */
+function readme() {
+  return ["client", "client-keys", "client-coordination", "recipes", "testing"]
+    .map((name) => readFileSync(`../docs/guides/${name}.md`, "utf8"))
+    .join("\n")
+    .replaceAll(/\[([^[\]]+)\]\([\w./-]+\.md(?:#[\w-]+)?\)/g, "$1");
+}
+
 const manifest = {
   name: "kvd-client",
   version: kvd.version,
@@ -52,5 +60,5 @@ await writeCommonJs(ENTRY);
 cpSync("commonjs", "client/commonjs", { recursive: true });
 await writeCommonJs(TESTING);
 cpSync("../LICENSE", "client/LICENSE");
-cpSync("../docs/CLIENT.md", "client/README.md");
+writeFileSync("client/README.md", readme());
 writeFileSync("client/package.json", `${JSON.stringify(manifest, undefined, 2)}\n`);

@@ -12,7 +12,9 @@ import {
 import { REPOSITORY } from "../framework/repository.ts";
 import { runExample } from "../framework/simulation/manual-example.ts";
 
-const GUIDE = readFileSync(join(REPOSITORY, "docs/CLIENT.md"), "utf8");
+const GUIDE = ["client", "client-keys", "client-coordination", "recipes"]
+  .map((name) => readFileSync(join(REPOSITORY, `docs/guides/${name}.md`), "utf8"))
+  .join("\n");
 
 /** The guide's examples, each with the heading that it stands under. */
 function examples(): readonly { readonly heading: string; readonly code: string }[] {
@@ -25,12 +27,12 @@ function examples(): readonly { readonly heading: string; readonly code: string 
 for (const { heading, code } of examples())
   t.test(`the example under "${heading}" does what it says`, () => runExample(code));
 
-t.test("the guide lists every option", async (t) => {
+t.test("the reference lists every option", async (t) => {
   const names = [CLIENT_NAMES, DELETE_RANGE_NAMES, LOCK_NAMES, PAST_NAMES, READ_NAMES, CHANGE_NAMES].flatMap(
     (all) =>
       Object.entries(all).flatMap(([name, rule]) => (typeof rule === "object" ? Object.keys(rule) : [name])),
   );
-  const [, table = ""] = GUIDE.split("## All options");
+  const table = readFileSync(join(REPOSITORY, "docs/reference/client-options.md"), "utf8");
   for (const name of new Set(names)) t.match(table, `\`${name}\``, name);
 });
 

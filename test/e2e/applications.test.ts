@@ -82,8 +82,8 @@ t.test("a client without a key is told the library's option", async (t) => {
 });
 
 t.test("the guide's unit test passes, ends, and leaves nothing behind", async (t) => {
-  const guide = readFileSync(join(REPOSITORY, "docs/CLIENT.md"), "utf8");
-  const [, code = ""] = /# A unit test\n.*?```mjs\n(.*?)```/s.exec(guide) ?? [];
+  const guide = readFileSync(join(REPOSITORY, "docs/guides/testing.md"), "utf8");
+  const [, code = ""] = /```mjs\n(.*?)```/s.exec(guide) ?? [];
   t.match(await run("seat.mjs", code), /pass 1/);
   await untilRemoved();
 });

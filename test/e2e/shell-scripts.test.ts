@@ -35,7 +35,9 @@ function script(title: string, text: string, stdout: string, skip: string | fals
   });
 }
 
-const manual = readFileSync(join(REPOSITORY, "docs/KVCLI.md"), "utf8");
+const manual = ["recipes", "testing", "kvcli"]
+  .map((name) => readFileSync(join(REPOSITORY, `docs/guides/${name}.md`), "utf8"))
+  .join("\n");
 const [configuration, worker, register, discover, cron, unitTest] = [
   ...manual.matchAll(/```sh\n(.*?)\n```/gs),
 ].map(([, recipe]) => recipe);

@@ -58,7 +58,7 @@ t.test("every route is in the document, with all that it takes and answers", asy
 t.test(
   "every status of the manual is in the document, and the manual has each of the document",
   async (t) => {
-    const manual = readFileSync(new URL("../../../../docs/HTTP.md", import.meta.url), "utf8");
+    const manual = readFileSync(new URL("../../../../docs/reference/http.md", import.meta.url), "utf8");
     const told = [...manual.matchAll(/^\| (\d{3}(?:, \d{3})*) \|/gm)].flatMap(([, all = ""]) =>
       all.split(", "),
     );

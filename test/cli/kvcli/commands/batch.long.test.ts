@@ -198,7 +198,7 @@ t.test("an export says how long keys live, and an import leaves out those of lea
 });
 
 t.test("the script in the guide is one that runs", async (t) => {
-  const guide = readFileSync(join(REPOSITORY, "docs/KVCLI.md"), "utf8");
+  const guide = readFileSync(join(REPOSITORY, "docs/guides/kvcli.md"), "utf8");
   const [, script = ""] = /^\$ cat check\.kv\n(.*?)^\$ kvcli -f check\.kv\n/ms.exec(guide) ?? [];
   t.ok(script.split("\n").length > 10, "it was found");
   t.match(await withInput(script), { status: 0, stderr: "" });
