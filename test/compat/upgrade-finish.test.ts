@@ -46,7 +46,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
       };
       t.strictSame((await json("status")).upgrade, upgrade);
       for (const verb of ["status", "doctor", "upgrade status"])
-        t.match((await admin(KVADM, verb)).stdout, /any node can go back to 0\.5\.0 until/, verb);
+        t.match((await admin(KVADM, verb)).stdout, /any node can be downgraded to 0\.5\.0 until/, verb);
       t.strictSame(await savedFormat("before.kvd"), [21, "0.5.0"]);
       t.match(await admin(KVADM, "upgrade finish"), { status: 2, stderr: /cannot be undone.*needs --yes/s });
       t.match(await admin(KVADM, "upgrade finish --dry-run"), { status: 0, stdout: /enables:/ });
@@ -115,6 +115,6 @@ t.test("a finish without a quorum leaves no promise of a way back", { timeout: 3
     });
     files.stop(["n2", "n3"]);
     t.match(await status(), { cluster_version: "0.5.0", can_go_back_to: null });
-    t.match((await admin(KVADM, "upgrade status")).stdout, /let no node go back/);
+    t.match((await admin(KVADM, "upgrade status")).stdout, /do not downgrade any node/);
   }),
 );

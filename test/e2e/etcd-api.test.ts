@@ -110,7 +110,7 @@ t.test("the door of a plain node", async (t) => {
     });
     t.match(stdout, new RegExp(`ETCD .*\nn1 .* ${url} `));
     const doctor = await runProgram("kvadm", ["doctor", "--endpoints", node.endpoint, "--timeout", "60s"]);
-    t.match(doctor.stdout, /n1: its etcd door has ended once since the node started, and is up again/);
+    t.match(doctor.stdout, /n1: its etcd listener has exited once since the node started, and is up again/);
   });
 
   await t.test(

@@ -107,7 +107,7 @@ t.test("the door of one node", async (t) => {
     const figures = async () => (await client.status(cluster.addresses()[0]!)).measures?.figures;
     await until("the node notices", async () => (await figures())?.get("etcd_up") === 0);
     const { stdout } = await runProgram("kvadm", ["doctor", "--endpoints", endpoint, "--timeout", "60s"]);
-    t.match(stdout, "n1: its etcd door is frozen");
+    t.match(stdout, "n1: its etcd listener is frozen");
   });
 });
 

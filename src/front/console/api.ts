@@ -41,7 +41,7 @@ const SCAN_PAGE_KEYS = 1_000;
 export const RECENT_REVISIONS = 200;
 const HISTORY_PAGE_CHANGES = 20;
 const LIST_PAGE_ROWS = 100;
-/** Longer than the five seconds after which the node reports a time-out itself. */
+/** Longer than the five seconds after which the node reports a timeout itself. */
 const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
 const SILENCE_MS = 20_000;

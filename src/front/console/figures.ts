@@ -29,13 +29,13 @@ export function timeOfDay(wallMs?: number): string {
   return TIME.format(wallMs);
 }
 
-/** `14:03:59` for a moment of today, otherwise `2031-05-17 14:03:59`; in the viewer's time zone. */
+/** `14:03:59` for a time today, otherwise `2031-05-17 14:03:59`; in the viewer's time zone. */
 export function momentText(wallMs: number): string {
   const day = DAY.format(wallMs);
   return day === DAY.format() ? timeOfDay(wallMs) : `${day} ${timeOfDay(wallMs)}`;
 }
 
-/** `2031-05-17T14:03:59.120+02:00`: the viewer's time, in a form that means the same moment to everyone. */
+/** `2031-05-17T14:03:59.120+02:00`: the viewer's time, in a form that is unambiguous in any time zone. */
 export function exactMoment(wallMs: number): string {
   const offsetMs = -new Date(wallMs).getTimezoneOffset() * 60_000;
   const offset = (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);

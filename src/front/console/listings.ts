@@ -10,7 +10,7 @@ export type Author =
   | { readonly kind: "principal"; readonly id: string }
   | { readonly kind: "expiry" | "lease" | "anonymous" };
 
-/** A key as it was at a moment of the past, and what has become of it. The stamp is that of its last change. */
+/** A key as it was at a past point in time, and what has become of it. The stamp is that of its last change. */
 export interface PastKey extends Stamp {
   readonly key: Uint8Array;
   readonly kind: "created" | "changed" | "deleted" | "unchanged";

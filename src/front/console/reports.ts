@@ -11,7 +11,7 @@ export interface SessionReport {
   readonly prefixHex: string;
 }
 
-/** The cluster at one moment. Its figures are undefined while there is no leader. */
+/** The cluster at one moment. Its metrics are undefined while there is no leader. */
 export interface ClusterReport {
   readonly leader: string | undefined;
   /** How long it has led, such as `2m5s`. */
@@ -23,7 +23,7 @@ export interface ClusterReport {
   readonly keys: number | undefined;
   readonly revisionsPerSecond: number | undefined;
   readonly members: readonly MemberReport[];
-  /** Home first; empty in a cluster that has no other group. */
+  /** The root group first; empty in a cluster that has no other group. */
   readonly groups: readonly GroupReport[];
   readonly backups: readonly BackupReport[];
   /** The worst first. */
@@ -71,7 +71,7 @@ export interface MemberFigures {
   /** The size of the data directory. Absent before 0.6.0. */
   readonly onDisk?: string;
   readonly version: string;
-  /** The URL of its etcd door, or `down`. Absent if it has none. */
+  /** The URL of its etcd listener, or `down`. Absent if it has none. */
   readonly door?: string | undefined;
 }
 

@@ -7,20 +7,20 @@ import { allRoutes, methodsOf } from "./routes.ts";
 /** Refusals that every route may answer besides its own. */
 const REFUSALS: Readonly<Record<number, string>> = {
   400: "the request is not valid",
-  403: "a web page of another site sent it, or this listener does not serve that Host",
+  403: "the request is cross-origin, or this listener does not serve that Host",
   408: "the request did not arrive completely in time",
   413: "too large",
   415: "the content type is not supported, or the body is compressed",
-  431: "the head is too large: a large value belongs in the body",
+  431: "the headers are too large: a large value belongs in the body",
   500: "a fault in kvd itself",
   503: "not applied; try again",
 };
 const GUARDED: Readonly<Record<number, string>> = {
   401: "a token is needed",
-  403: "this principal may not do it, a web page of another site sent it, or this listener does not serve that Host",
+  403: "this principal lacks permission, the request is cross-origin, or this listener does not serve that Host",
 };
 const CHANGED: Readonly<Record<number, string>> = {
-  409: "a repeat with this Idempotency-Key, whose answer was too large to be kept (result_too_large)",
+  409: "a retry with this Idempotency-Key, whose original response was too large to store (result_too_large)",
   422: "the Idempotency-Key was used for another request",
   504: "the outcome is unknown",
   507: "no space; not applied, unless an earlier request had this Idempotency-Key",
@@ -28,8 +28,10 @@ const CHANGED: Readonly<Record<number, string>> = {
 const FENCED: Readonly<Record<number, string>> = {
   409: `the lock of the Kvd-Fence is not held any more (fenced); or ${CHANGED[409]}`,
 };
-const IDEMPOTENCY = "executes the change once, however often and wherever it is sent with this key";
-const FENCE = "KEY:TOKEN of a lock, its key percent-encoded: done only while that lock is held, else a 409";
+const IDEMPOTENCY =
+  "makes the request idempotent: retries with this key apply the change only once, on any node";
+const FENCE =
+  "KEY:TOKEN of a lock, its key percent-encoded: the request fails with 409 unless that lock is held";
 
 /** The OpenAPI 3.1 document of all routes. */
 export function openApiDocument(options: HealthOptions): Readonly<Record<string, unknown>> {
@@ -108,9 +110,7 @@ function pathParameters(route: Route): readonly object[] {
 function headerParameters({ document, access, fence }: Route): readonly object[] {
   const idempotency = access === "write" ? { "Idempotency-Key": IDEMPOTENCY } : {};
   const freshness =
-    access === "read"
-      ? { "Kvd-Min-Revision": "the minimum revision of the store that the answer may show" }
-      : {};
+    access === "read" ? { "Kvd-Min-Revision": "the minimum revision that the response must reflect" } : {};
   const fenced = fence === true ? { "Kvd-Fence": FENCE } : {};
   return Object.entries({ ...document.headers, ...idempotency, ...freshness, ...fenced }).map(
     ([name, description]) => {

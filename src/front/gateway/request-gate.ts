@@ -15,7 +15,7 @@ const SMALL_BODY_BYTES = 64 * 1024;
 const TOO_MUCH = failure(
   "overloaded",
   "not_applied",
-  "more requests wait than this node can take in time; try again later, or send fewer at once",
+  "this node is overloaded; try again later, or send fewer at once",
 );
 
 interface GateServices {
@@ -25,7 +25,7 @@ interface GateServices {
   readonly intake: Intake;
 }
 
-/** Holds requests back in the front's intake before their bodies are read. */
+/** Holds requests back in the gateway's intake before their bodies are read. */
 export class RequestGate {
   readonly #services: GateServices;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();

@@ -18,7 +18,7 @@ const IDLE_MS = 75_000;
 const CHECK_MS = 1_000;
 
 export interface ServerOptions {
-  /** Connections beyond this are closed at once, since the rest of the front needs file descriptors, too. */
+  /** Connections beyond this are closed at once, since the rest of the gateway needs file descriptors, too. */
   readonly connectionsMax: number;
   /** Undefined for plain HTTP. */
   readonly tls: TlsPair | undefined;

@@ -1,6 +1,6 @@
-// The calls of the front process to its own node. The stream between the two loses nothing, and the node repeats what
+// The calls of the gateway process to its own node. The stream between the two loses nothing, and the node repeats what
 // fails for a passing reason (`node/runtime/requests/gateway-port.ts`). So this side sends a request once and waits for its
-// answer. The node's queue decides what begins, and tells the front's callers apart. This side keeps the deadline, since a
+// answer. The node's queue decides what begins, and tells the gateway's callers apart. This side keeps the deadline, since a
 // frozen node would not.
 
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
@@ -41,7 +41,7 @@ import { LongWrites } from "./long-writes.ts";
 const SWEEP_MS = 50;
 /** A caller goes first for this long after its first answer. One that takes longer must not hold up the others. */
 const FIRST_MS = 5_000;
-/** The largest time-out that a call's head can hold. */
+/** The largest timeout that a call's head can hold. */
 const TIMEOUT_MS_MAX = 2 ** 31;
 const FULL = failure("overloaded", "not_applied", "the node does not keep up with reading; try again later");
 const NODE_ENDED = failure("unavailable", "not_applied", "this node has stopped; try another");
@@ -57,7 +57,7 @@ const OWN_HEAD = encodeCallHead({
 
 /** Describes a call. The stream calls `settle` or `fail`, exactly once. */
 export interface Sending extends CallTerms {
-  /** Set for a call of the door, whose keys and changes come in etcd's encoding. */
+  /** Set for a call of the etcd listener, whose keys and changes come in etcd's encoding. */
   readonly pages?: PageQueries;
   /** Gets each page that `pages` has asked for, and each part of the changes. */
   readonly onPart?: ((part: Page | Changes) => void) | undefined;
@@ -75,11 +75,11 @@ interface StreamCall extends CallRecord {
   isCancelled: boolean;
 }
 
-/** The front's end of the stream, which the door and the library share. */
+/** The gateway's end of the stream, which the etcd listener and the library share. */
 export class CallStream {
   readonly time = new ClusterTime();
   readonly clock: Clock;
-  /** Names the writes of the door. */
+  /** Identifies the etcd listener's writes. */
   readonly writer: Writer;
   /** The highest applied slot in any answer. */
   token = 0 as Slot;
@@ -91,7 +91,7 @@ export class CallStream {
   readonly #numbers = new WeakMap<object, number>();
   readonly #longWrites: LongWrites<StreamCall>;
   readonly #renewRights: (() => Promise<unknown>) | undefined;
-  /** The messages that have arrived while the front renews its callers' rights. */
+  /** The messages that have arrived while the gateway renews its callers' rights. */
   #held: Uint8Array[] | undefined;
   #lastId = 0;
   #lastNumber = BEGUN;
@@ -256,7 +256,7 @@ export class CallStream {
     if (pauseMs !== undefined) return void this.#timers.after(pauseMs, () => call.id > 0 && this.#send(call));
     // A node whose disk has left it behind says so at once, and the caller can use its time elsewhere.
     const isSentAway = code === "behind" && call.options.giveUpMs - this.clock.nowMs() > 2 * SWEEP_MS;
-    // The node has repeated any other request until just before the deadline, and the call then ends as a time-out.
+    // The node has repeated any other request until just before the deadline, and the call then ends as a timeout.
     if (
       !refusal.retryable ||
       call.isCancelled ||

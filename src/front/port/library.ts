@@ -13,7 +13,7 @@ import type { CallStream, Sending } from "./call-stream.ts";
 /** The client library without a socket. All its calls go through the stream to the node, which has this address. */
 export function libraryOn(stream: CallStream, address: Address, seams: Seams): Client {
   const directory = new Directory([address]);
-  // Only home's replies have `applied`. HTTP names the leader in each answer.
+  // Only the root group's replies have `applied`. HTTP names the leader in each answer.
   const learnLeader = ({ applied, leader }: Answer): void => {
     if (applied > 0 && leader?.name !== directory.leader?.name)
       directory.leader = leader && Object.assign(directory.add(leader), { name: leader.name });
@@ -50,7 +50,7 @@ export function libraryOn(stream: CallStream, address: Address, seams: Seams): C
     get clusterId() {
       return stream.clusterId;
     },
-    // A node is restored only while it is stopped, and its front ends with it.
+    // A node is restored only while it is stopped, and its gateway ends with it.
     restoreListeners: new Set(),
     start: (options) => stream.start(sendingOf(options)),
     abandon: stream.abandon.bind(stream),

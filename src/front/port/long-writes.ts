@@ -1,4 +1,4 @@
-// The front's stream to its node is first in, first out. A burst of large values would fill it, and a lease's renewal would
+// The gateway's stream to its node is first in, first out. A burst of large values would fill it, and a lease's renewal would
 // wait behind them. So long writes stay here while the stream is full, and enter it in round-robin among their senders.
 
 import { Share } from "../../core/admission/share.ts";

@@ -1,4 +1,4 @@
-// All that the door asks of its node: execute an operation, read, and follow changes. Operations and questions are those of
+// All that the etcd listener asks of its node: execute an operation, read, and follow changes. Operations and questions are those of
 // the wire, and keys and changes come back in etcd's encoding. So nothing is translated twice.
 
 import { assert } from "../../core/base/assert.ts";
@@ -26,7 +26,7 @@ import type { CallStream, Sending } from "./call-stream.ts";
 const WAIT_MS = 5_000;
 const WATCH = { kind: "watch", limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX } as const;
 
-/** For whom the door asks, and how long it waits. */
+/** The principal and timeout of a request from the etcd listener. */
 export interface PortOptions extends RequestOptions {
   readonly timeoutMs: number;
   /** Undefined: all rights. */
@@ -59,7 +59,7 @@ export class NodePort {
   readonly #stream: CallStream;
   readonly #options: PortOptions;
 
-  /** By default it has every right. That is for the door's own questions, never for a caller's keys. */
+  /** Defaults to all permissions, which is only for internal queries, never for a client's keys. */
   constructor(
     stream: CallStream,
     options: PortOptions = { timeoutMs: DEFAULT_TIMEOUT_MS, rights: undefined },
@@ -73,7 +73,7 @@ export class NodePort {
     return new NodePort(this.#stream, Object.assign({}, this.#options, options));
   }
 
-  /** A read with this consistency sees all that this front has seen, and needs no leader. */
+  /** A read with this consistency sees all that this gateway has seen, and needs no leader. */
   get sequential(): Consistency {
     return { level: "sequential", token: this.#stream.token };
   }
@@ -86,7 +86,7 @@ export class NodePort {
   ): Promise<Answered<Extract<Result, { kind: Wanted["kind"] }>>> {
     const { rights, source, timeoutMs } = this.#options;
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
-    // In a plain cluster only the door has callers with rights.
+    // In an unencrypted cluster, only etcd API clients are subject to permissions.
     const forbidden = rights && forbiddenChange(rights, operation);
     if (forbidden !== undefined) throw new KvdError(forbidden);
     const { writer } = this.#stream;
@@ -95,7 +95,7 @@ export class NodePort {
       const reply = await this.#call(pages, {
         request: (id, leftMs) =>
           writer.request(mutation, id, leftMs, { principal: rights && senderOf(rights), source }),
-        // The refusal has corrected the front's cluster time.
+        // The refusal has corrected the gateway's cluster time.
         repeatInMs: (refusal) => (writer.resetDeadline(mutation, refusal) ? 0 : undefined),
         changes: true,
       });

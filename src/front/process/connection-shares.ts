@@ -8,14 +8,14 @@ const CONNECTIONS_MAX = {
   metrics: 256,
   http: 16_384,
 };
-/** What the front keeps for other things than connections. It needs about 30 while it is idle. */
+/** File descriptors reserved for uses other than connections. An idle gateway needs about 30. */
 const DESCRIPTORS_KEPT = 96;
 const SHARE_MIN = 4;
 
 /** How many connections each port may have. */
 export type ConnectionShares = typeof CONNECTIONS_MAX;
 
-/** Divides the front's descriptors, so that the clients of one port leave some for the others, and for the front's own work. */
+/** Divides the gateway's descriptors, so that the clients of one port leave some for the others, and for the gateway's own work. */
 export function connectionShares(
   { etcd, http }: Pick<GatewayProcessSetup, "etcd" | "http">,
   descriptorsMax = Number.POSITIVE_INFINITY,
@@ -35,7 +35,7 @@ export function connectionShares(
 
 /** The alarm for a port that refuses connections. */
 export function surplusText(port: "door" | "http", shares: ConnectionShares): string {
-  const what = port === "door" ? "the etcd door" : "the HTTP interface";
+  const what = port === "door" ? "the etcd listener" : "the HTTP interface";
   const limit =
     shares[port] < CONNECTIONS_MAX[port]
       ? ", all that its file descriptors allow; raise ulimit -n, or LimitNOFILE= in the unit, or"

@@ -7,7 +7,7 @@ import { bindFailure, type Front, type Port } from "./port.ts";
 import { etcdProcessMetrics } from "./process-metrics.ts";
 import { snapshotMethod } from "./snapshot-service.ts";
 
-/** Opens the etcd door. Throws a ProgramError if a port is unavailable. */
+/** Opens the etcd listener. Throws a ProgramError if a port is unavailable. */
 export async function openEtcdApi(config: EtcdConfig, tls: TlsPair | undefined, front: Front): Promise<Port> {
   const { setup, node, intake, onFault } = front;
   const server = new EtcdServer(front, {

@@ -1,4 +1,4 @@
-// The front: the process that has all TCP ports of a node. The node starts it, and `gateway-supervisor.ts` is the other end
+// The gateway: the process that has all TCP ports of a node. The node starts it, and `gateway-supervisor.ts` is the other end
 // of its messages. Its ports share one stream to the node, one view of that node, and one intake.
 
 import { closeSync, readdirSync, readlinkSync, writeFileSync } from "node:fs";
@@ -64,7 +64,7 @@ function report(): void {
 }
 
 function ask<Wanted extends Topic>(topic: Wanted): Promise<Answers[Wanted]> {
-  // The status includes the front's own figures.
+  // The status includes the gateway's own metrics.
   if (topic === "status") report();
   if (askers[topic].length === 0) send({ kind: "ask", topic });
   return new Promise((resolve) => askers[topic].push(resolve));
@@ -77,7 +77,7 @@ function onAnswer<Wanted extends Topic>(topic: Wanted, answer: Answers[Wanted]):
 /** A port's code is loaded only if that port is on. */
 async function open(setup: GatewayProcessSetup): Promise<void> {
   const { etcd, http, address } = setup;
-  // Operators' scripts find the door by this title.
+  // Operators' scripts find the etcd listener by this title.
   process.title = etcd === undefined ? "kvd-front" : "kvd-etcd-door";
   const stream = new CallStream(SocketStream.onDescriptor(STREAM_DESCRIPTOR), system, () => node.lookAgain());
   const ways = { port: new NodePort(stream), client: libraryOn(stream, address, system) };
@@ -144,7 +144,7 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
     },
     onProblem: (reason) => {
       log("error", `${name}_certificate_kept`, { reason });
-      const text = `the files for TLS are unusable, so the next start may fail: ${reason}`;
+      const text = `the TLS files are unusable, so the next start may fail: ${reason}`;
       alarms.set(paths.cert, { kind: "certificate_unusable", text });
     },
     onUsable: () => alarms.delete(paths.cert),
@@ -153,7 +153,7 @@ async function openPort<Config extends { readonly tls: TlsPaths | undefined }>(
       else
         alarms.set("tls.crl", {
           kind: "crl_unusable",
-          text: `tls.crl is unusable, so newly revoked clients still get in: ${reason}`,
+          text: `tls.crl is unusable, so newly revoked clients are still accepted: ${reason}`,
         });
     },
   });
@@ -191,7 +191,7 @@ async function close(): Promise<never> {
   process.exit(0);
 }
 
-/** Only Linux has these files, and the front also works without this. */
+/** Only Linux has these files, and the gateway also works without this. */
 function separateFromNode(): void {
   const attempt = <Result>(act: () => Result): Result | undefined => {
     try {
@@ -200,7 +200,7 @@ function separateFromNode(): void {
       return undefined;
     }
   };
-  // A machine that runs out of memory should lose the front, not the node.
+  // A machine that runs out of memory should lose the gateway, not the node.
   attempt(() => writeFileSync("/proc/self/oom_score_adj", "500"));
   // A child inherits LMDB's files. A state that the node has replaced would keep its space on the disk.
   for (const descriptor of attempt(() => readdirSync("/proc/self/fd")) ?? []) {

@@ -74,7 +74,8 @@ function byToken({ client, node, setup, timers }: Front): Authenticate {
 }
 
 function silentNode(): HttpError {
-  const message = "this node cannot check tokens now: it does not answer its front; try another node";
+  const message =
+    "this node cannot check tokens now: it does not respond to its gateway process; try another node";
   return new HttpError(503, "unavailable", message, { retryable: true, headers: { "Retry-After": "1" } });
 }
 

@@ -11,10 +11,10 @@ import type { LocalNode } from "../etcd/server/local-node.ts";
 import type { NodePort } from "../port/node-port.ts";
 import type { ConnectionShares } from "./connection-shares.ts";
 
-/** What the ports of a front share. */
+/** State shared by the gateway's listeners. */
 export interface Front {
   readonly setup: GatewayProcessSetup;
-  /** The door asks its node through the first, and HTTP through the second. */
+  /** The etcd listener asks its node through the first, and HTTP through the second. */
   readonly port: NodePort;
   readonly client: Client;
   readonly node: LocalNode;
@@ -33,7 +33,7 @@ export interface Front {
   readonly onFault: (error: unknown) => void;
 }
 
-/** The etcd door or the HTTP interface, once it listens. */
+/** The etcd listener or the HTTP interface, once it listens. */
 export interface Port {
   /** For the node's status. */
   readonly figures: Iterable<Figure>;

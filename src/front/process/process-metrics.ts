@@ -25,28 +25,28 @@ function numberAfter(title: string, text: string, unit = 1): number | undefined 
   return word === "unlimited" ? 2 ** 64 : unit * Number(word);
 }
 
-/** Prometheus' usual series of a process, for the etcd door. They are the front's, since it holds the connections. */
+/** The standard Prometheus process metrics for the etcd listener. They describe the gateway, which holds the connections. */
 export async function etcdProcessMetrics(): Promise<readonly Metric[]> {
-  return usualMetrics("the door", performance.timeOrigin, await kernelFigures("self"));
+  return usualMetrics("the gateway process", performance.timeOrigin, await kernelFigures("self"));
 }
 
-/** For the HTTP interface: the usual series of a Node program describe the node, and a few others the front. */
+/** For the HTTP interface: the usual series of a Node program describe the node, and a few others the gateway. */
 export async function processMetrics(report: ProcessReport): Promise<readonly Metric[]> {
   const [node, front] = await Promise.all([kernelFigures(report.pid), kernelFigures("self")]);
   const { cpu, memory } = report;
   const { user, system } = process.cpuUsage();
   return [
     ...usualMetrics("the node", report.startedMs, node),
-    scalar("process_cpu_seconds_total", "processor time of the node", (cpu.user + cpu.system) / 1e6),
-    scalar("process_cpu_user_seconds_total", "its part outside the kernel", cpu.user / 1e6),
-    scalar("process_cpu_system_seconds_total", "its part inside the kernel", cpu.system / 1e6),
+    scalar("process_cpu_seconds_total", "CPU time of the node", (cpu.user + cpu.system) / 1e6),
+    scalar("process_cpu_user_seconds_total", "user CPU time of the node", cpu.user / 1e6),
+    scalar("process_cpu_system_seconds_total", "system CPU time of the node", cpu.system / 1e6),
     scalar("process_resident_memory_bytes", "memory of the node", memory.rss),
     scalar("process_heap_bytes", "data segment of the node", node.dataBytes),
     ...runtimeMetrics(report),
-    scalar("kvd_front_cpu_seconds_total", "processor time of the front process", (user + system) / 1e6),
-    scalar("kvd_front_resident_memory_bytes", "memory of the front process", memoryUsage().rss),
-    scalar("kvd_front_open_fds", "open files and connections of the front process", front.files),
-    scalar("kvd_front_max_fds", "limit of its open files and connections", front.filesMax),
+    scalar("kvd_front_cpu_seconds_total", "CPU time of the gateway process", (user + system) / 1e6),
+    scalar("kvd_front_resident_memory_bytes", "resident memory of the gateway process", memoryUsage().rss),
+    scalar("kvd_front_open_fds", "open file descriptors of the gateway process", front.files),
+    scalar("kvd_front_max_fds", "file descriptor limit of the gateway process", front.filesMax),
   ];
 }
 
@@ -58,9 +58,9 @@ function usualMetrics(
   return [
     scalar("process_start_time_seconds", `when ${whose} started`, Math.round(startedMs / 1000)),
     scalar("process_open_fds", `open files and sockets of ${whose}`, kernel.files),
-    scalar("process_max_fds", "limit of open files and sockets", kernel.filesMax),
+    scalar("process_max_fds", "maximum number of open file descriptors", kernel.filesMax),
     scalar("process_virtual_memory_bytes", `address space of ${whose}`, kernel.virtualBytes),
-    scalar("process_virtual_memory_max_bytes", "limit of the address space", kernel.virtualBytesMax),
+    scalar("process_virtual_memory_max_bytes", "maximum size of virtual memory", kernel.virtualBytesMax),
   ];
 }
 
@@ -85,7 +85,7 @@ function runtimeMetrics({
       [{ version: process.version, major, minor, patch }, 1],
     ]),
     scalar("nodejs_heap_size_total_bytes", "size of the node's heap", memory.heapTotal),
-    scalar("nodejs_heap_size_used_bytes", "bytes of that heap in use", memory.heapUsed),
+    scalar("nodejs_heap_size_used_bytes", "JavaScript heap in use, in bytes", memory.heapUsed),
     scalar("nodejs_external_memory_bytes", "buffers of the node", memory.external),
     ...Object.entries(SPACE_FIGURES).map(([name, field]) =>
       scalar(

@@ -29,14 +29,14 @@ export interface SnapshotNode {
 type OpenFiles = { close(): Promise<void> }[];
 
 /**
- * Answers `etcdctl snapshot save` at a door. The node checks the caller's rights, as for `kvadm snapshot save`, and makes a
- * snapshot. The door reads the values from the node's own file, and writes only an index of the keys.
+ * Answers `etcdctl snapshot save` at an etcd listener. The node checks the caller's rights, as for `kvadm snapshot save`, and makes a
+ * snapshot. The etcd listener reads the values from the node's own file, and writes only an index of the keys.
  */
 export function snapshotMethod(
   { node, dataDirectory }: SnapshotNode,
   timers: Timers,
 ): Service<"Maintenance">["Snapshot"] {
-  // One conversion runs at a time, which bounds the door's memory.
+  // One conversion runs at a time, which bounds the etcd listener's memory.
   let converting: Promise<unknown> = Promise.resolve();
   return async function* (_request, call) {
     const files: OpenFiles = [];

@@ -20,7 +20,7 @@ import { certificatesIn } from "../../system/io/certificates.ts";
 const LOOK_MS = 2_000;
 const READ_BY_OTHERS = 0o007;
 
-/** Reads a certificate, its key and any authorities, and checks that the first two match. Throws a ProgramError that names the file. */
+/** Reads a certificate, its key and any CAs, and checks that the first two match. Throws a ProgramError that names the file. */
 export function readTls(paths: TlsPaths): TlsPair {
   const cert = textOf(paths.cert);
   const key = textOf(paths.key);
@@ -51,7 +51,7 @@ function authoritiesIn(path: string): string {
   } catch (error) {
     throw tlsProblem(`'${path}' has a damaged certificate; copy the file again`, error);
   }
-  throw tlsProblem(`'${path}' has no certificate in PEM form; name the file of the clients' authority`);
+  throw tlsProblem(`'${path}' has no certificate in PEM form; specify the client CA file`);
 }
 
 function revokedIn(path: string): Revocations {
@@ -62,14 +62,14 @@ function revokedIn(path: string): Revocations {
     if (error instanceof ProgramError) throw error;
     throw tlsProblem(`'${path}' is not a whole revocation list; copy the file again`, error);
   }
-  throw tlsProblem(`'${path}' has no revocation list in DER or PEM form; openssl ca -gencrl makes one`);
+  throw tlsProblem(`'${path}' has no revocation list in DER or PEM form; openssl ca -gencrl creates one`);
 }
 
 interface TlsWatcher {
   /** What the port has now. */
   readonly pair: TlsPair;
   onPair(pair: TlsPair): void;
-  /** Why the new certificate, key or authorities are unusable. */
+  /** Why the new certificate, key or CAs are unusable. */
   onProblem(message: string): void;
   /** They are usable again. */
   onUsable?(): void;

@@ -24,7 +24,7 @@ export function rememberDirectory(environment: Environment, directory: string): 
     mkdirSync(dirname(list), { recursive: true });
     writeFileSync(list, [...new Set([resolve(directory), ...known])].slice(0, REMEMBERED_MAX).join("\n"));
   } catch {
-    // A service may have no home.
+    // A service may have no home directory.
   }
 }
 

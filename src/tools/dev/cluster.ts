@@ -22,7 +22,7 @@ const CLUSTER_FILE = "cluster.yaml";
 /** Only in an encrypted cluster: the files that `kvadm cluster new --out` writes. */
 const SECRETS_DIRECTORY = "secrets";
 const READY_MS = 30_000;
-/** Handing leadership over takes at most two election time-outs, and closing the disk a little more. */
+/** A leadership transfer takes at most two election timeouts, and closing storage a little longer. */
 const STOP_MS = 10_000;
 const POLL_MS = 20;
 
@@ -53,7 +53,7 @@ export interface DevOptions {
   readonly isEncrypted?: boolean;
   /** Whether to call `startTracing` before the nodes start. */
   readonly isTraced?: boolean;
-  /** Whether to call `openDoors`. A cluster that has doors keeps them. */
+  /** Whether to call `openDoors`. A cluster that has etcd listeners keeps them. */
   readonly hasDoors?: boolean;
   /** Further arguments of every `kvd start`. */
   readonly startArguments?: readonly string[];
@@ -103,7 +103,7 @@ export class DevCluster {
     const entries = found ?? (await createNodes({ dir, names: numberedNames(nodes), isEncrypted }));
     const cluster = new DevCluster(dir, entries, options.startArguments);
     if (isEncrypted && cluster.keyFile === undefined)
-      throw usageError(`${dir} holds a plain cluster: use another directory, or remove it`);
+      throw usageError(`${dir} holds an unencrypted cluster: use another directory, or remove it`);
     if (options.isTraced === true) cluster.startTracing();
     if (options.hasDoors === true) await cluster.openDoors();
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
@@ -146,13 +146,13 @@ export class DevCluster {
     this.start(id);
   }
 
-  /** The path of the admin's key. Undefined for a plain cluster. */
+  /** The path of the admin's key. Undefined for an unencrypted cluster. */
   get keyFile(): string | undefined {
     const path = join(this.dir, SECRETS_DIRECTORY, "admin.key");
     return existsSync(path) ? path : undefined;
   }
 
-  /** The paths of the authority's certificate, and of the admin's with its key. Undefined if the nodes have no TLS. */
+  /** The paths of the CA's certificate, and of the admin's with its key. Undefined if the nodes have no TLS. */
   get certificateFiles(): { readonly authority: string; readonly admin: string } | undefined {
     const authority = join(this.dir, SECRETS_DIRECTORY, "ca.crt");
     return existsSync(authority)
@@ -160,7 +160,7 @@ export class DevCluster {
       : undefined;
   }
 
-  /** Gives each node a port for its etcd door. Running nodes are stopped, because they open it only when they start. */
+  /** Gives each node a port for its etcd listener. Running nodes are stopped, because they open it only when they start. */
   async openDoors(): Promise<void> {
     if (this.doorUrls().length > 0) return;
     await this.down();
@@ -169,7 +169,7 @@ export class DevCluster {
     writeState(this.dir, this.#entries);
   }
 
-  /** The URL of every node's etcd door, such as `http://127.0.0.1:2379`. Empty if the cluster has no doors. */
+  /** The URL of every node's etcd listener, such as `http://127.0.0.1:2379`. Empty if the cluster has no etcd listeners. */
   doorUrls(): readonly string[] {
     const scheme = this.certificateFiles === undefined ? "http" : "https";
     return this.#entries.flatMap(({ etcd }) => (etcd === undefined ? [] : [`${scheme}://${etcd}`]));
@@ -298,7 +298,7 @@ export class DevCluster {
     );
   }
 
-  /** The doors are about to spend the first revision. Doing it here means that the next write always gets the second. */
+  /** The etcd listeners are about to spend the first revision. Doing it here means that the next write always gets the second. */
   async #waitForRevision(): Promise<void> {
     await this.#withClient((client) => client.advanceRevision(1, { timeoutMs: READY_MS }));
   }

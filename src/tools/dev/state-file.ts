@@ -11,7 +11,7 @@ export interface NodeEntry {
   readonly endpoint: string;
   /** `HOST:PORT` of its HTTP interface. */
   readonly http: string;
-  /** `HOST:PORT` of its etcd door, if it has one. */
+  /** `HOST:PORT` of its etcd listener, if it has one. */
   readonly etcd?: string;
   readonly dir: string;
   readonly log: string;

@@ -119,7 +119,7 @@ async function addCluster({ withClient, timeoutMs, metricsOf }: BundleOptions, a
 function shareable(capture: Capture): Uint8Array {
   const unhashed = capture.parts.find(({ head }) => head.keys === "plain");
   if (unhashed !== undefined)
-    throw new Error(`${unhashed.head.node} records plain keys, and a bundle holds no keys`);
+    throw new Error(`${unhashed.head.node} records plaintext keys, and a bundle holds no keys`);
   return encodeCapture(capture);
 }
 

@@ -72,7 +72,7 @@ export function pageFields(pages: PageCensus): Readonly<Record<string, unknown>>
 
 export function pagesText(pages: PageCensus): string {
   if (pages.kind === "damaged")
-    return `its file ${pages.why}; the next start repairs that if all rows are sound`;
+    return `its file ${pages.why}; the next start repairs that if all rows are intact`;
   const leaked = pages.leaked === 0 ? "" : `, and ${pages.leaked} have leaked, which only wastes space`;
   return `${pages.used} pages are in use, ${pages.free} are free${leaked}`;
 }

@@ -86,7 +86,7 @@ function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly Imp
   if (list.kind !== "array") throw usageError("kvs is not an array");
   const hasHeader = document.members.get("header")?.value.kind === "object";
   refuseLoss(document, hasHeader ? ["kvs", "header"] : ["kvs"], list.items.length);
-  if (list.items.length === 0) source.warn("the text is read as an export of etcd, and has no keys");
+  if (list.items.length === 0) source.warn("the text is read as an etcd export, and has no keys");
   const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
   if (!hasValues && list.items.length > 0)
     throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");

@@ -29,7 +29,7 @@ const CONSUL_METADATA = [
 /** Fields of Consul that kvd cannot store, each with its default value and the warning for any other. */
 const LOST_FROM_CONSUL = [
   ["flags", 0, "Consul's flags are not imported"],
-  ["session", "", "the key is held by a session of Consul, and becomes permanent"],
+  ["session", "", "the key is held by a Consul session, and becomes permanent"],
   ["namespace", "default", "Consul's namespace is not imported"],
   ["partition", "default", "Consul's partition is not imported"],
 ] as const;
@@ -61,7 +61,7 @@ export function ownFields(
   const from = origin ?? originOf([...fields.keys()], where);
   // Consul always writes the flags directly before the value.
   if (from === "consul" && origin === undefined && !/flags value/i.test([...fields.keys()].join(" ")))
-    warn(`${where} has metadata of Consul, so it is read as a record of Consul, whose value is base64`);
+    warn(`${where} has Consul metadata, so it is read as a Consul record, whose value is base64`);
   if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
   if (from === "etcd") return etcdFields(fields);
   if (!isWrittenByKvd(fields))
@@ -114,10 +114,10 @@ export function originOfList(items: readonly Json[], warn: Warn): Origin | undef
   if (records.some((fields) => fields.has("flags") || fields.has("Flags"))) return "consul";
   if (!texts.some(looksEncoded)) return undefined;
   if (values.includes(null) || bare.every((fields) => fields.has("Value"))) {
-    warn("the list is read as an export of Consul, whose values are base64");
+    warn("the list is read as a Consul export, whose values are base64");
     return "consul";
   }
-  warn("the values look like base64, as in an export of Consul, but are stored as they are", "consul");
+  warn("the values look like base64, as in a Consul export, but are stored as they are", "consul");
   return undefined;
 }
 

@@ -16,7 +16,7 @@ export interface Rates {
   readonly revisions: number;
   readonly sentBytes: number;
   readonly receivedBytes: number;
-  /** Processor use, where 1 is one full core. */
+  /** CPU use, where 1 is one full core. */
   readonly processor: number;
   readonly writeTimes: Times;
   readonly readTimes: Times;

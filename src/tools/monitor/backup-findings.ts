@@ -5,7 +5,7 @@ import type { Answered, Finding } from "./findings.ts";
 
 /** As in the alerts KvdBackupTooOld and KvdBackupLate. */
 const BACKUP_AGE_MS_MAX = 30 * 60_000;
-/** A backup's name is untrusted, and admins paste remedies into a shell. So a remedy includes the name only if it needs no quotes. */
+/** A backup's name is untrusted, and admins paste suggested fixes into a shell. So a fix includes the name only if it needs no quotes. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
 
 export interface BackupAge {
@@ -37,15 +37,15 @@ export function backupFindings(answered: readonly Answered[]): readonly Finding[
       severity: "warning",
       subject: "cluster",
       evidence: `the backup ${name} is ${showDuration(ageMs)} old`,
-      consequence: "it cannot restore later changes, and it gets a gap once the history has dropped them",
-      remedy: `on its host: journalctl -u kvd-backup; if it has ended on purpose: kvadm backup retire ${PLAIN_WORD.test(name) ? name : "NAME"}`,
+      consequence: "it cannot restore later changes, and will have a gap once they are compacted",
+      remedy: `on its host: journalctl -u kvd-backup; if it was stopped on purpose: kvadm backup retire ${PLAIN_WORD.test(name) ? name : "NAME"}`,
     }));
 }
 
 const NO_BACKUP: Finding = {
   severity: "advice",
   subject: "cluster",
-  evidence: "kvadm backup run has never saved this cluster",
+  evidence: "kvadm backup run has never backed up this cluster",
   consequence: "unless you save snapshots, nothing can be restored after the loss of all disks",
   remedy: "kvadm backup run --to DIR, or systemctl enable --now kvd-backup.timer",
 };
@@ -65,8 +65,7 @@ function newestBackup(answered: readonly Answered[]): readonly Finding[] {
       severity: "warning",
       subject: "cluster",
       evidence: `the last good backup is ${showDuration(Math.min(...ages))} old`,
-      consequence:
-        "later changes cannot be restored, and the backup gets a gap once the history has dropped them",
+      consequence: "later changes cannot be restored, and the backup will have a gap once they are compacted",
       remedy: "on the backup's host: journalctl -u kvd-backup; systemctl status kvd-backup.timer",
     },
   ];

@@ -1,7 +1,7 @@
 import { figureOf } from "../../core/base/figures.ts";
 import type { Answered, Finding } from "./findings.ts";
 
-const OWN_FILES = "or replace the files that its settings name";
+const OWN_FILES = "or replace the configured certificate files";
 
 /** Finds the members whose certificates a client of the other members would refuse. */
 export function certificateFindings(answered: readonly Answered[]): readonly Finding[] {
@@ -21,7 +21,7 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
     name,
     status: { measures },
   } = member;
-  const authority = `where DIR has the authority of ${model.name}`;
+  const authority = `where DIR contains the CA of ${model.name}`;
   const isMissing = figureOf(measures, "issuer_checksum") === 0;
   if (isMissing && model !== member)
     return {
@@ -30,13 +30,13 @@ function flawOf(member: Answered, model: Answered): Pick<Finding, "evidence" | "
     };
   if (!haveOneAuthority(member, model))
     return {
-      evidence: `its certificate is from another authority than that of ${model.name}`,
+      evidence: `its certificate was issued by a different CA than that of ${model.name}`,
       remedy: `kvadm cert renew ${name} --force --ca DIR, ${authority}; ${OWN_FILES}`,
     };
   if (figureOf(measures, "certificate_fits_address") === 0)
     return {
       evidence: isMissing
-        ? "its certificate is damaged, or it may not read that file"
+        ? "its certificate is damaged, or the file is not readable"
         : "its certificate is not valid for its address",
       remedy: `kvadm cert renew ${name}; ${OWN_FILES}`,
     };

@@ -58,7 +58,7 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
         subject: name,
         evidence: `its wall clock is ${seconds(Math.abs(apartMs))} (within ${seconds(doubtMs)}) ${way} that of ${middle.name}`,
         consequence:
-          "no data is at risk, but journal times do not match, and TTLs run too fast or too slowly while it leads",
+          "no data is at risk, but journal times do not match, and TTLs run too fast or too slowly while it is the leader",
         remedy: "on its host: timedatectl; chronyc tracking, or whatever sets the clock there",
       },
     ];
@@ -90,12 +90,13 @@ function changeTime(answered: readonly Answered[]): readonly Finding[] {
   ];
 }
 
-/** The figures by which members with an etcd door compare their files for TLS. */
+/** The metrics by which members with an etcd listener compare their files for TLS. */
 const TRUST_FIGURES = [
   ["client_authorities_checksum", "the file tls.ca"],
   ["revocations_checksum", "the file tls.crl"],
 ] as const;
-const SERVED_DIFFERENTLY = "a client that one member serves may be refused by another, or find no door there";
+const SERVED_DIFFERENTLY =
+  "a client that one member accepts may be rejected by another, or find the etcd API disabled there";
 
 function drift(answered: readonly Answered[]): readonly Finding[] {
   const names = new Set(answered.flatMap(({ status }) => [...(status.measures?.settings.keys() ?? [])]));
@@ -109,7 +110,7 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
         evidence: `the setting ${setting} is ${values}`,
         consequence: /^(?:etcd|tls)\./.test(setting)
           ? SERVED_DIFFERENTLY
-          : "behaviour depends on which member leads, and one member reaches its limits first",
+          : "behavior depends on which member is the leader, and one member reaches its limits first",
         remedy:
           "kvd --print-config on each host shows where it comes from; make them equal, restart one by one",
       },
@@ -131,7 +132,8 @@ function trust(answered: readonly Answered[]): readonly Finding[] {
         subject: "cluster",
         evidence: `${what} differs between the members; its checksum is ${values}`,
         consequence: SERVED_DIFFERENTLY,
-        remedy: "kvd --print-config on each host names the files; a node loads a replaced one within seconds",
+        remedy:
+          "kvd --print-config on each host shows the paths; a node reloads a changed file within seconds",
       },
     ];
   });
@@ -167,7 +169,7 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
       evidence: `the leader changed ${most} times within ten minutes`,
       consequence: "each change stalls writes for about a second",
       remedy:
-        "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk; raise election_timeout if that cannot be mended",
+        "check the reason for stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk; raise election_timeout if that cannot be fixed",
     },
   ];
 }

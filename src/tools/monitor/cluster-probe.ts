@@ -23,7 +23,7 @@ export interface ClusterProbe {
   readonly findings: readonly Finding[];
 }
 
-/** The check of `kvadm health`. It polls a second time only if a path of the leader is in doubt. */
+/** The check of `kvadm health`. It polls a second time only if one of the leader's links is suspect. */
 export async function checkCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
   const members = await pollMembers(client, timeoutMs);
   const groups = await pollGroups(client, members);
@@ -110,7 +110,7 @@ export function findingsOf(
   ]);
 }
 
-/** Test packets tell more about a link than the survey does, but a starved process spoils them too. */
+/** Test packets tell more about a link than the survey does, but a CPU-starved process spoils them too. */
 function sicknesses(
   before: readonly PolledMember[],
   members: readonly PolledMember[],
@@ -140,9 +140,9 @@ async function endpointFindings(client: Client): Promise<readonly Finding[]> {
         subject: "endpoints",
         evidence: `${endpoint} ${obstacle.text}`,
         consequence: isRefusal
-          ? "if the endpoints name two clusters, a command goes to the first one that lets it in"
+          ? "if the endpoints name two clusters, a command goes to the first one that accepts its key"
           : "a command may lose time on this endpoint before it tries the next",
-        remedy: "name only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
+        remedy: "list only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
       },
     ];
   });
@@ -174,7 +174,7 @@ function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonl
         subject: "cluster",
         evidence: `the paths between members were not measured: ${message}`,
         consequence: "loss, and paths that drop large packets, are found only by chance",
-        remedy: "repeat it with an admin's --key-file",
+        remedy: "retry with an admin's --key-file",
       },
     ];
   }

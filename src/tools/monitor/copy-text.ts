@@ -22,10 +22,10 @@ export function copyText(copy: PolledCopy): string {
 export function shrinkText(status: NodeStatus): string | undefined {
   const { phase, copiedBytes, totalBytes } = shrinkOf(status);
   if (phase === "idle") return undefined;
-  if (phase === "waiting") return `${status.name} waits for its turn to return unused space`;
+  if (phase === "waiting") return `${status.name} is waiting for its turn to defragment`;
   const step =
     totalBytes === 0
-      ? "it deletes old rows"
+      ? "it is deleting old rows"
       : `it has copied ${formatBytes(copiedBytes)} of about ${formatBytes(totalBytes)}`;
-  return `${status.name} is returning unused space: ${step}`;
+  return `${status.name} is defragmenting: ${step}`;
 }

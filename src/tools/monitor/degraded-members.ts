@@ -1,5 +1,5 @@
-// A member is *sick* if its disk, its process or its own link has been much slower than those of the others for a while. The
-// bounds are far above those that move the lead, because an operator should not hear of a busy moment. Distance is no sickness.
+// A member is *degraded* if its disk, its process or its own link has been much slower than those of the others for a while. The
+// thresholds are far above those for a leadership transfer, so that brief load raises no warning. Distance alone does not count.
 
 import type { Answered, Finding } from "./findings.ts";
 import { linkOf } from "./poll.ts";
@@ -13,17 +13,17 @@ const LOSSY_MS_MIN = 5;
 export interface Degradation {
   readonly name: string;
   readonly cause: keyof typeof REMEDIES;
-  /** A phrase that follows the member's name, with figures. */
+  /** A phrase that follows the member's name, with measurements. */
   readonly text: string;
 }
 
 const REMEDIES = {
   disk: "iostat -x 1 shows other load on the disk; kvadm doctor --data-dir DIR measures it",
-  processor: "vmstat 1; look for other load, a processor quota, swapping, or a disk that blocks the process",
-  loss: "ip -s link shows errors and drops; check its cable, its port of the switch and rate limits, and run mtr to another member",
+  processor: "vmstat 1; look for other load, a CPU quota, swapping, or a disk that blocks the process",
+  loss: "ip -s link shows errors and drops; check its cable, its switch port and rate limits, and run mtr to another member",
   bandwidth: "check the speed of its interface (ethtool), rate limits (tc qdisc), and other traffic",
   delay: "ping and mtr to another member; is the host far away, or its link overloaded?",
-  mtu: "ping -M do -s 1172 to another member; its link has to carry 1228 bytes",
+  mtu: "ping -M do -s 1172 to another member; its link needs an MTU of at least 1228 bytes",
 };
 
 /** From the members' own surveys. An idle cluster has none. */
@@ -42,12 +42,15 @@ export function degradationFinding(
 ): Finding {
   const own = members.find((member) => member.name === name)?.status;
   const mustStay = own?.role === "leader" && own.leading?.policy.movesForSpeed === false;
-  const handOver = mustStay ? "kvadm failover, because speed-moves is off and so it keeps the lead; " : "";
+  const handOver = mustStay
+    ? "kvadm failover, because speed-moves is off and leadership is not transferred automatically; "
+    : "";
   return {
     severity: "warning",
     subject: name,
     evidence: `it ${text}`,
-    consequence: "its own clients wait longer, and so do all writes while it leads or another member is down",
+    consequence:
+      "latency is higher for its own clients, and for all writes while it is the leader or another member is down",
     remedy: `${handOver}on its host: ${REMEDIES[cause]}`,
   };
 }
@@ -64,16 +67,16 @@ function degradedMachine(
     const usual = median(theirs.filter((ms) => figure === "lateMs" || ms > 0));
     return own >= Math.max(DEGRADED_MS_MIN, DEGRADED_FACTOR * usual) ? own.toFixed(0) : undefined;
   };
-  // A starved process also learns late that a commit has ended.
+  // A CPU-starved process also learns late that a commit has ended.
   const [late, disk] = [outlier("lateMs"), outlier("diskMs")];
   if (late !== undefined && !member.status.leading?.costs?.isBusy)
-    return { cause: "processor", text: `has a starved process (it runs ${late} ms late)` };
+    return { cause: "processor", text: `is short of CPU (it runs ${late} ms late)` };
   return disk === undefined || late !== undefined
     ? undefined
     : { cause: "disk", text: `has a slow disk (a commit takes ${disk} ms)` };
 }
 
-/** Only a sound path between two others shows which end of a bad path is at fault. */
+/** Only a healthy path between two others shows which end of a bad path is at fault. */
 function degradedLink(member: Answered, others: readonly Answered[]): Omit<Degradation, "name"> | undefined {
   const own = others.flatMap((other) => pathBetween(member, other));
   const theirs = others.flatMap((one, at) => others.slice(0, at).flatMap((other) => pathBetween(one, other)));
@@ -84,11 +87,11 @@ function degradedLink(member: Answered, others: readonly Answered[]): Omit<Degra
   const isQueueing =
     Math.min(delayMs, least("queueMs")) >= DEGRADED_MS_MIN &&
     delayMs >= DEGRADED_FACTOR * least("delayMs", theirs);
-  // A thin link drops packets too, but only from a full queue.
+  // A low-bandwidth link drops packets too, but only from a full queue.
   if (isQueueing && !member.status.leading?.costs?.isBusy)
     return {
       cause: "bandwidth",
-      text: `has a thin or overloaded link (messages wait ${delayMs.toFixed(0)} ms)`,
+      text: `has a low-bandwidth or overloaded link (messages wait ${delayMs.toFixed(0)} ms)`,
     };
   if (own.every(({ worstDelayMs }) => worstDelayMs < LOSSY_MS_MIN)) return undefined;
   return loss >= Math.max(DEGRADED_LOSS_MIN, DEGRADED_FACTOR * least("loss", theirs))

@@ -18,7 +18,7 @@ export interface Finding {
   readonly severity: Severity;
   /** A node's name, `group N`, or `cluster`. */
   readonly subject: string;
-  /** The observation, with its figures. */
+  /** The observation, with its measurements. */
   readonly evidence: string;
   readonly consequence: string;
   /** The action to take, as a command if possible. */
@@ -74,13 +74,14 @@ function serviceFindings(members: readonly PolledMember[], isEnough: boolean): r
   if (outage === undefined) return [];
   if (answeredOf(members).length === 0) {
     const consequence = "the cluster may still be serving other clients";
-    const remedy = "repeat it on a member's host, or with a longer --timeout";
+    const remedy = "retry on a member's host, or with a longer --timeout";
     return [{ severity: "warning", subject: "cluster", evidence: outage, consequence, remedy }];
   }
   // A member that does not answer this host still counts as running if another member has a link to it.
   const isLinked = members.some(({ name, status }) => !status && members.some((one) => linkOf(one, name)));
   const start = "start the members that do not answer: systemctl status kvd; journalctl -u kvd";
-  const recover = "if the disks of a majority are lost for good, kvadm recover salvages the remaining data";
+  const recover =
+    "if the disks of a majority are permanently lost, kvadm recover salvages the remaining data";
   return [
     {
       severity: "critical",
@@ -106,7 +107,7 @@ function silent(member: PolledMember, isEnough: boolean, answered: readonly Answ
       severity: "advice",
       subject: name,
       evidence: `it ${copyText(copy)}`,
-      consequence: "it answers no client until it has the data, which include the keys of all users",
+      consequence: "it cannot serve clients until it has the data, which includes their credentials",
       remedy: "wait; kvadm status --watch shows its progress",
     };
   const evidence = `no answer from ${endpoint}${cause === undefined ? "" : `, which ${cause}`}`;
@@ -139,7 +140,7 @@ function strangers(answered: readonly Answered[]): readonly Finding[] {
       subject: name,
       evidence: `it belongs to a different cluster than ${first?.name ?? ""}`,
       consequence: "it takes no part in this one",
-      remedy: "look at the endpoints; kvadm status -o json shows each node's cluster_id",
+      remedy: "check the endpoints; kvadm status -o json shows each node's cluster_id",
     }));
 }
 
@@ -190,8 +191,7 @@ function overloaded(subject: string, evidence: string): Finding {
     evidence,
     consequence:
       "that sender's requests wait or are refused; other senders keep their share, and leases are renewed",
-    remedy:
-      "kvadm top shows what it sends; have it send fewer requests at once, or give the nodes faster machines",
+    remedy: "kvadm top shows what it sends; reduce its concurrency, or run the nodes on faster machines",
   };
 }
 
@@ -210,7 +210,7 @@ function otherAlarm({ severity, member, text }: Alarm): Finding {
     severity,
     subject: member,
     evidence: text,
-    consequence: "the node raised this alarm and keeps it until the cause is gone",
+    consequence: "the alarm stays active until its cause is resolved",
     remedy: "docs/TROUBLESHOOTING.md; journalctl -u kvd shows when it began",
   };
 }
@@ -235,7 +235,7 @@ function damage({ name, status }: Answered): readonly Finding[] {
       subject: name,
       evidence,
       consequence: "it fetches them from the others; until then it does not count as holding them",
-      remedy: "look at its disk: smartctl -H, dmesg; replace the member when it happens again",
+      remedy: "check its disk: smartctl -H, dmesg; replace the member if it happens again",
     },
   ];
 }
@@ -252,15 +252,15 @@ export function lacksOldData({ chosen }: Position, others: readonly (Position | 
   );
 }
 
-/** `where` names the group, unless it is home. */
+/** `where` names the group, unless it is the root group. */
 export function fewerCopies(subject: string, slots: number, where = ""): Finding {
   return {
     severity: "warning",
     subject,
     evidence: `it lacks ${slots} slots${where}, so old data has fewer copies than usual`,
     consequence:
-      "it votes on new writes, but serves no current reads, and cannot take the place of a member that fails",
-    remedy: "restart no other member until it has caught up; kvadm status -w shows its lag",
+      "it votes on new writes, but serves no current reads, and cannot stand in for a failed member",
+    remedy: "do not restart another member until it has caught up; kvadm status -w shows its lag",
   };
 }
 
@@ -275,8 +275,9 @@ function lag({ name, status }: Answered, answered: readonly Answered[]): readonl
       severity: "warning",
       subject: name,
       evidence: `it is ${behind} slots behind (applied ${status.applied} of ${newest})`,
-      consequence: "its sequential and stale reads are old, and it cannot take the lead soon",
-      remedy: "kvadm status -w: a lag that does not shrink means a slow disk or a lossy path",
+      consequence:
+        "its sequential and stale reads return outdated data, and it cannot take over as leader quickly",
+      remedy: "kvadm status -w: if the lag does not decrease, suspect a slow disk or a lossy path",
     },
   ];
 }
@@ -291,7 +292,7 @@ function partitions({ name, status }: Answered, answered: readonly Answered[]): 
       subject: name,
       evidence: `no link to ${peer.name}, which answers others`,
       consequence: "a partition between the two: elections may take longer",
-      remedy: `${newerFileAdvice([name, peer.name], answered)}look at the path between the hosts of ${name} and ${peer.name}, in both directions`,
+      remedy: `${newerFileAdvice([name, peer.name], answered)}check the network between the hosts of ${name} and ${peer.name}, in both directions`,
     }));
 }
 
@@ -315,7 +316,7 @@ function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
       subject: "cluster",
       evidence: `members run versions ${versions.join(" and ")}`,
       consequence: `this is fine during an upgrade, but should not be permanent; ${wayBackText(upgrade)}`,
-      remedy: "upgrade the others, one at a time; kvadm upgrade status names them",
+      remedy: "upgrade the others, one at a time; kvadm upgrade status lists them",
     },
   ];
 }

@@ -1,10 +1,10 @@
 import { figureOf, hasFigure } from "../../core/base/figures.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 
-const DOOR = { what: "etcd door", callers: "etcd's clients", title: "kvd-etcd-door", event: "etcd_ended" };
+const DOOR = { what: "etcd listener", callers: "etcd clients", title: "kvd-etcd-door", event: "etcd_ended" };
 const HTTP = { what: "HTTP interface", callers: "HTTP clients", title: "kvd-front", event: "http_ended" };
 
-/** The state of a node's front process, and the words for it. Before 0.5, only a door had such a process. */
+/** The state of a node's gateway process, and the words for it. Before 0.5, only an etcd listener had such a process. */
 export function frontOf(measures: NodeMeasures) {
   const figure = (name: "up" | "frozen" | "restarts") =>
     figureOf(measures, `front_${name}`) ?? figureOf(measures, `etcd_${name}`);

@@ -29,10 +29,10 @@ function outage(map: ShardMap, group: PolledGroup): readonly Finding[] {
   const [evidence, remedy] = !hasMajority
     ? [`no majority: no answer from ${awayNames(group)}`, lostMajorityAdvice(map, group)]
     : isLost(map, id)
-      ? ["it was declared lost", "the cluster moves its shards by itself; kvadm shard ls shows the move"]
+      ? ["it was declared lost", "the cluster moves its shards automatically; kvadm shard ls shows the move"]
       : [
           "no leader",
-          `a majority elects a leader within seconds; if it lasts: kvadm failover --group ${id} --force`,
+          `a majority elects a leader within seconds; if none is elected: kvadm failover --group ${id} --force`,
         ];
   const consequence = `requests for its ${shardCount(map, id)} shards fail, and its moves hold up all others`;
   return [{ severity: "critical", subject: groupName(id), evidence, consequence, remedy }];
@@ -46,7 +46,7 @@ function lostCopy({ id, replicas }: PolledGroup): readonly Finding[] {
       subject: groupName(id),
       evidence: "one of its members has left the cluster",
       consequence: "its keys have one copy fewer until a new group has taken them",
-      remedy: "the cluster replaces the group by itself; kvadm shard ls shows the move",
+      remedy: "the cluster replaces the group automatically; kvadm shard ls shows the move",
     },
   ];
 }
@@ -63,8 +63,8 @@ function lag({ id, replicas, best }: PolledGroup): readonly Finding[] {
         severity: "warning",
         subject: name,
         evidence: `it is ${behind} slots behind in group ${id}`,
-        consequence: "it cannot take the lead of that group soon",
-        remedy: `kvadm status --group ${id} -w: a lag that does not shrink means a slow disk or a lossy path`,
+        consequence: "it cannot take over as that group's leader quickly",
+        remedy: `kvadm status --group ${id} -w: if the lag does not decrease, suspect a slow disk or a lossy path`,
       },
     ];
   });

@@ -20,7 +20,7 @@ export interface Replica {
 /** One group, as the statuses of the nodes show it. */
 export interface PolledGroup {
   readonly id: GroupId;
-  /** For home, its voters. */
+  /** For the root group, its voters. */
   readonly replicas: readonly Replica[];
   /** A group that was declared lost needs only its survivor, if it has one. */
   readonly hasMajority: boolean;
@@ -30,7 +30,7 @@ export interface PolledGroup {
   readonly best: GroupStatus | undefined;
 }
 
-/** The map, and its groups with home first. */
+/** The map, and its groups with the root group first. */
 export interface GroupPoll {
   readonly map: ShardMap;
   readonly groups: readonly PolledGroup[];
@@ -58,7 +58,7 @@ export function awayNames({ replicas }: PolledGroup): string {
   return replicas.flatMap(({ name, status, isRemoved }) => (status || isRemoved ? [] : [name])).join(", ");
 }
 
-/** What an operator can do about a group besides home that has no majority. */
+/** What an operator can do about a group besides the root group that has no majority. */
 export function lostMajorityAdvice(map: ShardMap, group: PolledGroup): string {
   const { id, best } = group;
   const away = awayNames(group);
@@ -68,7 +68,7 @@ export function lostMajorityAdvice(map: ShardMap, group: PolledGroup): string {
   return [
     away === "" ? "" : `start ${away}; `,
     isCancellable ? "or cancel the moves with kvadm shard cancel; " : "",
-    `if the members are gone for good, kvadm group ${verb} ${id} shows what would be lost, and asks`,
+    `if the members are permanently lost, kvadm group ${verb} ${id} shows what would be lost and asks for confirmation`,
   ].join("");
 }
 
@@ -78,7 +78,7 @@ function dueTo({ prefixes }: ShardMap, id: GroupId): boolean {
   );
 }
 
-/** The groups besides home that have shards or are to get some. */
+/** The groups besides the root group that have shards or are to get some. */
 export function groupsInUse({ map, groups }: GroupPoll): readonly PolledGroup[] {
   return groups.filter(({ id }) => id !== ROOT_GROUP && isInUse(map, id));
 }
@@ -88,12 +88,12 @@ export function nodeName({ nodes }: Pick<ShardView, "nodes">, id: NodeId): strin
   return nodes.find((node) => node.id === id)?.name ?? `removed-${id}`;
 }
 
-/** Whether any node knows of a group besides home. */
+/** Whether any node knows of a group besides the root group. */
 export function isSharded(members: readonly PolledMember[]): boolean {
   return members.some(({ status }) => status?.groups !== undefined);
 }
 
-/** Polls the groups without waking idle ones. Undefined when there is only home, or when home cannot serve the map. */
+/** Polls the groups without waking idle ones. Undefined when there is only the root group, or when the root group cannot serve the map. */
 export async function pollGroups(
   client: Client,
   members: readonly PolledMember[],

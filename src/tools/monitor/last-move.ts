@@ -4,10 +4,10 @@ import { showDuration } from "../../system/text/duration.ts";
 
 const CAUSES = {
   disk: "a slow disk",
-  processor: "a starved process",
+  processor: "a CPU shortage",
   loss: "packet loss",
   distance: "distance",
-  bandwidth: "a thin link",
+  bandwidth: "a low-bandwidth link",
 };
 
 /** The line of `kvadm status` that says why the present leader leads. */
@@ -18,11 +18,11 @@ export function moveText(move: MoveStatus): string {
     unfit: `the disk of ${from} was full or stalled`,
     preferred: `${to} is a preferred leader${isExplainedByCost(move) ? `; ${speed}` : ""}`,
     speed,
-    named: `an operator named ${to}`,
+    named: `an operator chose ${to}`,
     failover: "an operator asked for another leader",
   }[reason];
   const stepMs = [86_400_000, 3_600_000, 60_000].find((ms) => ageMs >= 2 * ms) ?? 1_000;
-  return `the lead moved from ${from} to ${to} ${showDuration(Math.max(1, Math.round(ageMs / stepMs)) * stepMs)} ago, because ${why}`;
+  return `leadership was transferred from ${from} to ${to} ${showDuration(Math.max(1, Math.round(ageMs / stepMs)) * stepMs)} ago, because ${why}`;
 }
 
 export function jsonMove(move: MoveStatus) {

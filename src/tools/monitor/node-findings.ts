@@ -33,24 +33,24 @@ const LOG_TAILS_MAX = 3;
 const FIRST_PATCHED_RELEASE = "0.7.0";
 const DAY_MS = 24 * 3_600_000;
 const EXPIRES_SOON_MS = 30 * DAY_MS;
-/** The warning about an authority comes earlier, because every client needs its new certificate. */
+/** The warning about a CA comes earlier, because every client needs its new certificate. */
 const EXPIRIES = [
   {
     figure: "certificate_expiry_ms",
     what: "its certificate",
     soonMs: EXPIRES_SOON_MS,
-    remedy: "kvadm cert renew; or replace the files that its settings name",
+    remedy: "kvadm cert renew; or replace the configured certificate files",
   },
   {
     figure: "authority_expiry_ms",
-    what: "the certificate of its authority",
+    what: "its CA certificate",
     soonMs: 90 * DAY_MS,
-    remedy: "kvadm cert renew-authority, and the steps that it prints; or renew your own authority",
+    remedy: "kvadm cert renew-authority, then follow the steps it prints; or renew your own CA",
   },
 ] as const;
 const DISK_SPACE = { free: "disk_free_bytes", reserve: "disk_reserve_bytes" } as const;
 
-/** Finds the problems that a node's measurements show, if it reports any. It leaves out the signs of a `known` sickness. */
+/** Finds the problems that a node's measurements show, if it reports any. It leaves out the signs of a `known` degradation. */
 export function nodeFindings(member: Answered, known?: Degradation["cause"]): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
@@ -100,7 +100,7 @@ function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Findi
       subject: name,
       evidence: `its ${commits} recent commits took ${shown(p50)} ms at p50 and ${shown(p99)} ms at p99`,
       consequence:
-        "a leader hands over if the other disks are much faster; a majority of slow disks slows every write",
+        "leadership is transferred if the other disks are much faster; a majority of slow disks slows every write",
       remedy:
         "on its host: iostat -x 1 shows other load on the disk; kvadm doctor --data-dir DIR measures it",
     },
@@ -119,10 +119,10 @@ function stalls({ name }: Answered, measures: NodeMeasures): readonly Finding[] 
     {
       severity: "advice",
       subject: name,
-      evidence: `it recently stalled for ${delayMs.toFixed(0)} ms (load ${load.toFixed(1)}, ${processors} processors)`,
+      evidence: `it recently stalled for ${delayMs.toFixed(0)} ms (load ${load.toFixed(1)}, ${processors} CPUs)`,
       consequence: "after a stall as long as their election_timeout, the others may elect a new leader",
       remedy:
-        "on its host: vmstat 1; the cause may be a disk that hung or was frozen (fsfreeze, a snapshot), too few processors, swapping, or a suspended VM",
+        "on its host: vmstat 1; the cause may be a disk that hung or was frozen (fsfreeze, a snapshot), too few CPUs, swapping, or a suspended VM",
     },
   ];
 }
@@ -140,7 +140,7 @@ function smallBuffers({ name }: Answered, measures: NodeMeasures): readonly Find
         severity: "advice",
         subject: name,
         evidence: `its socket's ${way} buffer is ${formatBytes(granted)}, but it asked for ${formatBytes(wanted)}`,
-        consequence: "bursts are lost sooner and sent again; snapshots travel more slowly",
+        consequence: "bursts cause more packet loss and retransmissions, and snapshot transfers are slower",
         remedy: `on its host: sysctl -w net.core.${setting}=${wanted}, and the same in /etc/sysctl.d; then restart kvd`,
       },
     ];
@@ -158,8 +158,8 @@ function littleSpace({ name }: Answered, measures: NodeMeasures): readonly Findi
     {
       severity: "warning",
       subject: name,
-      evidence: `${formatBytes(free)} are free on its disk; at ${formatBytes(reserve)} it refuses writes while it leads`,
-      consequence: "soon only reads and deletes are served",
+      evidence: `${formatBytes(free)} are free on its disk; at ${formatBytes(reserve)} it refuses writes while it is the leader`,
+      consequence: "soon only reads and deletes will be served",
       remedy: "free space on its disk or enlarge it; kvadm compact --history 10m frees deleted data",
     },
   ];
@@ -190,7 +190,7 @@ function filling({ name }: Answered, measures: NodeMeasures): readonly Finding[]
       severity: leftMs < FULL_SOON_MS ? "warning" : "advice",
       subject: name,
       evidence: `within ${roughly(ageMs)} its free disk space fell from ${formatBytes(before)} to ${formatBytes(free)}`,
-      consequence: `at this rate it reaches its reserve of ${formatBytes(reserve)} in ${roughly(leftMs)}, and then refuses writes while it leads`,
+      consequence: `at this rate it reaches its reserve of ${formatBytes(reserve)} in ${roughly(leftMs)}, and then refuses writes while it is the leader`,
       remedy:
         "check the growth of log and state with kvadm top, and of other files with du -x; run kvadm compact --history 10m, or enlarge the disk",
     },
@@ -208,11 +208,11 @@ function waste({ name, status }: Answered): readonly Finding[] {
       subject: name,
       evidence: `${formatBytes(unusedBytes)} of the ${formatBytes(filesBytes)} that it has on disk are unused`,
       consequence: isStuck
-        ? `it cannot return them, because the copy of a file needs ${formatBytes(neededBytes)} of free space`
-        : "it reuses them, and returns them by itself once most of a file has stayed unused",
+        ? `it cannot reclaim them, because defragmentation needs ${formatBytes(neededBytes)} of free space`
+        : "it reuses this space, and defragments automatically when most of a file stays unused",
       remedy: isStuck
         ? "free space on its disk or enlarge it, then run kvadm compact"
-        : "kvadm compact returns them now",
+        : "kvadm compact reclaims them now",
     },
   ];
 }
@@ -229,7 +229,8 @@ function noRoomForCopy({ name, status }: Answered, measures: NodeMeasures): read
       severity: "warning",
       subject: name,
       evidence: `its disk is too small for a copy of its state: that needs ${formatBytes(stateBytes + reserve)}, and ${formatBytes(available)} are free`,
-      consequence: "it may be unable to shrink its files, to serve a backup, or to send or fetch a snapshot",
+      consequence:
+        "it may be unable to defragment its files, to serve a backup, or to send or fetch a snapshot",
       remedy: "free space on its disk or enlarge it",
     },
   ];
@@ -243,7 +244,7 @@ function shortBackup({ name }: Answered, measures: NodeMeasures): readonly Findi
       severity: "advice",
       subject: name,
       evidence: `kvd's own backup takes ${formatBytes(backup.bytes)} of its disk, and has no room to grow`,
-      consequence: `the backup gives up its oldest folders early, and reaches back to ${new Date(backup.sinceMs).toISOString()}`,
+      consequence: `the backup deletes its oldest generations early, and reaches back to ${new Date(backup.sinceMs).toISOString()}`,
       remedy:
         "free space on its disk, or move the backup to another one (BACKUP_DIR in /etc/default/kvd-backup)",
     },
@@ -306,7 +307,7 @@ function clientExpiry({ name }: Answered, measures: NodeMeasures): readonly Find
       evidence: `the certificate of its client ${JSON.stringify(first.name)} ${expiryText(first.expiryMs - measures.wallMs)}`,
       consequence: "after that date, the node refuses that client",
       remedy:
-        "renew it with kvadm cert issue or your own authority, and restart the client; with etcd.external, kubeadm does not",
+        "renew it with kvadm cert issue or your own CA, and restart the client; with etcd.external, kubeadm does not",
     },
   ];
 }
@@ -317,9 +318,9 @@ function plainDoor({ name }: Answered, { settings }: NodeMeasures): readonly Fin
     {
       severity: "warning",
       subject: name,
-      evidence: "its etcd door serves without TLS beyond loopback",
-      consequence: "whoever can read the network sees the clients' passwords and data",
-      remedy: "run kvadm cert renew, give the clients https, and remove the setting etcd.plain_http",
+      evidence: "its etcd listener accepts unencrypted connections on a non-loopback address",
+      consequence: "anyone who can capture network traffic can read client passwords and data",
+      remedy: "run kvadm cert renew, switch the clients to https, and remove the setting etcd.plain_http",
     },
   ];
 }
@@ -342,7 +343,7 @@ function frozenFront({ name }: Answered, measures: NodeMeasures): readonly Findi
       subject: name,
       evidence: `its ${what} is frozen: the process exists, but has not answered for several seconds`,
       consequence: `${callers} get no answer there; the node replaces the process after 30 s of silence`,
-      remedy: `on its host: see whether the process ${title} is stopped, or lacks memory or processor time`,
+      remedy: `on its host: check whether the process ${title} is stopped, or is short of memory or CPU`,
     },
   ];
 }
@@ -355,7 +356,7 @@ function endedFront({ name }: Answered, measures: NodeMeasures): readonly Findin
     {
       severity: isDown ? "warning" : "advice",
       subject: name,
-      evidence: `its ${what} has ended ${times} since the node started, and is ${isDown ? "down" : "up again"}`,
+      evidence: `its ${what} has exited ${times} since the node started, and is ${isDown ? "down" : "up again"}`,
       consequence: `${callers} lose their connections, and have to use another member until it is back`,
       remedy: `on its host: journalctl -u kvd | grep ${event} gives the reason`,
     },

@@ -44,7 +44,7 @@ export function commonEnd(
     return {
       name,
       cause: "bandwidth",
-      text: `has a thin or overloaded link (a round trip takes ${rttMs.toFixed(0)} ms under load)`,
+      text: `has a low-bandwidth or overloaded link (a round trip takes ${rttMs.toFixed(0)} ms under load)`,
     };
   if (bad.some((way) => loss(way).length > 0))
     return {
@@ -119,7 +119,7 @@ export function leaderPathFindings(
   });
 }
 
-/** A link's figures change only with its traffic, so an idle link keeps those of a stall that is long over. */
+/** A link's metrics change only with its traffic, so an idle link keeps those of a stall that is long over. */
 function isStillSlow(was: PeerStatus | undefined, now: PeerStatus): boolean {
   const isUsed = (now.path?.acked ?? 0) - (was?.path?.acked ?? 0) > IDLE_PACKETS_MAX;
   return isUsed && now.rttMs > Math.max(RTT_MS_MAX, (1 - RTT_FALL_MAX) * (was?.rttMs ?? 0));
@@ -148,7 +148,7 @@ function smallMtu({ member, to, path }: Way): readonly Finding[] {
       subject: member.name,
       evidence: `to ${to}: small packets arrive, the last ${path.largeLost} of 900 to 1200 bytes did not`,
       consequence: "heartbeats pass, but values and snapshots do not: writes stall when they need this path",
-      remedy: `from the host of ${member.name}: ping -M do -s 1172 to that of ${to}; its path has to carry 1228 bytes`,
+      remedy: `from the host of ${member.name}: ping -M do -s 1172 to that of ${to}; its path needs an MTU of at least 1228 bytes`,
     },
   ];
 }

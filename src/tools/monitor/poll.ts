@@ -50,15 +50,15 @@ const CLOCK_STEP_MS = 1;
 /** For a client's list of members, the one that a poll has found since. */
 const LATER_LISTS = new WeakMap<Client["members"], Client["members"]>();
 
-/** Asks every member for its status, for a verb that only shows it. Ascending by name; rejects when no node answers at all. */
+/** Asks every member for its status, for a command that only shows it. Ascending by name; rejects when no node answers at all. */
 export async function pollMembers(client: Client, timeoutMs: number): Promise<readonly PolledMember[]> {
   await client.ping(undefined, { timeoutMs });
   return pollOnce(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
 }
 
 /**
- * Like `pollMembers`, for a verb that acts. It waits up to the whole timeout for members that may only be busy, unless
- * the answers so far are enough for the verb.
+ * Like `pollMembers`, for a command that acts. It waits up to the whole timeout for members that may only be busy, unless
+ * the answers so far are enough for the command.
  */
 export async function awaitMembers(
   client: Client,
@@ -307,7 +307,10 @@ export function noLeaderError(
 ): Error {
   const outage = outageOf(members);
   if (outage !== undefined) return errorOf(outage);
-  return hinted("endpoints", errorOf(`${leaderNameOf(members)} leads, but this host cannot reach it`));
+  return hinted(
+    "endpoints",
+    errorOf(`${leaderNameOf(members)} is the leader, but this host cannot reach it`),
+  );
 }
 
 /** The voters according to the most advanced member, or all members if none answered. */
@@ -337,7 +340,7 @@ export function outageOf(members: readonly PolledMember[]): string | undefined {
   const answering = `${answered} of ${voters.length} voters answer`;
   const isNew = members.every(({ status }) => figureOf(status?.measures, "founded") !== 1);
   if (isNew && members.some(({ status }) => figureOf(status?.measures, "founded") === 0)) {
-    return `the cluster is not founded yet: ${answering}, and all must meet once before it serves`;
+    return `the cluster is not bootstrapped yet: ${answering}, and all must connect once before it serves requests`;
   }
   const majority = Math.floor(voters.length / 2) + 1;
   if (!hasMajority(members))

@@ -69,7 +69,7 @@ function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[
   return members.map((member) => row(member, leader, newest));
 }
 
-/** The URL of a node's etcd door, or `down`. Undefined if it has none. */
+/** The URL of a node's etcd listener, or `down`. Undefined if it has none. */
 export function doorOf({ doorUrl, measures }: NodeStatus): string | undefined {
   return figureOf(measures, "etcd_up") === 0 ? "down" : doorUrl;
 }

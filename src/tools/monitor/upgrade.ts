@@ -89,13 +89,13 @@ export function releasesText({ releases }: Upgrade): string {
 export function wayBackText({ wayBack, newest }: Upgrade): string {
   switch (wayBack.kind) {
     case "open":
-      return `any node can go back to ${wayBack.release} until you run kvadm upgrade finish`;
+      return `any node can be downgraded to ${wayBack.release} until you run kvadm upgrade finish`;
     case "none":
-      return `a node that runs ${newest} cannot go back to an earlier release`;
+      return `a node that runs ${newest} cannot be downgraded to an earlier release`;
     case "closing":
-      return `let no node go back: a finish of the upgrade may still take effect, once a majority runs ${newest}`;
+      return `do not downgrade any node: kvadm upgrade finish may still take effect, once a majority runs ${newest}`;
     case "unknown":
-      return `only the kvadm of ${newest} can tell whether a node can go back`;
+      return `only the kvadm of ${newest} can tell whether a node can be downgraded`;
     default:
       return unreachable(wayBack);
   }

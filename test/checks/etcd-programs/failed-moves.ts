@@ -33,7 +33,7 @@ export async function checkFailedMoves(site: Site): Promise<void> {
     `an unknown flag: ${refusal(await n1.host.attempt("kvadm move plan odd.yaml --out prod"), 5, /blocking: --warp-drive/)}`,
   );
   site.say(
-    `a wrong configuration: ${refusal(await n1.host.attempt("kvadm move plan /etc/passwd"), 2, /no option of etcd/)}`,
+    `a wrong configuration: ${refusal(await n1.host.attempt("kvadm move plan /etc/passwd"), 2, /no etcd option/)}`,
   );
   await n1.host.run("kvadm move plan --out prod");
   for (const { host } of [n2, n3]) await n1.host.copyTo(host, "prod");

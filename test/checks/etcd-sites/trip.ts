@@ -75,7 +75,7 @@ export class Trip {
       }
       if (site.order === "dry-run") await onAll(`${RUN} --dry-run`);
     } catch (error) {
-      const reason = /blocking: .*|etcd lets in everyone/.exec((error as Error).message)?.[0];
+      const reason = /blocking: .*|etcd accepts unauthenticated clients/.exec((error as Error).message)?.[0];
       if (!site.mayBeRefused || reason === undefined) throw error;
       assert.deepEqual(await this.#ask(site), before);
       return `refused while etcd runs: ${reason.slice(0, 140)}`;

@@ -262,7 +262,7 @@ node_pid=$(property kvd MainPID)
 check "the door is killed" kill -KILL "$(door)"
 check "it comes back" until_true 60 door_put second
 check "under the same node" equal "$(property kvd MainPID)" "$node_pid"
-check "doctor reports it" doctor_says "its etcd door has ended once"
+check "doctor reports it" doctor_says "its etcd listener has exited once"
 check "the journal has the reason" journal_has kvd "etcd_ended.*SIGKILL"
 check "the sandbox allows a renewal" kvadm cert renew --valid 5d
 check "the door loads the new certificate" until_true 60 journal_has kvd etcd_certificate_renewed

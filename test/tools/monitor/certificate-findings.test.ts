@@ -12,8 +12,8 @@ const found = (...members: object[]) =>
 t.test("the one member with an unusable certificate is named", async (t) => {
   for (const [odd, evidence] of [
     [NONE, "no usable certificate"],
-    [{ issuer_checksum: 8 }, "another authority"],
-    [{ ...GOOD, authority_checksum: 8 }, "another authority"],
+    [{ issuer_checksum: 8 }, "a different CA"],
+    [{ ...GOOD, authority_checksum: 8 }, "a different CA"],
     [{ ...GOOD, certificate_fits_address: 0 }, "not valid for its address"],
   ] as const)
     t.match(found(odd, GOOD, GOOD), [{ subject: "n1", evidence, remedy: "kvadm cert renew n1" }]);

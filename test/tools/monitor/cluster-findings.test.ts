@@ -68,7 +68,7 @@ t.test("a setting that differs is reported with each node's value", async (t) =>
 t.test("members that serve clients differently are named", async (t) => {
   t.match(
     clusterFindings(polled([setting("etcd.listen", "on for loopback"), setting("etcd.listen", "off")])),
-    [{ evidence: "etcd.listen is on for loopback at n1; off at n2", consequence: "no door" }],
+    [{ evidence: "etcd.listen is on for loopback at n1; off at n2", consequence: "etcd API disabled" }],
   );
   const revoking = (checksum: number, doorUrl?: string) => ({
     status: doorUrl === undefined ? {} : { doorUrl },

@@ -41,7 +41,7 @@ t.test("a node that returns unused space says how far it is", async (t) => {
     return shrinkText(present(polled([{ measures: { figures } }])[0]?.status, "n1 answers"));
   };
   t.equal(textOf("idle"), undefined);
-  t.equal(textOf("preparing"), "n1 is returning unused space: it deletes old rows");
-  t.equal(textOf("waiting"), "n1 waits for its turn to return unused space");
-  t.equal(textOf("copying", 100 * MIB), "n1 is returning unused space: it has copied 25M of about 100M");
+  t.equal(textOf("preparing"), "n1 is defragmenting: it is deleting old rows");
+  t.equal(textOf("waiting"), "n1 is waiting for its turn to defragment");
+  t.equal(textOf("copying", 100 * MIB), "n1 is defragmenting: it has copied 25M of about 100M");
 });

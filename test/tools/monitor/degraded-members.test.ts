@@ -55,9 +55,9 @@ function cluster(fault: Fault, at = [3]) {
 
 const FAULTS = {
   "slow disk": { own: { diskMs: 200 } },
-  "starved process": { own: { lateMs: 200, diskMs: 200 }, rttMs: 150 },
+  "short of CPU": { own: { lateMs: 200, diskMs: 200 }, rttMs: 150 },
   "lossy link": { cost: { exchangeMs: 6, loss: 0.3 }, packets: { lost: 30 } },
-  "thin or overloaded link": {
+  "low-bandwidth or overloaded link": {
     cost: { exchangeMs: 300, loss: 0.3 },
     packets: { lost: 30, largeLost: 12 },
     rttMs: 200,

@@ -147,5 +147,5 @@ t.test("a member without a vote or a link may lack its newer node file", async (
   const [two, peers] = [{ voters: ["n1", "n2"] }, [path("n3", { up: false })]];
   for (const third of [two, undefined])
     t.match(diagnose(members({ ...two, peers }, two, third)), [{ remedy: /newer node file for n3/ }]);
-  t.match(diagnose(members({ peers })), [{ remedy: /^look at the path/ }]);
+  t.match(diagnose(members({ peers })), [{ remedy: /^check the network/ }]);
 });

@@ -42,7 +42,7 @@ t.test("a door without TLS is a warning, unless it is on loopback", async (t) =>
   const door = (reach: string) => ({
     settings: new Map(Object.entries({ "etcd.plain_http": "on", "etcd.listen": reach })),
   });
-  t.match(found(door("on for one address")), [{ severity: "warning", evidence: /without TLS/ }]);
+  t.match(found(door("on for one address")), [{ severity: "warning", evidence: /unencrypted connections/ }]);
   t.same(found(door("on for loopback")), []);
 });
 
@@ -174,7 +174,7 @@ t.test("a node's certificate is reported 30 days before it expires, and its auth
   t.same(evidence(29, 91), ["warning: its certificate expires in 29 days"]);
   t.same(evidence(-3, 89), [
     "warning: its certificate expired 3 days ago",
-    "warning: the certificate of its authority expires in 89 days",
+    "warning: its CA certificate expires in 89 days",
   ]);
 });
 

@@ -52,7 +52,7 @@ t.test("a new cluster needs all of its voters once, and says so", async (t) => {
     ({ ...FOLLOWER, measures: { figures: new Map([["founded", founded]]) } }) as unknown as Answer;
   t.match(
     outageOf(members(measuring(0), measuring(0), undefined)),
-    /^the cluster is not founded yet: 2 of 3/,
+    /^the cluster is not bootstrapped yet: 2 of 3/,
   );
   t.match(outageOf(members(measuring(0), measuring(1), undefined)), /^no leader/, "one knows that it is");
 });

@@ -75,8 +75,8 @@ function SignIn(props: {
         Sign in
       </button>
       <p class="muted">
-        Paste the token from your key file, or make one with <code>kvadm key create</code>. This tab keeps it
-        until you close it or sign out.
+        Paste the token from your key file, or create one with <code>kvadm key create</code>. This tab keeps
+        it until you close it or sign out.
       </p>
     </form>
   );

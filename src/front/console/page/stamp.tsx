@@ -5,7 +5,7 @@ import { linkTo } from "./route.ts";
 
 const CAUSES = { expiry: "expired", lease: "lease ended", anonymous: "" } as const;
 
-/** A moment in the viewer's time zone. The pointer reveals it exactly. */
+/** A timestamp in the viewer's time zone, with the exact value in a tooltip. */
 export function Moment({ timeMs }: { readonly timeMs: number | undefined }): VNode {
   if (timeMs === undefined) return <span class="moment muted">–</span>;
   const exact = exactMoment(timeMs);

@@ -33,7 +33,7 @@ export class MethodCounts {
   }
 }
 
-/** The calls of a door since its start. */
+/** Request counts since the etcd listener started. */
 export class CallCounts {
   /** Every method is reported from the start, because Prometheus sees no rise in a series that has just appeared. */
   readonly #byMethod = new Map<Method<string>, MethodCounts>(
@@ -70,19 +70,19 @@ export class CallCounts {
     return [
       scalar(
         "grpc_server_started_total",
-        "calls that have begun, over gRPC or as JSON",
+        "requests started, over gRPC or JSON",
         all.map(({ labels, counts }) => [labels, counts.started]),
       ),
       scalar(
         "grpc_server_handled_total",
-        "calls that have ended, by gRPC's code",
+        "requests completed, by gRPC status code",
         all.flatMap(({ labels, counts }) =>
           GRPC_CODES.map((code) => [{ grpc_code: code, ...labels }, counts.endedWith(code)] as const),
         ),
       ),
       histogram(
         "grpc_server_handling_seconds",
-        "duration of calls, without streams, locks and campaigns",
+        "request latency, excluding streams, locks and campaigns",
         timed.map(({ labels, counts }) => [labels, counts.durations]),
       ),
       scalar(
@@ -97,12 +97,12 @@ export class CallCounts {
       ),
       scalar(
         "etcd_server_proposals_pending",
-        "writes under way at this door",
+        "pending writes on this etcd listener",
         sum(writes, (one) => one.started - one.endedWith(...GRPC_CODES)),
       ),
       scalar(
         "etcd_server_proposals_failed_total",
-        "writes at this door that ended without an answer from the cluster",
+        "writes on this etcd listener that got no response from the cluster",
         sum(writes, (one) => one.endedWith(...UNANSWERED)),
       ),
     ];

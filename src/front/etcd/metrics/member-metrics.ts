@@ -4,13 +4,13 @@ import { databaseSizes } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus, PeerStatus } from "../../../core/wire/status-messages.ts";
 import { histogram, type Metric, measured, scalar, timingOf } from "../../gateway/monitoring/exposition.ts";
 
-/** What the door knows about its member at a scrape. */
+/** What the listener knows about its member at a scrape. */
 export interface MemberFacts {
   /** With its measures. */
   readonly status: NodeStatus;
   readonly hasLeader: boolean;
   readonly members: readonly { readonly id: number; readonly name: string; readonly isLearner: boolean }[];
-  /** The version of etcd that the door reports. */
+  /** The version of etcd that the listener reports. */
   readonly version: string;
   readonly roundTrips: RoundTrips;
 }
@@ -47,9 +47,9 @@ function serverMetrics({ status, hasLeader, members, version }: MemberFacts): re
     scalar("etcd_server_id", "always 1; the label is the member's id", [[{ server_id: id.toString(16) }, 1]]),
     scalar("etcd_server_version", "always 1; the label is etcd.version", [[{ server_version: version }, 1]]),
     scalar("etcd_server_has_leader", "1 while this member has a leader", Number(hasLeader)),
-    scalar("etcd_server_is_leader", "1 while this member leads", Number(hasLeader && role === "leader")),
-    scalar("etcd_server_is_learner", "1 while this member has no vote", Number(isLearner)),
-    scalar("etcd_server_leader_changes_seen_total", "times that this member has got a leader", leaders),
+    scalar("etcd_server_is_leader", "1 if this member is the leader", Number(hasLeader && role === "leader")),
+    scalar("etcd_server_is_learner", "1 if this member is a learner", Number(isLearner)),
+    scalar("etcd_server_leader_changes_seen_total", "leader changes seen by this member", leaders),
     scalar("etcd_server_proposals_committed_total", "chosen slots; each holds a batch of writes", chosen),
     scalar("etcd_server_proposals_applied_total", "applied slots", applied),
   ];
@@ -58,10 +58,10 @@ function serverMetrics({ status, hasLeader, members, version }: MemberFacts): re
 function storeMetrics({ status }: MemberFacts): readonly Metric[] {
   const sizes = hasFigure(status.measures, "disk_used_bytes") ? databaseSizes(status) : undefined;
   return [
-    scalar("etcd_mvcc_db_total_size_in_bytes", "bytes of the data directory", sizes?.dbSize),
+    scalar("etcd_mvcc_db_total_size_in_bytes", "size of the data directory in bytes", sizes?.dbSize),
     scalar(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
-      "bytes that a defragmentation leaves",
+      "size in bytes after defragmentation",
       sizes?.dbSizeInUse,
     ),
     scalar(
@@ -74,12 +74,12 @@ function storeMetrics({ status }: MemberFacts): readonly Metric[] {
     scalar("etcd_debugging_mvcc_current_revision", "revision of the last change", status.revision),
     histogram(
       "etcd_disk_wal_fsync_duration_seconds",
-      "commits of the log, with their syncs",
+      "log commit latency, including fsync",
       timingOf(status, "log_commit"),
     ),
     histogram(
       "etcd_disk_backend_commit_duration_seconds",
-      "commits of the state, with their syncs",
+      "state database commit latency, including fsync",
       timingOf(status, "state_commit"),
     ),
   ];
@@ -97,12 +97,12 @@ function peerMetrics({ status, members, roundTrips }: MemberFacts): readonly Met
       ]),
     );
   return [
-    counter("sent_bytes", "To", "bytes of consensus and snapshots sent to a member"),
-    counter("received_bytes", "From", "bytes of consensus and snapshots received from a member"),
+    counter("sent_bytes", "To", "bytes of consensus and snapshot traffic sent to a member"),
+    counter("received_bytes", "From", "bytes of consensus and snapshot traffic received from a member"),
     counter("sent_failures", "To", "messages that were not sent, because there was no link to the member"),
     histogram(
       "etcd_network_peer_round_trip_time_seconds",
-      "smoothed round trip to a member, sampled at least every 15 s while the link is in use",
+      "smoothed round-trip time to a member, sampled at least every 15 s while the link is in use",
       peers.map(({ id, name }) => [{ To: id.toString(16) }, roundTrips.to(name)]),
     ),
   ];
@@ -113,11 +113,11 @@ function processMetrics({ status }: MemberFacts): readonly Metric[] {
   return [
     scalar(
       "process_resident_memory_bytes",
-      "memory of the node and its door",
+      "resident memory of the node and its gateway process",
       memory && memory.node + memory.door,
     ),
-    // A sum would fall when only the door restarts, and Prometheus would count the node's time again.
-    scalar("process_cpu_seconds_total", "processor time of the node and of its door", [
+    // A sum would fall when only the listener restarts, and Prometheus would count the node's time again.
+    scalar("process_cpu_seconds_total", "CPU time of the node and its gateway process", [
       [{ process: "node" }, measured("process_cpu_ms")(status)],
       [{ process: "door" }, measured("etcd_cpu_ms")(status)],
     ]),

@@ -4,7 +4,7 @@ import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
 // An alarm of etcd stops the whole cluster, and so its tools call every member unhealthy that lists one. An alarm of kvd
-// concerns only its member. So the door lists all alarms to an operator, but only its own to a check of its health.
+// concerns only its member. So the listener lists all alarms to an operator, but only its own to a check of its health.
 
 /** etcd has no name for the other kinds. */
 const ETCD_ALARMS: Partial<Record<AlarmKind, AlarmMember["alarm"]>> = {
@@ -15,14 +15,14 @@ const ETCD_ALARMS: Partial<Record<AlarmKind, AlarmMember["alarm"]>> = {
 
 const HEALTH_KEY = Buffer.from("health");
 
-/** The alarms of all members, in etcd's terms. The door serves only the home group. */
+/** The alarms of all members, in etcd's terms. The listener serves only the root group. */
 export function etcdAlarms({ status, members, isFull }: NodeView): readonly AlarmMember[] {
   const alarms = clusterAlarmsOf(status).filter(({ group }) => group === ROOT_GROUP);
   return members.flatMap(({ id, name }) => {
     const raised = new Set(
       alarms.flatMap(({ member, kind }) => (member === name && ETCD_ALARMS[kind]) || []),
     );
-    // An alarm outlasts its cause by a few seconds. Of its own node, the door knows whether it refuses writes now.
+    // An alarm outlasts its cause by a few seconds, but the listener knows whether its own node currently refuses writes.
     if (id === status.id && isFull) raised.add("NOSPACE");
     else if (id === status.id) raised.delete("NOSPACE");
     return [...raised].map((alarm) => ({ memberID: BigInt(id), alarm }));

@@ -182,7 +182,7 @@ async function hashOf(password: string): Promise<string> {
   return hashPassword(password);
 }
 
-/** Reads the door's copy of the principals, and changes them through the log. */
+/** Reads the listener's copy of the principals, and changes them through the log. */
 class Store {
   readonly #node: LocalNode;
   readonly #callers: Callers;
@@ -220,14 +220,14 @@ class Store {
     return this.settle(call, call.port.execute({ kind: "change-access", change }), errors);
   }
 
-  /** Answers once every door goes by the change. */
+  /** Responds once the change is in effect on every listener. */
   async setAuth(call: EtcdCall, isEnabled: boolean): Promise<HeaderResponse> {
     const reply = await this.change(call, { kind: "set-auth", isEnabled });
     await this.#callers.outlastOtherTables();
     return reply;
   }
 
-  /** Answers once this door goes by the change. */
+  /** Responds once the change is in effect on this listener. */
   async settle(
     call: EtcdCall,
     change: Promise<{ revision: number }>,

@@ -34,7 +34,7 @@ const TRUSTED_MS = 400;
 
 /** What a connection shows about its other end. */
 export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
-  /** Why the door serves nothing on this connection. */
+  /** Why the listener serves nothing on this connection. */
   readonly refusal?: EtcdError | undefined;
 };
 
@@ -55,12 +55,12 @@ export interface EtcdCaller {
 
 /**
  * Finds out who makes a call, with the gateway's authenticator. While etcd's authentication is off, some callers are
- * *unchecked*, and have all rights: in a plain cluster everyone, and with `trustsAuthority` each client certificate.
+ * *unchecked*, and have all rights: in an unencrypted cluster everyone, and with `trustsAuthority` each client certificate.
  */
 export class Callers {
   /** The caller of a method that needs no principal. It has no rights. */
   readonly stranger: EtcdCaller = { principal: ANONYMOUS, rights: rightsOf("") };
-  /** The caller of the other methods while the door asks for no login. It has all rights. */
+  /** The caller of the other methods while authentication is disabled. It has all permissions. */
   readonly anyone: EtcdCaller = { principal: ANONYMOUS, rights: undefined };
   readonly isEncrypted: boolean;
   readonly #options: CallersOptions;
@@ -123,7 +123,7 @@ export class Callers {
     return this.#node.table.isAuthEnabled || (this.isEncrypted && !isTrusted(rights));
   }
 
-  /** The caller, if the door's table leaves it unchecked. A certificate from kvadm always stands for its principal. */
+  /** The caller, if the listener's table leaves it unchecked. A certificate from kvadm always stands for its principal. */
   unchecked(peer: Peer): EtcdCaller | undefined {
     if (this.#node.table.isAuthEnabled) return undefined;
     if (!this.isEncrypted) return this.anyone;
@@ -142,13 +142,13 @@ export class Callers {
     return this.#node.table.isAuthEnabled && (caller === this.anyone || isTrusted(caller.principal.rights));
   }
 
-  /** Resolves once the door's table has every change from before this call. Rejects with `noLeader`. */
+  /** Resolves once the listener's table has every change from before this call. Rejects with `noLeader`. */
   async refresh(): Promise<void> {
     await this.#confirming?.catch(() => undefined);
     await this.#confirm().catch(() => Promise.reject(etcdError("noLeader")));
   }
 
-  /** Resolves once no other door authenticates a call by a table from before this call. */
+  /** Resolves once no other listener authenticates requests with a table older than this call. */
   async outlastOtherTables(): Promise<void> {
     if (this.#node.view?.members.length !== 1) await pause(this.#timers, AGE_MS_MAX);
   }
@@ -165,7 +165,7 @@ export class Callers {
     const table = this.#node.principals();
     const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
     if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
-      // The doors of older members know only the key itself.
+      // The listeners of older members know only the key itself.
       const isUpgraded = hasRule(this.#node.view?.status.clusterVersion, "login-tokens");
       return isUpgraded ? this.#tokens.issue({ ...key, verifier: verifierOf(key) }) : formatToken(key);
     }
@@ -199,7 +199,7 @@ export class Callers {
     if (token === undefined && !isNamed) throw etcdError("userEmpty");
     let verdict = await this.#verify(peer, token, isForStatus);
     if (verdict.kind === "refused") {
-      // The principal may be newer than the door's copy of the table. Clients take a refusal as final, so it must be certain.
+      // The principal may be newer than the listener's copy of the table. Clients take a refusal as final, so it must be certain.
       await this.refresh();
       verdict = await this.#verify(peer, token, isForStatus);
     }

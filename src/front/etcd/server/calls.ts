@@ -140,7 +140,7 @@ export class Calls {
     try {
       const handler = this.#handlerOf(exchange);
       this.#sendAwayIfDue(exchange);
-      // Only the node knows whether a plain door asks for a login.
+      // Only the node knows whether an unencrypted listener requires authentication.
       if (node.view === undefined) await node.look();
       const isOpen =
         OPEN_METHODS.has(method.name) ||
@@ -194,7 +194,7 @@ export class Calls {
     oldest.exchange.destroy();
   }
 
-  /** Throws if the door must refuse the call for a reason that does not depend on its principal. */
+  /** Throws if the listener must refuse the call for a reason that does not depend on its principal. */
   #handlerOf({ method, needsLeader, peer }: HttpExchange): Handler {
     if (peer.refusal !== undefined) throw peer.refusal;
     const services = this.#options.services as Readonly<Record<string, Readonly<Record<string, Handler>>>>;
@@ -206,7 +206,7 @@ export class Calls {
     return handler;
   }
 
-  /** A refusal has changed nothing. It is final only if the caller has not just got new rights through another door. */
+  /** A rejected request has no effect. The rejection is final unless another listener has just granted the caller new permissions. */
   async #answer(call: OpenCall, handler: Handler, request: unknown): Promise<Fields> {
     call.isHealthCheck = this.#healthChecks.see(call.exchange.peer, call.exchange.method.name, request);
     const attempt = (): Promise<Fields> => {

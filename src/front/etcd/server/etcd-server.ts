@@ -25,21 +25,21 @@ import { hasLeader, isLearner, isQuarantined, type LocalNode } from "./local-nod
 import { clusterService, healthService, maintenanceService } from "./member-services.ts";
 import { openMetricsPort } from "./metrics-port.ts";
 
-/** How often the door checks its time-outs. */
+/** How often the listener checks its timeouts. */
 const TICK_MS = 500;
 /** How long a check of health may take: most probes give up after about a second. */
 const PROBE_MS = 900;
-/** How long a door that stops waits for the calls that are under way. */
+/** How long the listener waits for in-flight requests at shutdown. */
 const STOP_MS = 1_000;
 const STOP_POLL_MS = 10;
 
 export interface EtcdServerOptions extends Required<CallersOptions>, ConnectionLimit {
-  /** The version of etcd that the door reports. */
+  /** The version of etcd that the listener reports. */
   readonly version: string;
   /** For each list of a transaction. */
   readonly txnOperationsMax: number;
   readonly tls: TlsPair | undefined;
-  /** The door gets this method from outside, because it knows nothing of the storage. */
+  /** Injected, because the listener has no access to storage. */
   readonly snapshot: Service<"Maintenance">["Snapshot"];
   readonly node: LocalNode;
   readonly intake: Intake;
@@ -48,7 +48,7 @@ export interface EtcdServerOptions extends Required<CallersOptions>, ConnectionL
   readonly onFault: (error: unknown) => void;
 }
 
-/** The etcd door of one node. This class assembles the parts, and starts and stops them. */
+/** The etcd listener of one node. This class assembles the parts, and starts and stops them. */
 export class EtcdServer {
   readonly #api: EtcdApi;
   readonly #node: LocalNode;
@@ -144,9 +144,9 @@ export class EtcdServer {
     this.#node.tick(TICK_MS);
     // If this fails, the next tick tries again, and each call reports the reason.
     if (!this.#firstRevision.isSpent) this.#firstRevision.spend().catch(() => undefined);
-    // An idle door needs one confirmation too, or it could serve nothing once the leader is gone.
+    // An idle listener needs one confirmation too, or it could serve nothing once the leader is gone.
     if (this.#node.hasLeader && !this.#callers.wasConfirmed) this.#callers.refresh().catch(() => undefined);
-    // The door of a frozen node would answer pings, so its clients would never leave by themselves.
+    // The listener of a frozen node would answer pings, so its clients would never leave by themselves.
     this.#listener.setAccepting(!this.#node.isSilent);
     this.#calls.sweep();
     this.#listener.sweep();

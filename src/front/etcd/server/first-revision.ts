@@ -2,7 +2,7 @@ import type { NodePort } from "../../port/node-port.ts";
 import { REQUEST_MS } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
-/** etcd never shows revision 0, and Kubernetes refuses it. So the door spends one revision on an empty store. */
+/** etcd never shows revision 0, and Kubernetes refuses it. So the listener spends one revision on an empty store. */
 export class FirstRevision {
   readonly #port: NodePort;
   readonly #node: LocalNode;

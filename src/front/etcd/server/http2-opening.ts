@@ -1,6 +1,6 @@
 // Node's HTTP/2 resets a stream whose `:authority` is a URL, and has no option against that. etcd 3.4's client sends one
 // on the connection that it opens for each call of Maintenance, as in `etcdctl endpoint status --cluster`. The client 3.5.0
-// sends `#initially=[HOST:PORT]`. So the door reads a connection up to its first request, and replaces the authority,
+// sends `#initially=[HOST:PORT]`. So the listener reads a connection up to its first request, and replaces the authority,
 // which it never uses. Sources: RFC 9113, 3.4 and 4.1; RFC 7541, 6.
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
@@ -14,7 +14,7 @@ const [HEADERS, SETTINGS, PING, WINDOW_UPDATE] = [1, 4, 6, 8];
 const [ACK, END_HEADERS] = [1, 4];
 const EMPTY_SETTINGS = Buffer.of(0, 0, 0, SETTINGS, 0, 0, 0, 0, 0);
 const SETTINGS_ACK = Buffer.of(0, 0, 0, SETTINGS, ACK, 0, 0, 0, 0);
-/** Node acknowledges a client's settings once it has the connection. If that takes longer than this, the door does. */
+/** Node acknowledges a client's settings once it has the connection. If that takes longer than this, the listener does. */
 const ACKNOWLEDGE_MS = 100;
 /** The start of the user agent `grpc-go` in Huffman's code. That client ignores a second acknowledgement, which others take for an error. */
 const GO_AGENT = Buffer.from("9acac8b4c7", "hex");

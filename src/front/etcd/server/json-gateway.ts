@@ -55,7 +55,7 @@ interface HttpResponse extends Writable {
 }
 
 export interface ReportOptions {
-  /** The version of etcd that the door reports. */
+  /** The version of etcd that the listener reports. */
   readonly version: string;
   readonly healthProblem: HealthProblem;
   /** Rejects if the node does not answer. */
@@ -76,9 +76,9 @@ export function serveJson(
   const [path = ""] = (request.url ?? "").split("?");
   const below = /^\/v3(?:alpha|beta)?(\/.*)$/.exec(path)?.[1];
   const method = BY_PATH.get(below ?? "");
-  // Any web page could otherwise write to a door on loopback.
+  // Any web page could otherwise write to a listener on loopback.
   if (request.headers.origin !== undefined)
-    refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd door does not serve web pages"));
+    refuse(response, new EtcdError("PermissionDenied", "kvd: the etcd API does not serve web pages"));
   else if (peer.refusal !== undefined) refuse(response, peer.refusal);
   else if (below === undefined || request.method === "OPTIONS") serveReport(request, response, options);
   else if (method === undefined) refuse(response, unimplemented(path));
@@ -95,7 +95,11 @@ export function serveReport(request: HttpRequest, response: HttpResponse, option
   else if (path === "/metrics")
     void options.metrics().then(
       (text) => response.writeHead(200, { "Content-Type": EXPOSITION_TYPE }).end(text),
-      () => refuse(response, new EtcdError("Unavailable", "kvd: the node does not answer its door")),
+      () =>
+        refuse(
+          response,
+          new EtcdError("Unavailable", "kvd: the node does not respond to its gateway process"),
+        ),
     );
   else if (probed !== undefined)
     void probed.then(({ isHealthy, type, body }) =>
@@ -105,7 +109,7 @@ export function serveReport(request: HttpRequest, response: HttpResponse, option
   else if (request.method === "OPTIONS") response.writeHead(200, { "Content-Length": 0 }).end();
   else {
     const paths = "/version, /metrics, /health, /livez and /readyz, and /v3 at etcd.listen";
-    refuse(response, new EtcdError("NotFound", `kvd: the etcd door has only ${paths}`));
+    refuse(response, new EtcdError("NotFound", `kvd: the etcd API serves only ${paths}`));
   }
 }
 

@@ -27,9 +27,9 @@ export function limitFor(method: { readonly name: string }, limit: number): numb
 export const OPENING_MS = 10_000;
 /** How long a caller may take to send a request that it has begun, or to read a response. */
 export const STALL_MS = 60_000;
-/** The same for a call that was refused, and for all calls while the door is nearly full. */
+/** The same for a call that was refused, and for all calls while the listener is nearly full. */
 export const SHORT_STALL_MS = 2_000;
-/** The door is nearly full while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
+/** The listener is nearly full while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
 export const NEARLY_FULL_SHARE = 0.75;
 /** How long a request to the store may take. etcd gives up after the same time. */
 export const REQUEST_MS = 7_000;
@@ -37,5 +37,5 @@ export const REQUEST_MS = 7_000;
 export const RANGE_DELETE_MS = 600_000;
 /** How long the node may lack a leader before calls that ask for one end. An election takes far less. */
 export const LEADERLESS_MS = 3_000;
-/** How long the node's pulse or answer may be overdue before the door sends its callers to the other members. */
+/** How late the node's heartbeat or response may be before the listener sends clients to other members. */
 export const SILENT_MS = 3_000;

@@ -27,7 +27,7 @@ import { CALLS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
 import { servingAt } from "./served-hosts.ts";
 
 const TLS_HANDSHAKE = 0x16;
-/** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the door serves begins with these two bytes. */
+/** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the listener serves begins with these two bytes. */
 const HTTP2_START = "PR";
 /** The system probes a connection that was silent for this long, and so finds one whose other end is gone. */
 const KEEP_ALIVE_MS = 30_000;
@@ -35,7 +35,7 @@ const IDLE_HTTP_MS = 300_000;
 const CONNECTION_WINDOW_BYTES = 2 ** 20;
 
 const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate: number } = {
-  // The door's own limits come first, because they refuse with an error that etcd's clients know.
+  // The listener's own limits come first, because they refuse with an error that etcd's clients know.
   maxSessionMemory: (2 * HELD_BYTES_MAX) / 1e6,
   settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
   // Go's clients reset each call that they give up. Node 20 lacks these options: after 1,000 quick resets it tells the
@@ -56,7 +56,7 @@ interface ListenerOptions extends JsonOptions, ConnectionLimit {
   readonly needsCertificate?: boolean;
 }
 
-/** The door's port. It tells HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
+/** The listener's port. It tells HTTP/2 from HTTP/1.1 by ALPN under TLS, and otherwise by the first bytes. */
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #timers: Timers;
@@ -120,7 +120,7 @@ export class Listener {
     this.setAccepting(false);
   }
 
-  /** While the door does not accept, it resets new connections, and closes the others after their last call. */
+  /** While the listener does not accept, it resets new connections, and closes the others after their last call. */
   setAccepting(isAccepting: boolean): void {
     this.#isAccepting = isAccepting;
     if (isAccepting) return;
@@ -234,7 +234,7 @@ export class Listener {
     const subject = this.#identities?.subjectOf(socket);
     const peer = { encrypted: socket instanceof TLSSocket, remoteAddress, subject };
     if (!this.#options.needsCertificate || typeof subject === "object") return peer;
-    const why = `kvd: this door needs a valid client certificate, even with a password (${subject ?? "none was shown"})`;
+    const why = `kvd: the etcd API requires a valid client certificate, even with a password (${subject ?? "none was shown"})`;
     return { ...peer, refusal: new EtcdError("PermissionDenied", why) };
   }
 }

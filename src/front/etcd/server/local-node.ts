@@ -9,7 +9,7 @@ import { type NodeView, PULSE_MS } from "../../../node/daemon/gateway-messages.t
 import type { ResponseHeader } from "../../../system/etcd-protocol/messages.generated.ts";
 import { LEADERLESS_MS, SILENT_MS } from "./limits.ts";
 
-/** The front's knowledge of the node that started it. The node says when it has news, and otherwise sends only a pulse. */
+/** The gateway's view of its parent node. The node reports changes, and otherwise sends only heartbeats. */
 export class LocalNode {
   /** Each of these is called after a new view has arrived. */
   readonly listeners = new Set<(view: NodeView) => void>();
@@ -21,7 +21,7 @@ export class LocalNode {
   #asking: Promise<NodeView> | undefined;
   #catchingUp: Promise<void> | undefined;
   #table = new Principals([]);
-  /** Both are counted in ticks, so that a front that has itself stood still does not blame the node. */
+  /** Both count ticks, so that a stall of the gateway itself is not attributed to the node. */
   #leaderlessMs = 0;
   #silentMs = 0;
   #hasHadLeader = false;
@@ -91,7 +91,7 @@ export class LocalNode {
     return this.#view !== undefined && !this.isLeftBehind && hasLeader(this.#view.status);
   }
 
-  /** Whether the node has had a leader at any time since the front started. */
+  /** Whether the node has had a leader at any time since the gateway started. */
   get hasHadLeader(): boolean {
     return this.#hasHadLeader;
   }

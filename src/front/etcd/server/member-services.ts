@@ -77,7 +77,10 @@ export function maintenanceService(
       if (target === undefined || target.isLearner) throw etcdError("badTransferee");
       const { to: leader } = await call.port.read({ kind: "hand-over", to: target.name });
       if (leader !== target.name)
-        throw new EtcdError("Aborted", `kvd: ${target.name} did not take over, and ${leader} leads now`);
+        throw new EtcdError(
+          "Aborted",
+          `kvd: ${target.name} did not take over, and ${leader} is now the leader`,
+        );
       return { header: call.header(status.revision) };
     },
     Defragment: async (_request, call) => {

@@ -26,7 +26,7 @@ import {
 } from "./limits.ts";
 import type { LocalNode } from "./local-node.ts";
 
-/** What the calls of one door share. */
+/** State shared by all requests on a listener. */
 export interface CallContext {
   readonly port: NodePort;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export interface CallContext {
   heldBytes: number;
 }
 
-/** A caller's clock starts before the door's. So one that leaves this shortly before the deadline has run out of time. */
+/** A caller's clock starts before the listener's. So one that leaves this shortly before the deadline has run out of time. */
 const DEADLINE_LEAD_MS = 100;
 
 const incomplete = (): EtcdError => invalid("the request is incomplete");
@@ -97,7 +97,7 @@ export class OpenCall implements EtcdCall, Requester {
     // One stream may carry thousands of watches.
     setMaxListeners(0, signal);
     if (this.#isOver) this.#controller.abort();
-    // After a timeout, a client resumes its watches, and the door checks each against the new rights.
+    // After a timeout, a client resumes its watches, and the listener checks each against the new rights.
     this.caller.principal.whenRevoked(
       (why) => this.end(why === "changed" ? etcdError("timeout") : this.#revoked()),
       signal,
@@ -141,7 +141,7 @@ export class OpenCall implements EtcdCall, Requester {
     return { timeoutMs, requester: this, rights: this.caller.rights, source: this.source };
   }
 
-  /** A sequential read waits for the door's last write, which a node without a leader may never learn of. */
+  /** A sequential read waits for the listener's last write, which a node without a leader may never learn of. */
   get serializable(): EtcdCall["serializable"] {
     return this.#context.node.hasLeader ? this.#context.port.sequential : STALE;
   }
@@ -268,7 +268,7 @@ export class OpenCall implements EtcdCall, Requester {
     // A caller that tells no deadline may still have one, and its leaving is not noticed while its input is paused.
     const { input, sendsAllFirst, timeoutMs = DEFAULT_TIMEOUT_MS } = this.exchange;
     input.pause();
-    // This wait is the door's doing, so it must not count as a stall of the caller.
+    // The listener causes this wait, so it must not count as a client stall.
     this.#receivingMs = Number.POSITIVE_INFINITY;
     this.#upload = {
       sender: this.sender,

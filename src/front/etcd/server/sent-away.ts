@@ -1,16 +1,16 @@
-// gRPC repeats a refused call only once, on any connection that is ready. So a door that has sent a call elsewhere must not
+// gRPC repeats a refused call only once, on any connection that is ready. So a listener that has sent a call elsewhere must not
 // take that client's next connection, or the repeat could come back and fail. It cannot refuse all connections either,
 // because operators ask it for its status. It therefore refuses only that client, for a pause that doubles each time.
 
 import type { Clock } from "../../../core/base/seams.ts";
 import type { Peer } from "./callers.ts";
 
-/** Short enough for `etcdctl`, which a person may run with the same address, to connect within its time-out. */
+/** Short enough for `etcdctl`, which a person may run with the same address, to connect within its timeout. */
 const PAUSE_MS_MIN = 500;
-/** With more clients than this, the door refuses all. */
+/** With more clients than this, the listener refuses all. */
 const CLIENTS_MAX = 4096;
 
-/** The clients that a door has sent to other members while its node is left behind. */
+/** The clients that a listener has sent to other members while its node is left behind. */
 export class SentAway {
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #pauses = new Map<string, { readonly lengthMs: number; readonly untilMs: number }>();

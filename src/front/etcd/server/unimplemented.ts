@@ -7,7 +7,7 @@ export function unimplemented(path: string): EtcdError {
   if (/\/downgrade$/i.test(path))
     return new EtcdError(
       "Unimplemented",
-      "kvd: there is no downgrade; etcd.version sets the version that the door reports",
+      "kvd: there is no downgrade; etcd.version sets the version that the etcd API reports",
     );
   const text = MEMBER_CHANGES.test(path)
     ? "this is done with kvadm member"

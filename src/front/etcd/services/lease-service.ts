@@ -31,7 +31,7 @@ const REQUESTS_AT_ONCE = 64;
 const LISTED_BYTES = 64;
 
 export function leaseService(): Service<"Lease"> {
-  // As in etcd, the ids of one door ascend, so a list has its leases in the order of their grants.
+  // As in etcd, each listener assigns increasing ids, so leases are listed in the order they were granted.
   let lastId = randomLeaseId();
   return {
     LeaseGrant: (request, call) => grant(request, call, () => ++lastId),
@@ -94,7 +94,7 @@ async function timeToLive(
   return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
 }
 
-/** The lease with those of its keys that the caller may read. In a plain cluster the node knows no caller's rights. */
+/** The lease with those of its keys that the caller may read. In an unencrypted cluster the node knows no caller's rights. */
 export async function findLease(id: bigint, { port, options }: EtcdCall) {
   const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
   const { leases, revision } = await port.read({ kind: "leases", from, limit: 1, keysMax: LEASES_PAGE_MAX });

@@ -34,7 +34,7 @@ export class ListCounts {
     const isSame = known?.rights && rights ? equalRights(known.rights, rights) : known?.rights === rights;
     if (known === undefined || !isSame || compareBytes(rest.start, known.start) < 0)
       return { counted: rest, total: (count) => count };
-    // A client with several endpoints has read the pages in between from other doors.
+    // A client with several endpoints has read the pages in between from other listeners.
     return { counted: { start: known.start, end: rest.start }, total: (count) => known.count - count };
   }
 

@@ -6,7 +6,7 @@ import { intervalOf, type KeyRange } from "../../../system/etcd-protocol/interva
 import type { TxnRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
 /**
- * The store checks each request too. But the door reads previous values and old revisions after a transaction has
+ * The store checks each request too. But the listener reads previous values and old revisions after a transaction has
  * written, when it is too late for a refusal.
  */
 export function checkPermitted({ compare, success, failure }: TxnRequest, rights: Rights | undefined): void {

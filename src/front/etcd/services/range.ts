@@ -33,7 +33,7 @@ export async function range(request: RangeRequest, call: EtcdCall, lists: ListCo
 
 /**
  * The reply to a Range in parts, which are all read at one revision. Only the last has the header, `more` and `count`.
- * Unless they are sorted, the door holds two pages of the store at most, whatever the size of the range.
+ * Unless they are sorted, the listener holds two pages of the store at most, whatever the size of the range.
  */
 export async function* rangeParts(
   request: RangeRequest,

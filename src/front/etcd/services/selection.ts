@@ -14,7 +14,7 @@ import { ALL, type Reading, type View } from "./view.ts";
 const MIB = 2 ** 20;
 /** What the reply to one range may hold: half of the memory that all replies share. */
 const RANGE_BYTES_MAX = 256 * MIB;
-/** The same for a sorted or filtered range. One sort of more would block the door for too long. */
+/** The same for a sorted or filtered range. One sort of more would block the listener for too long. */
 const SORTED_BYTES_MAX = 64 * MIB;
 /** The memory of a key in a reply, besides its name and value. */
 const KEY_OVERHEAD_BYTES = 256;
@@ -73,7 +73,7 @@ export function isFiltered(request: RangeRequest): boolean {
   return minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
 }
 
-/** The `kvs` of each page, which count against the door's memory. */
+/** The `kvs` of each page, which count against the listener's memory. */
 export async function heldPages(
   view: Keys,
   reading: Reading,

@@ -5,9 +5,9 @@ import type { ResponseHeader, Signatures } from "../../../system/etcd-protocol/m
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import type { NodePort, PortOptions } from "../../port/node-port.ts";
 
-/** What all calls of one door share. The door makes each service once, from this. */
+/** State shared by all requests on a listener. Each service is created from it once. */
 export interface EtcdApi {
-  /** Has every right. It is for the door's own questions, never for a caller's keys. */
+  /** Has all permissions. Only for the listener's internal queries, never for a client's keys. */
   readonly port: NodePort;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -15,7 +15,7 @@ export interface EtcdApi {
 
 /** One call of a method, over gRPC or JSON. */
 export interface EtcdCall {
-  /** Undefined if the door asks for no login. */
+  /** Undefined if authentication is disabled. */
   readonly rights: Rights | undefined;
   /** Whether this request for alarms belongs to `etcdctl endpoint health`. */
   readonly isHealthCheck?: boolean;
@@ -28,7 +28,7 @@ export interface EtcdCall {
    * the first use, which is costly, so a method that only waits for the store does without it.
    */
   readonly signal: AbortSignal;
-  /** For the next request to the store: the caller's rights, and the time until the deadline, or the door's own limit if that is less. */
+  /** For the next request to the store: the caller's rights, and the time until the deadline, or the listener's own limit if that is less. */
   readonly options: PortOptions;
   /** The same for a request that deletes a range. It may take far longer, but not beyond the deadline. */
   readonly rangeDeleteOptions: PortOptions;

@@ -1,5 +1,5 @@
 // A transaction takes one call. One that may write becomes one operation of the store, which returns no record. One that
-// cannot write is a read: it takes no slot, and the door evaluates its compares at one revision. In both cases the node
+// cannot write is a read: it takes no slot, and the listener evaluates its compares at one revision. In both cases the node
 // adds the first page of each range and of each previous value to its answer, and the reply is built from those.
 
 import { assert } from "../../../core/base/assert.ts";

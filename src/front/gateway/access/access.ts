@@ -16,7 +16,7 @@ export interface Principal {
   readonly whenRevoked: (end: (why: "revoked" | "changed") => void, until: AbortSignal) => void;
 }
 
-/** The proof that a principal has logged in at an etcd door. */
+/** The proof that a principal has logged in at an etcd listener. */
 export interface Login {
   readonly id: string;
   /** Whether it has logged in with the key of this verifier, or with the password of this hash. */

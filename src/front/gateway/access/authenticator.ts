@@ -20,7 +20,7 @@ const SWEEP_MS = 1_000;
 /** Verifiers that are remembered; beyond it all are forgotten. */
 const VERIFIERS_MAX = 4_096;
 
-const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create makes one";
+const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create creates one";
 const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
 /**
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
@@ -30,7 +30,7 @@ const UNKNOWN_CERTIFICATE =
   "its principal is unknown or revoked, or its key was rotated; see kvadm key ls and kvadm key create";
 
 export interface PrincipalSource {
-  /** The front's copy of its node's table. */
+  /** The gateway's copy of its node's table. */
   readonly table: () => PrincipalTable;
   /** Resolves once the table has every change from before this call. Rejects when no leader confirms that. */
   readonly confirm: () => Promise<unknown>;
@@ -232,7 +232,7 @@ export function bearerOf(
 }
 
 function refusedCertificate(why: string): Authentication {
-  const remedy = "kvadm cert issue makes a new one; if the node has tls.ca, name that authority with --ca";
+  const remedy = "kvadm cert issue creates a new one; if the node has tls.ca, pass that CA with --ca";
   return refused(401, `the client certificate is not valid (${why}); ${remedy}`);
 }
 

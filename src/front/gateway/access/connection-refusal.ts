@@ -20,7 +20,7 @@ const ENCODE =
   "has to be percent-encoded where it is not ASCII, or has spaces: %C3%A9 for é; curl -G --data-urlencode 'key=é' does it";
 
 const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string]>> = {
-  HPE_HEADER_OVERFLOW: [431, "the head of the request is larger than 16 KiB; send a large value as the body"],
+  HPE_HEADER_OVERFLOW: [431, "the request headers are larger than 16 KiB; send a large value as the body"],
   HPE_INVALID_URL: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
   HPE_INVALID_CONSTANT: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
   ERR_SSL_HTTP_REQUEST: [400, "this is plain HTTP, but this port uses TLS; use https://"],

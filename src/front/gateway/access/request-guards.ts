@@ -44,7 +44,7 @@ export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
   }
   if (/^multipart\/(?:form-data|byteranges)/i.test(headers["content-type"] ?? ""))
     throw unsupported(
-      "a multipart body is not taken apart here; send the content itself, as curl --data-binary @FILE does",
+      "a multipart body is not supported here; send the content itself, as curl --data-binary @FILE does",
     );
 }
 

@@ -19,7 +19,7 @@ interface Verified {
 }
 
 /**
- * Decides who each connection of a TLS server is, for HTTPS and the etcd door. A connection gets its identity in the
+ * Decides who each connection of a TLS server is, for HTTPS and the etcd listener. A connection gets its identity in the
  * handshake. The identity lapses when a certificate of its chain expires, is revoked, or loses the port's trust.
  */
 export class TlsIdentities {
@@ -39,7 +39,7 @@ export class TlsIdentities {
     server.prependListener("secureConnection", (socket) => this.#identify(socket));
   }
 
-  /** New connections get this certificate. Its authorities also judge the open connections. */
+  /** New connections get this certificate. Its CAs also judge the open connections. */
   renew(pair: TlsPair): void {
     const trust = new Trust(pair);
     this.#server.setSecureContext(trust.serverOptions);
@@ -55,7 +55,7 @@ export class TlsIdentities {
     const verified = this.#verified.get(socket);
     if (verified === undefined) return this.#refusals.get(socket);
     if (!this.hasLapsed(socket)) return verified.subject;
-    const reason = verified.untilMs === 0 ? "its authority is no longer trusted" : "CERT_HAS_EXPIRED";
+    const reason = verified.untilMs === 0 ? "its CA is no longer trusted" : "CERT_HAS_EXPIRED";
     return refusalText(verified.subject, verified.refusal ?? reason);
   }
 
@@ -67,7 +67,7 @@ export class TlsIdentities {
     return [...this.#verified.keys()].filter((socket) => this.hasLapsed(socket));
   }
 
-  /** The figure of the client certificate in use that expires first, in ms since 1970. Its name ends in the common name. */
+  /** The metric for the earliest expiry of a client certificate in use, in Unix ms. Its name ends in the common name. */
   get figures(): readonly Figure[] {
     const sinceMs = this.#clock.wallMs() - IN_USE_MS;
     const [first] = [

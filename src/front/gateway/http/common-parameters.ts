@@ -25,14 +25,18 @@ export const CONSISTENCY: Parameter = {
 
 export const READ_PARAMETERS: readonly Parameter[] = [
   CONSISTENCY,
-  { name: "max_staleness", kind: "duration", describe: "with consistency=stale: how old the answer may be" },
+  {
+    name: "max_staleness",
+    kind: "duration",
+    describe: "with consistency=stale: the maximum age of the data",
+  },
   {
     name: "min_revision",
     kind: "integer",
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     describe:
-      "the minimum revision of the store that the answer may show; the header Kvd-Min-Revision does the same",
+      "the minimum revision that the response must reflect; the header Kvd-Min-Revision does the same",
   },
   TIMEOUT,
 ];

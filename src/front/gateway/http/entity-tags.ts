@@ -52,7 +52,7 @@ export function changeCondition({ headers }: Input): HeaderCondition {
   const match = namedTags(headers["if-match"], "If-Match", false);
   const noneMatch = namedTags(headers["if-none-match"], "If-None-Match", true);
   if (match !== undefined && noneMatch !== undefined)
-    throw badRequest("If-Match and If-None-Match exclude each other; name one");
+    throw badRequest("If-Match and If-None-Match exclude each other; specify one");
   if (noneMatch !== undefined) {
     if (noneMatch.kind === "any") return { kind: "options", options: { ifAbsent: true } };
     throw badRequest("If-None-Match: a change takes only *, which means: only if there is no such key");

@@ -45,7 +45,7 @@ export class JsonFields implements Fields {
     const encoded = this.text(`${name}_b64`);
     const text = this.text(name);
     if (encoded !== undefined && text !== undefined)
-      throw badRequest(`${this.#where}${name} and ${name}_b64 exclude each other; name one`);
+      throw badRequest(`${this.#where}${name} and ${name}_b64 exclude each other; specify one`);
     if (encoded !== undefined) return base64Octets(encoded, `${this.#where}${name}_b64`);
     return text === undefined ? undefined : textOctets(text, `${this.#where}${name}`);
   }

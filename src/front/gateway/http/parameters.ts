@@ -62,7 +62,7 @@ export class Parameters implements Fields {
         throw badRequest(`the parameter ${name} is not UTF-8; name other bytes as ${name}_b64, in base64`);
       return unencoded;
     }
-    if (unencoded !== undefined) throw badRequest(`${name} and ${name}_b64 exclude each other; name one`);
+    if (unencoded !== undefined) throw badRequest(`${name} and ${name}_b64 exclude each other; specify one`);
     return base64Octets(encoded, `the parameter ${name}_b64`);
   }
 

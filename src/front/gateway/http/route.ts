@@ -87,7 +87,7 @@ export interface Context {
   readonly timers: Timers;
   readonly timing: RequestOptions;
   /**
-   * Options of every change: the time-out, the identity from an Idempotency-Key, and the fence from a
+   * Options of every change: the timeout, the identity from an Idempotency-Key, and the fence from a
    * Kvd-Fence.
    */
   readonly change: FencedOptions;

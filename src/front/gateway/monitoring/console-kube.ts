@@ -22,8 +22,8 @@ const TIMELINE: readonly Parameter[] = [
 const RESTORE: readonly Parameter[] = [
   { name: "revision", ...WHOLE, describe: "restores the state before this revision" },
   { name: "time_ms", ...WHOLE, describe: "its time, by which a backup finds it" },
-  { name: "undo", ...WHOLE, describe: "takes back the restore with this number instead" },
-  { name: "seen", ...WHOLE, describe: "from the plan: an object that has changed since then is left" },
+  { name: "undo", ...WHOLE, describe: "undoes the restore with this number instead" },
+  { name: "seen", ...WHOLE, describe: "from the plan: an object that has changed since then is skipped" },
   { name: "roll_back", kind: "flag", describe: "also restores objects that exist" },
 ];
 
@@ -92,7 +92,7 @@ function restoreOf(input: Input): KubeRequest {
   );
   const isApplied = input.method === "POST";
   if (isApplied && seen === undefined) throw badRequest("get the plan first, and pass its seen");
-  if ((revision ?? undo) === undefined) throw badRequest("name a revision, or a restore to undo");
+  if ((revision ?? undo) === undefined) throw badRequest("specify a revision, or a restore to undo");
   return {
     kind: "restore",
     ...sharedOf(input),

@@ -9,7 +9,7 @@ import type { Context, Input, Route } from "../http/route.ts";
 import { consoleKubeRoutes, type KubeReporter } from "./console-kube.ts";
 import type { HealthOptions } from "./health-routes.ts";
 
-/** The parts of the console that come from the front's process. */
+/** The parts of the console that come from the gateway process. */
 export interface ConsoleSource {
   /** `token` is the viewer's, and has been checked. It is undefined where none is needed. */
   cluster(token: string | undefined): Promise<ClusterReport>;

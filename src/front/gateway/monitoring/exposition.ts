@@ -71,7 +71,7 @@ export function exposition(metrics: readonly Metric[]): Promise<string> {
   ]).metrics();
 }
 
-/** Reads a figure in the units of Prometheus, which has times in seconds. A missing figure makes no series. */
+/** Reads a metric in the units of Prometheus, which has times in seconds. A missing metric makes no series. */
 export function measured(name: SingleFigure): (status: NodeStatus) => number | undefined {
   const divisor = unitOf(name) === "ms" || unitOf(name) === "time" ? 1000 : 1;
   return ({ measures }) => {

@@ -9,7 +9,7 @@ const PROBE_MS = 900;
 
 export interface HealthOptions {
   readonly version: string;
-  /** The name of this front's node. */
+  /** The name of this gateway's node. */
   readonly node: string;
   /** Its UDP address. */
   readonly address: Address;
@@ -81,7 +81,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       ],
       document: {
         tag: "health",
-        summary: "Whether this node answers, knows a leader, and reads are served.",
+        summary: "Checks that this node is up, has a leader, and can serve reads.",
         replies: {
           200: { describe: "ready", content: { "text/plain": TEXT } },
           503: { describe: "not ready; the lines say why", content: { "text/plain": TEXT } },
@@ -100,7 +100,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       parameters: [],
       document: {
         tag: "health",
-        summary: "Which version of kvd this is, and which node.",
+        summary: "Returns the kvd version and the node's identity.",
         replies: { 200: jsonContent("the version", object({ version: TEXT, api: TEXT, node: TEXT })) },
       },
       plan: () => ({

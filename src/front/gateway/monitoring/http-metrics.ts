@@ -27,7 +27,7 @@ export class HttpMetrics {
     });
     this.#seconds = new Histogram({
       name: "kvd_http_request_duration_seconds",
-      help: "time from the head of a request to the end of its answer, without streams",
+      help: "HTTP request latency, from the request headers to the end of the response, excluding streams",
       labelNames: ["method", "path"],
       buckets: SECONDS,
       registers,

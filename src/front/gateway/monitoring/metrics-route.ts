@@ -7,11 +7,11 @@ import { nodeMetrics } from "./node-metrics.ts";
 const STATUS_MS = 2_000;
 
 export interface MetricsOptions extends HealthOptions {
-  /** Returns the figures of the process. Without it they are left out. */
+  /** Returns the metrics of the process. Without it they are left out. */
   readonly processMetrics?: () => Promise<string>;
 }
 
-/** `/metrics` shows figures, but no keys or values, so it needs no principal. */
+/** `/metrics` shows metrics, but no keys or values, so it needs no principal. */
 export function metricsRoute(options: MetricsOptions): Route {
   return {
     method: "GET, HEAD",

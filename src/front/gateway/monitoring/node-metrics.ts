@@ -16,7 +16,7 @@ interface Series<Status = NodeStatus> {
   /** Ends in `_total` when the value only rises. */
   readonly name: string;
   readonly help: string;
-  /** Undefined if the node has no such figure. */
+  /** Undefined if the node has no such metric. */
   readonly value: (status: Status) => number | undefined;
 }
 
@@ -26,31 +26,39 @@ const counted =
     counters.get(name) ?? 0;
 
 const FIGURES: readonly Series[] = [
-  { name: "kvd_is_leader", help: "1 while this node leads", value: ({ role }) => Number(role === "leader") },
+  {
+    name: "kvd_is_leader",
+    help: "1 if this node is the leader",
+    value: ({ role }) => Number(role === "leader"),
+  },
   {
     name: "kvd_has_leader",
-    help: "1 while this node knows who leads",
+    help: "1 if this node knows the current leader",
     value: ({ leader }) => Number(leader !== undefined),
   },
   {
     name: "kvd_is_serving",
-    help: "1 while this node leads and a quorum answers it",
+    help: "1 if this node is the leader and can reach a quorum",
     value: ({ serving }) => Number(serving),
   },
   {
     name: "kvd_ballot_round",
-    help: "round of the ballot that it follows or leads with",
+    help: "round number of the current ballot",
     value: ({ ballot }) => Number.parseInt(ballot, 10),
   },
-  { name: "kvd_starts_total", help: "starts of this data directory", value: ({ startCount }) => startCount },
+  {
+    name: "kvd_starts_total",
+    help: "node starts with this data directory",
+    value: ({ startCount }) => startCount,
+  },
   {
     name: "kvd_log_first_kept_slot",
-    help: "first slot that the log keeps",
+    help: "oldest slot retained in the log",
     value: ({ firstKept }) => firstKept,
   },
   {
     name: "kvd_log_chosen_slot",
-    help: "every slot below it is known here as chosen",
+    help: "first slot that this node does not know to be chosen",
     value: ({ chosen }) => chosen,
   },
   { name: "kvd_log_end_slot", help: "one past the highest slot accepted here", value: ({ end }) => end },
@@ -60,26 +68,30 @@ const FIGURES: readonly Series[] = [
     value: ({ damaged }) => damaged,
   },
   { name: "kvd_log_bytes", help: "bytes of the log in use", value: ({ logBytes }) => logBytes },
-  { name: "kvd_applied_slot", help: "every slot below it is applied", value: ({ applied }) => applied },
+  { name: "kvd_applied_slot", help: "next slot to apply", value: ({ applied }) => applied },
   {
     name: "kvd_state_durable_slot",
-    help: "every slot below it is in the state on disk",
+    help: "first slot not yet persisted in the state database",
     value: ({ stateDurable }) => stateDurable,
   },
-  { name: "kvd_state_bytes", help: "bytes of all states in use", value: ({ stateBytes }) => stateBytes },
+  {
+    name: "kvd_state_bytes",
+    help: "bytes in use in all state databases",
+    value: ({ stateBytes }) => stateBytes,
+  },
   {
     name: "kvd_disk_used_bytes",
-    help: "bytes of the log and of all states in use",
+    help: "bytes in use in the log and all state databases",
     value: measured("disk_used_bytes"),
   },
   {
     name: "kvd_disk_files_bytes",
-    help: "bytes that the data directory takes on the disk",
+    help: "size of the data directory on disk, in bytes",
     value: measured("disk_files_bytes"),
   },
   {
     name: "kvd_disk_unused_bytes",
-    help: "bytes of the data directory that kvadm compact would return",
+    help: "bytes that kvadm compact would reclaim",
     value: measured("disk_unused_bytes"),
   },
   {
@@ -99,7 +111,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_backup_time_seconds",
-    help: "the last good backup has all changes up to this time, seconds since 1970",
+    help: "Unix time up to which the last successful backup is complete",
     value: measured("backup_until_ms"),
   },
   { name: "kvd_keys", help: "keys that exist", value: ({ keys }) => keys },
@@ -112,12 +124,12 @@ const FIGURES: readonly Series[] = [
   { name: "kvd_log_commits_total", help: "commits of the log", value: counted("log_commits") },
   {
     name: "kvd_log_commit_seconds_total",
-    help: "time that commits of the log took, their sync included",
+    help: "time spent committing the log, including fsync",
     value: (status) => counted("log_commit_ms")(status) / 1000,
   },
   {
     name: "kvd_log_slow_commits_total",
-    help: "commits of the log that took longer than 75 ms",
+    help: "log commits that took longer than 75 ms",
     value: counted("log_commits_slow"),
   },
   {
@@ -127,7 +139,7 @@ const FIGURES: readonly Series[] = [
   },
   {
     name: "kvd_front_restarts_total",
-    help: "times that the front process ended unexpectedly",
+    help: "unexpected exits of the gateway process",
     value: measured("front_restarts"),
   },
   {
@@ -137,11 +149,11 @@ const FIGURES: readonly Series[] = [
   },
 ];
 
-/** One series for each group at the node, home as group 0. An unsharded cluster has none of these series. */
+/** One series for each group at the node, the root group as group 0. An unsharded cluster has none of these series. */
 const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] = [
   {
     name: "kvd_group_is_leader",
-    help: "1 while this node leads the group",
+    help: "1 if this node is the group's leader",
     value: ({ leader, node }) => Number(leader === node),
   },
   {
@@ -151,50 +163,50 @@ const GROUP_FIGURES: readonly Series<GroupStatus & { readonly node: string }>[] 
   },
   {
     name: "kvd_group_chosen_slot",
-    help: "every slot of the group below it is known here as chosen",
+    help: "first slot of the group that this node does not know to be chosen",
     value: ({ chosen }) => chosen,
   },
   {
     name: "kvd_group_applied_slot",
-    help: "every slot of the group below it is applied",
+    help: "next slot to apply in the group",
     value: ({ applied }) => applied,
   },
   {
     name: "kvd_group_keys",
-    help: "keys in the group's state, with those of a move",
+    help: "keys in the group, including those of a shard being moved",
     value: ({ keys }) => keys,
   },
   {
     name: "kvd_group_state_bytes",
-    help: "bytes of the group's state in use",
+    help: "bytes in use in the group's state database",
     value: ({ stateBytes }) => stateBytes,
   },
   {
     name: "kvd_group_requests_total",
-    help: "reads and writes that the group took here",
+    help: "reads and writes that the group received on this node",
     value: ({ requests }) => requests,
   },
   {
     name: "kvd_group_copied_keys",
-    help: "keys that the group has taken in the move under way",
+    help: "keys that the group has received in the current shard move",
     value: ({ copiedKeys }) => copiedKeys,
   },
 ];
 
-/** A node without an etcd door has none of these series. */
+/** A node without an etcd listener has none of these series. */
 const ETCD_API_METRICS = [
-  { figure: "etcd_up", name: "up", help: "1 while the etcd door listens and is not frozen" },
-  { figure: "etcd_restarts", name: "restarts_total", help: "times that the door ended unexpectedly" },
+  { figure: "etcd_up", name: "up", help: "1 if the etcd listener is up and responsive" },
+  { figure: "etcd_restarts", name: "restarts_total", help: "unexpected exits of the gateway process" },
   { figure: "etcd_connections", name: "connections", help: "open connections" },
   {
     figure: "etcd_dropped_connections",
     name: "dropped_connections_total",
     help: "connections over the limit",
   },
-  { figure: "etcd_open_calls", name: "open_calls", help: "calls and streams under way" },
-  { figure: "etcd_held_bytes", name: "held_bytes", help: "bytes of the requests and responses under way" },
-  { figure: "etcd_rss_bytes", name: "resident_memory_bytes", help: "memory of the door's process" },
-  { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "processor time of the door's process" },
+  { figure: "etcd_open_calls", name: "open_calls", help: "in-flight requests and open streams" },
+  { figure: "etcd_held_bytes", name: "held_bytes", help: "bytes held by in-flight requests and responses" },
+  { figure: "etcd_rss_bytes", name: "resident_memory_bytes", help: "resident memory of the gateway process" },
+  { figure: "etcd_cpu_ms", name: "cpu_seconds_total", help: "CPU time of the gateway process" },
 ] as const;
 
 const ETCD_API_FAMILIES = [
@@ -216,7 +228,7 @@ const FAMILIES = [
   {
     prefix: "request_failed_",
     name: "kvd_request_failures_total",
-    help: "requests that were answered with an error, by its code",
+    help: "failed requests, by error code",
     label: "code",
   },
   { prefix: "request_kind_", name: "kvd_requests_total", help: "requests over UDP, by kind", label: "kind" },
@@ -233,8 +245,8 @@ const FAMILIES = [
     label: "sender",
   },
   ...[
-    { what: "sent_bytes", help: "bytes of consensus and snapshots sent to this member" },
-    { what: "received_bytes", help: "bytes of consensus and snapshots received from this member" },
+    { what: "sent_bytes", help: "bytes of consensus and snapshot traffic sent to this member" },
+    { what: "received_bytes", help: "bytes of consensus and snapshot traffic received from this member" },
     { what: "sent_failures", help: "messages that were not sent, because there was no link to this member" },
   ].map(({ what, help }) => ({
     prefix: `peer_${what}_`,
@@ -242,7 +254,7 @@ const FAMILIES = [
     help,
     label: "peer",
   })),
-  { prefix: "", name: "kvd_events_total", help: "events of the node's life, by name", label: "event" },
+  { prefix: "", name: "kvd_events_total", help: "node lifecycle events, by name", label: "event" },
 ] as const;
 
 /**
@@ -266,18 +278,18 @@ const EVENTS = [
   "steps_aside",
 ];
 
-/** A node's figures in the text format of Prometheus. Durations are seconds, sizes bytes. */
+/** A node's metrics in the text format of Prometheus. Durations are seconds, sizes bytes. */
 export function nodeMetrics(status: NodeStatus): Promise<string> {
   const { name: node, version, clusterId, groups = [] } = status;
   const client = firstClientExpiry(status.measures);
   return exposition([
-    scalar("kvd_info", "always 1; the labels say which node this is", [
+    scalar("kvd_info", "always 1; the labels identify the node", [
       [{ node, version, cluster: toHex(clusterId) }, 1],
     ]),
     ...FIGURES.map(({ name, help, value }) => scalar(name, help, value(status))),
     scalar(
       "kvd_certificate_expiry_seconds",
-      "when the certificate of the node, of its authority or the first of its clients expires, seconds since 1970",
+      "Unix time at which the node certificate, the CA certificate or the earliest client certificate expires",
       [
         [{ of: "node" }, measured("certificate_expiry_ms")(status)],
         [{ of: "authority" }, measured("authority_expiry_ms")(status)],
@@ -286,7 +298,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     ),
     scalar(
       "kvd_certificate_checksum",
-      "identifies the name of the certificate's issuer (0 without a certificate), and the key of its authority",
+      "identifies the name of the certificate's issuer (0 without a certificate), and the CA's key",
       (["issuer", "authority"] as const).map((of) => [{ of }, measured(`${of}_checksum`)(status)]),
     ),
     scalar(
@@ -296,7 +308,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     ),
     scalar(
       "kvd_backup_until_seconds",
-      "each watched backup has all changes up to this time, seconds since 1970",
+      "Unix time up to which each monitored backup is complete",
       figuresIn(status.measures, "backup_until_ms:*").map(([backup, untilMs]) => [
         { backup },
         untilMs / 1000,
@@ -324,7 +336,7 @@ function clusterAlarmMetric({ clusterAlarms = [] }: NodeStatus): Metric {
     const key = `${member} ${kind}`;
     series.set(key, [{ member, kind, severity }, (series.get(key)?.[1] ?? 0) + 1]);
   }
-  return scalar("kvd_cluster_alarms", "active alarms of all members that this node hears", [
+  return scalar("kvd_cluster_alarms", "active alarms on all members reachable from this node", [
     ...series.values(),
   ]);
 }
@@ -334,12 +346,12 @@ function histograms(status: NodeStatus): readonly Metric[] {
   return [
     histogram(
       "kvd_request_duration_seconds",
-      "time from the arrival of a read or write to its answer",
+      "latency of reads and writes",
       kinds.map((kind) => [{ kind }, timingOf(status, kind)]),
     ),
     histogram(
       "kvd_disk_commit_duration_seconds",
-      "commits of the log and of the state, with their syncs",
+      "commit latency of the log and the state database, including fsync",
       ["log", "state"].map((of) => [{ of }, timingOf(status, `${of}_commit`)]),
     ),
   ];
@@ -370,7 +382,7 @@ function peerMetrics({ peers }: NodeStatus): readonly Metric[] {
     ),
     scalar(
       "kvd_peer_rtt_seconds",
-      "smoothed round trip to this member",
+      "smoothed round-trip time to this member",
       linked.map(({ name, rttMs }) => [{ peer: name }, rttMs / 1000]),
     ),
     scalar(

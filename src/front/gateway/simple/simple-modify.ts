@@ -24,11 +24,11 @@ const FIELDS: readonly Parameter[] = [
     name: "op",
     kind: "choice",
     values: OPS,
-    describe: "how the new value is made; cas when expected is named",
+    describe: "the operation to apply; defaults to cas if expected is given",
   },
-  { name: "arg", kind: "bytes", describe: "the operand of op; incr takes 1 without it" },
+  { name: "arg", kind: "bytes", describe: "the operand of op; defaults to 1 for incr" },
   { name: "expected", kind: "bytes", describe: "cas: the expected current value" },
-  { name: "new", kind: "bytes", describe: "cas: the new value; arg means the same" },
+  { name: "new", kind: "bytes", describe: "cas: the new value; arg is an alias" },
   {
     name: "ttl",
     kind: "duration",
@@ -46,7 +46,7 @@ export const SIMPLE_MODIFY: Route = {
   bodyBytesMax: 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES),
   document: {
     tag: "keys and values",
-    summary: "Modifies a key's current value at the server. With an Idempotency-Key a retry is harmless.",
+    summary: "Modifies a key's current value on the server. Retries are safe with an Idempotency-Key.",
     body: {
       describe: "the same fields as in the query; give them in one of the two places",
       content: {
@@ -78,7 +78,7 @@ export const SIMPLE_MODIFY: Route = {
           revision: COUNT,
         }),
       ),
-      409: jsonContent("the value is not the one that was expected, or does not fit the op", object({})),
+      409: jsonContent("the value does not match the expected one, or is invalid for the op", object({})),
     },
   },
   plan: planModify,

@@ -20,13 +20,17 @@ export const SIMPLE_READS: readonly Route[] = [
     access: "read",
     parameters: [
       { name: "prefix", kind: "bytes", describe: "only keys that begin with this" },
-      { name: "after", kind: "bytes", describe: "only keys after this one: the last key of the page before" },
+      {
+        name: "after",
+        kind: "bytes",
+        describe: "only keys after this one: the last key of the previous page",
+      },
       {
         name: "limit",
         kind: "integer",
         min: 1,
         max: KEYS_MAX,
-        describe: "the most keys to return; 10,000 by default",
+        describe: "the maximum number of keys to return; 10,000 by default",
       },
       {
         name: "encoding",
@@ -38,7 +42,7 @@ export const SIMPLE_READS: readonly Route[] = [
     ],
     document: {
       tag: "keys and values",
-      summary: "The keys, ascending; sequential by default. Accept: text/plain gives one per line.",
+      summary: "Lists keys in ascending order; sequential by default. Accept: text/plain gives one per line.",
       replies: {
         200: {
           describe: "a page; when more is true, the next one begins after its last key",
@@ -64,7 +68,7 @@ export const SIMPLE_READS: readonly Route[] = [
     parameters: [KEY, ...PAST_PARAMETERS, ...READ_PARAMETERS],
     document: {
       tag: "keys and values",
-      summary: "The value of a key; linearizable by default.",
+      summary: "Returns the value of a key; linearizable by default.",
       replies: {
         200: jsonContent("the record", FULL_ITEM),
         404: jsonContent("no such key", object({})),

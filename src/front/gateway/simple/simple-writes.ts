@@ -69,7 +69,7 @@ export const SIMPLE_WRITES: readonly Route[] = [
     document: {
       tag: "keys and values",
       summary:
-        "Stores a value. A value in the query is bounded by the size of a request's head; send large ones as the body.",
+        "Stores a value. A value in the query is subject to the header size limit; send large ones as the body.",
       body: {
         describe: "the value, byte for byte; or a form or JSON object with the fields of the query",
         content: {
@@ -243,7 +243,7 @@ type PutArguments = readonly [key: Uint8Array, value: Uint8Array, lifetime: Life
 
 async function planSetMulti(input: Input): Promise<Plan> {
   const entries = await entriesOf(input);
-  if (entries.length === 0) throw badRequest("there is nothing to set; name at least one key");
+  if (entries.length === 0) throw badRequest("there is nothing to set; specify at least one key");
   const seen = new Set<string>();
   for (const [key] of entries) {
     const text = Buffer.from(key).toString("latin1");

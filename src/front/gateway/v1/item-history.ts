@@ -23,7 +23,7 @@ export const ITEM_HISTORY: Route = {
       kind: "integer",
       min: 1,
       max: CHANGES_MAX,
-      describe: "the most changes to return; 100 by default",
+      describe: "the maximum number of changes to return; 100 by default",
     },
     {
       name: "before",
@@ -37,7 +37,7 @@ export const ITEM_HISTORY: Route = {
   ],
   document: {
     tag: "items",
-    summary: "A key's changes in the retained window, newest first, with the path of the next page.",
+    summary: "Lists a key's changes in the retained window, newest first, with the path of the next page.",
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     replies: {
       200: jsonContent(

@@ -44,7 +44,7 @@ export const ITEM_PATCH: Route = {
         object({ ...octets("key"), ...octets("old"), ...octets("new"), "changed?": FLAG, revision: COUNT }),
       ),
       404: jsonContent("no such key; a ttl by itself needs one", object({})),
-      409: jsonContent("the value is not the one that was expected, or does not fit the op", object({})),
+      409: jsonContent("the value does not match the expected one, or is invalid for the op", object({})),
     },
   },
   plan: planPatch,

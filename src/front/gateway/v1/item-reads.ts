@@ -27,11 +27,11 @@ export const ITEM_READ: Route = {
   document: {
     tag: "items",
     summary:
-      "A key's record; its ETag begins with the revision of its last change, and depends on the form of the answer and on the time that the key has left.",
+      "Returns a key's record. The ETag begins with its last modified revision, and varies with the response format and the remaining TTL.",
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     headers: {
-      "If-None-Match": "answers 304 when the record still has this ETag",
-      "If-Match": "answers 412 unless the record has this ETag",
+      "If-None-Match": "returns 304 when the record still has this ETag",
+      "If-Match": "returns 412 unless the record has this ETag",
     },
     replies: {
       200: {

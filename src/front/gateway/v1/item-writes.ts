@@ -28,7 +28,7 @@ import { ENVELOPE_BYTES, namesValue } from "../simple/simple-writes.ts";
 const PREVIOUS: Parameter = {
   name: "prev",
   kind: "flag",
-  describe: "also returns the record that was there before",
+  describe: "also returns the previous record",
 };
 const PATH = { "*": "the key, percent-encoded; slashes need no encoding" };
 const CONDITIONS = { "If-Match": "only if the record has this ETag; *: only if there is one" };
@@ -45,7 +45,7 @@ export const ITEM_WRITES: readonly Route[] = [
     bodyBytesMax: VALUE_BYTES_MAX + ENVELOPE_BYTES,
     document: {
       tag: "items",
-      summary: "Stores the body as the value, under a condition if a header names one.",
+      summary: "Stores the body as the value, subject to any conditional headers.",
       path: PATH,
       headers: { ...CONDITIONS, "If-None-Match": "*: only if there is no such key" },
       body: { describe: "the value, byte for byte", content: { "application/octet-stream": ANYTHING } },
@@ -67,7 +67,7 @@ export const ITEM_WRITES: readonly Route[] = [
     bodyBytesMax: ENVELOPE_BYTES,
     document: {
       tag: "items",
-      summary: "Deletes the key, under a condition if a header names one.",
+      summary: "Deletes the key, subject to any conditional headers.",
       path: PATH,
       headers: CONDITIONS,
       replies: {

@@ -25,13 +25,13 @@ export const LEASE_ROUTES: readonly Route[] = [
     path: "/v1/leases",
     access: "read",
     parameters: [
-      { name: "from", kind: "integer", ...IDS, describe: "only leases with this id and greater ones" },
+      { name: "from", kind: "integer", ...IDS, describe: "only leases with this id or a higher one" },
       {
         name: "limit",
         kind: "integer",
         min: 1,
         max: LEASES_PAGE_MAX,
-        describe: "the most leases to return; 1,000 by default",
+        describe: "the maximum number of leases to return; 1,000 by default",
       },
       ...READ_PARAMETERS,
     ],
@@ -77,7 +77,7 @@ export const LEASE_ROUTES: readonly Route[] = [
     parameters: READ_PARAMETERS,
     document: {
       tag: TAG,
-      summary: "A lease, with the names of its first 1,000 keys.",
+      summary: "Returns a lease, with the names of its first 1,000 keys.",
       path: PATH,
       replies: { 200: jsonContent("the lease", object({ ...LEASE, keys: KEYS })), 404: ABSENT },
     },
@@ -92,7 +92,7 @@ export const LEASE_ROUTES: readonly Route[] = [
     document: {
       tag: TAG,
       summary:
-        "Ends a lease and deletes its keys; when more is true, the remaining keys are deleted right afterwards.",
+        "Revokes a lease and deletes its keys; when more is true, the remaining keys are deleted right afterwards.",
       path: PATH,
       replies: {
         200: jsonContent("ended", object({ deleted: COUNT, more: FLAG, revision: COUNT })),

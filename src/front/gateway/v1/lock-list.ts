@@ -28,7 +28,7 @@ export const LOCK_LIST: Route = {
   parameters: [TIMEOUT],
   document: {
     tag: "locks",
-    summary: `The locks and elections that are held, ascending by name; at most ${LOCKS_MAX}.`,
+    summary: `Lists held locks and elections, sorted by name; at most ${LOCKS_MAX}.`,
     replies: {
       200: jsonContent(
         "more is true if some may be missing",

@@ -62,17 +62,17 @@ const LOCKS: Words = {
   tag: "locks",
   name: "the lock's name, percent-encoded; slashes need no encoding",
   get: "Returns the holder and the number of waiters; with Accept: text/event-stream, an event on every change.",
-  claim: "Takes the lock for a lease. With wait, it waits for its turn; first come, first served.",
-  keep: "Keeps the lease alive, and tells whether it has the lock; the holder may give another value.",
-  release: "Releases the lock, or gives up the place in its queue.",
+  claim: "Acquires the lock with a lease. With wait, requests are queued in order of arrival.",
+  keep: "Renews the lease and reports whether it holds the lock. The holder may update the value.",
+  release: "Releases the lock, or leaves its queue.",
 };
 const ELECTIONS: Words = {
   path: "/v1/elections/*",
   tag: "elections",
   name: "the election's name, percent-encoded; slashes need no encoding",
   get: "Returns the leader and the number of waiters; with Accept: text/event-stream, an event on every change.",
-  claim: "Stands for election with a lease; answers once it leads.",
-  keep: "Keeps the lease alive, and tells whether it leads; the leader may proclaim another value.",
+  claim: "Campaigns in the election with a lease, and responds once elected.",
+  keep: "Renews the lease and reports whether it is the leader. The leader may proclaim a new value.",
   release: "Resigns, or leaves the queue of candidates.",
 };
 
@@ -109,7 +109,7 @@ function routesOf(words: Words): readonly Route[] {
         replies: {
           200: jsonContent("held; send fence as the header Kvd-Fence with changes", HELD),
           404: NO_PLACE,
-          409: jsonContent("another client has it, and the wait is over", object({})),
+          409: jsonContent("another client holds it, and the wait timed out", object({})),
         },
       },
       plan: planClaim,
@@ -175,7 +175,7 @@ async function planClaim({ remainder, headers, body }: Input): Promise<Plan> {
   const name = lockNameOf(remainder);
   if (headers["idempotency-key"] !== undefined)
     throw badRequest(
-      "Idempotency-Key does not apply here; name a lease instead: a retry with the same lease keeps its place in the queue",
+      "Idempotency-Key does not apply here; specify a lease instead: a retry with the same lease keeps its place in the queue",
     );
   const fields = new JsonFields(await body.json(), ["lease", "ttl", "value", "wait"]);
   const lockLease = lockLeaseOf(fields);
@@ -238,7 +238,7 @@ function lockLeaseOf(fields: JsonFields): LockLease {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   if (leaseId !== undefined && ttlMs === undefined) return { kind: "lease", leaseId };
   if (ttlMs !== undefined && leaseId === undefined) return { kind: "ttl", ttlMs };
-  throw badRequest("name either a lease that you keep alive, or the ttl of a new one");
+  throw badRequest("specify either a lease that you keep alive, or the ttl of a new one");
 }
 
 function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] {

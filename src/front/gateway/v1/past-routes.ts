@@ -43,11 +43,15 @@ const RESTORED: readonly Parameter[] = [
     kind: "text",
     describe: "only keys whose last change has one of these revisions, such as 42-45,47",
   },
-  { name: "if_absent", kind: "flag", describe: "only brings back deleted keys, and leaves all that exist" },
+  {
+    name: "if_absent",
+    kind: "flag",
+    describe: "restores only deleted keys, and leaves existing keys unchanged",
+  },
   {
     name: "ttl",
     kind: "duration",
-    describe: "the time to live of keys that are brought back; by default none",
+    describe: "the time to live of restored keys; by default none",
   },
 ];
 
@@ -83,7 +87,11 @@ export const PAST_ROUTES: readonly Route[] = [
     parameters: [
       ...COMPARED,
       { name: "to", kind: "text", describe: "the later state, in the same forms as from; by default now" },
-      { name: "after", kind: "bytes", describe: "only keys after this one: the last key of the page before" },
+      {
+        name: "after",
+        kind: "bytes",
+        describe: "only keys after this one: the last key of the previous page",
+      },
       {
         name: "limit",
         kind: "integer",
@@ -96,7 +104,7 @@ export const PAST_ROUTES: readonly Route[] = [
     document: {
       tag: "items",
       summary:
-        "The keys whose values differ between two times, ascending, with who changed each last and when.",
+        "Lists the keys that differ between two points in time, in ascending order, with the author and time of each last change.",
       replies: {
         200: jsonContent(
           "a page, the revisions that it compares, and the path of the next page",
@@ -121,8 +129,7 @@ export const PAST_ROUTES: readonly Route[] = [
     parameters: RESTORED,
     document: {
       tag: "items",
-      summary:
-        "The plan for putting keys back as they were. It changes nothing; a POST with its from and seen does.",
+      summary: "Plans a restore without changing anything. To apply the plan, POST its from and seen.",
       replies: {
         200: jsonContent("the counts, and the first 100 keys of each action and reason", OUTCOME),
         410: COMPACTED,
@@ -136,13 +143,13 @@ export const PAST_ROUTES: readonly Route[] = [
     access: "write",
     parameters: [
       ...RESTORED,
-      { name: "seen", kind: "text", describe: "from the plan: a key that has changed since then is left" },
+      { name: "seen", kind: "text", describe: "from the plan: a key that has changed since then is skipped" },
     ],
     bodyBytesMax: 4 * 1024,
     document: {
       tag: "items",
       summary:
-        "Carries out a plan, as new changes. To repeat it does no harm. A restore with from=SEEN and only=WRITTEN undoes it.",
+        "Applies a plan as new changes. It is safe to retry. A restore with from=SEEN and only=WRITTEN undoes it.",
       replies: { 200: jsonContent("what was done, in the form of the plan", OUTCOME), 410: COMPACTED },
     },
     plan: planRestore,
@@ -256,7 +263,7 @@ async function outcomeOf(all: AsyncIterable<RestoreStep>): Promise<object> {
 function fromOf(input: Input): PastPoint {
   const from = pointOf(input, "from");
   if (from !== undefined) return from;
-  throw badRequest("from is missing; name a revision or a time, such as from=10m");
+  throw badRequest("from is missing; specify a revision or a time, such as from=10m");
 }
 
 function pointOf({ query, now }: Input, name: string): PastPoint | undefined {

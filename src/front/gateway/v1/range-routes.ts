@@ -42,20 +42,24 @@ export const RANGE_ROUTES: readonly Route[] = [
     access: "read",
     parameters: [
       ...INTERVAL,
-      { name: "after", kind: "bytes", describe: "only keys after this one: the last key of the page before" },
+      {
+        name: "after",
+        kind: "bytes",
+        describe: "only keys after this one: the last key of the previous page",
+      },
       {
         name: "limit",
         kind: "integer",
         min: 1,
         max: Number.MAX_SAFE_INTEGER,
-        describe: "the most records to return; a page has 1,000 by default and 10,000 at most",
+        describe: "the maximum number of records to return; a page has 1,000 by default and 10,000 at most",
       },
       {
         name: "max_bytes",
         kind: "integer",
         min: 1,
         max: PAGE_BYTES_MAX,
-        describe: "about how many bytes of keys and values a page has; 1 MiB by default",
+        describe: "the approximate page size in bytes of keys and values; 1 MiB by default",
       },
       { name: "keys_only", kind: "flag", describe: "leaves the values out" },
       { name: "count_only", kind: "flag", describe: "returns only how many keys there are" },
@@ -64,7 +68,7 @@ export const RANGE_ROUTES: readonly Route[] = [
     ],
     document: {
       tag: "items",
-      summary: `The records of a range, ascending: a page, or with Accept: ${LINES_TYPE} all of them, one per line.`,
+      summary: `Lists the records of a range in ascending order: a page, or with Accept: ${LINES_TYPE} all of them, one per line.`,
       replies: {
         200: {
           describe:

@@ -54,7 +54,7 @@ export const REPORT_ROUTES: readonly Route[] = [
     ],
     document: {
       tag: TAG,
-      summary: "The audit trail, newest first. Only for admins.",
+      summary: "Lists the audit trail, newest first. Admins only.",
       replies: {
         200: jsonContent(
           "a page, and the path of the next one",
@@ -72,7 +72,7 @@ export const REPORT_ROUTES: readonly Route[] = [
         name: "by",
         kind: "choice",
         values: LOAD_GROUPINGS,
-        describe: "what a row stands for; principal by default",
+        describe: "how rows are grouped; principal by default",
       },
       {
         name: "depth",
@@ -93,7 +93,7 @@ export const REPORT_ROUTES: readonly Route[] = [
     ],
     document: {
       tag: TAG,
-      summary: "Who has made the cluster's load in the last five to ten seconds. Only for admins.",
+      summary: "Lists the sources of load in the last five to ten seconds. Admins only.",
       replies: {
         200: jsonContent(
           "the heaviest first; silent names the members whose load is missing",
@@ -115,7 +115,7 @@ export const REPORT_ROUTES: readonly Route[] = [
     parameters: READ_PARAMETERS,
     document: {
       tag: TAG,
-      summary: "The principals, ascending by id, without their secrets. Only for admins.",
+      summary: "Lists principals by id, without their secrets. Admins only.",
       replies: {
         200: jsonContent(
           "all of them",

@@ -135,7 +135,7 @@ async function planBatch({ body }: Input): Promise<Plan> {
   const fields = new JsonFields(await body.list(TXN_OPERATIONS_MAX), ["operations"]);
   fields.need(fields.json("operations"), "operations");
   const request = { do: listOf(fields.items("operations"), "operations", { entries: 0 }, stepOf) };
-  if (request.do.length === 0) throw badRequest("there is nothing to do; name at least one operation");
+  if (request.do.length === 0) throw badRequest("there is nothing to do; specify at least one operation");
   return {
     touches: choiceAccess(txnOperation(request)),
     act: async ({ client, change }) => {
@@ -179,7 +179,7 @@ function compareOf(item: Json, where: string): TxnCompare {
   const range = rangeOf(fields);
   const key = fields.bytes("key");
   if (key !== undefined && range !== undefined)
-    throw badRequest(`${where}: a key and a range exclude each other; name one`);
+    throw badRequest(`${where}: a key and a range exclude each other; specify one`);
   const subject = range === undefined ? { key: checkedKey(fields.need(key, "key"), "") } : { range };
   return { ...subject, ...testOf(fields, where) };
 }
@@ -188,7 +188,7 @@ function testOf(fields: JsonFields, where: string): TxnTest {
   const named = COMPARED.filter((name) => fields.has(name) || fields.has(`${name}_b64`));
   const [target] = named;
   if (target === undefined || named.length > 1)
-    throw badRequest(`${where}: name one of ${COMPARED.join(", ")}, to be compared`);
+    throw badRequest(`${where}: specify one of ${COMPARED.join(", ")}, to be compared`);
   const is = RELATIONS.find((candidate) => candidate === (fields.text("is") ?? "="));
   if (is === undefined) throw badRequest(`${where}.is: one of ${RELATIONS.join(" ")} is needed`);
   if (target === "exists") {
@@ -240,9 +240,9 @@ function putParts(
   const value = fields.bytes("value");
   const lifetime = { ...lifetimeField(fields), keepLease: fields.flag("keep_lease") ?? false };
   if (lifetime.keepLease && (lifetime.leaseId ?? lifetime.ttlMs) !== undefined)
-    throw badRequest(`${where}: keep_lease and lease or ttl exclude each other; name one`);
+    throw badRequest(`${where}: keep_lease and lease or ttl exclude each other; specify one`);
   if (!fields.flag("keep_value")) return { value: checkedValue(fields.need(value, "value")), ...lifetime };
-  if (value !== undefined) throw badRequest(`${where}: value and keep_value exclude each other; name one`);
+  if (value !== undefined) throw badRequest(`${where}: value and keep_value exclude each other; specify one`);
   return { keepValue: true, ...lifetime };
 }
 

@@ -34,10 +34,10 @@ export const USAGE_ROUTE: Route = {
   ],
   document: {
     tag: "items",
-    summary: "The space that keys take, now and in the history, as a tree of folders.",
+    summary: "Space used by keys and their history, as a tree of folders.",
     replies: {
       200: jsonContent(
-        "the sums of the prefix; its children have the same fields, and the largest comes first",
+        "the totals for the prefix; its children have the same fields, and the largest comes first",
         object({
           ...octets("name"),
           keys: COUNT,

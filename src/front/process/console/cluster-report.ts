@@ -26,7 +26,7 @@ const NO_TOKEN: Finding = {
   remedy: "set http.auth: token and restart this node, or use kvadm status",
 };
 
-/** Combines the figures of `kvadm top` and the findings of `kvadm doctor`. */
+/** Combines the metrics of `kvadm top` and the findings of `kvadm doctor`. */
 export function clusterReport({ earlier, later, groups }: PollPair): ClusterReport {
   const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
   const voters = votersOf(later);

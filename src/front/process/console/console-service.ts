@@ -10,7 +10,7 @@ import { clusterReport, loneReport } from "./cluster-report.ts";
 import { KubeTasks } from "./kube-tasks.ts";
 import { SharedPoll } from "./shared-poll.ts";
 
-/** The front's own node. */
+/** The gateway's own node. */
 export interface ConsoleNode {
   /** Its name. */
   readonly node: string;

@@ -1,5 +1,5 @@
 // Answers one request of the console about Kubernetes, and ends. To decode a history or to replay a backup takes seconds,
-// for which the front must never pause.
+// for which the gateway must never pause.
 
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { openClient } from "../../../client/open.ts";

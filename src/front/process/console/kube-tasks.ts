@@ -32,7 +32,11 @@ export class KubeTasks {
     signal.throwIfAborted();
     if (this.#running === PROCESSES_MAX)
       throw new KvdError(
-        failure("overloaded", "not_applied", "this node is reading Kubernetes' past for others; try again"),
+        failure(
+          "overloaded",
+          "not_applied",
+          "this node is reading Kubernetes history for other users; try again",
+        ),
       );
     const child = fork(PROGRAM, {
       execArgv: [`--max-old-space-size=${HEAP_MIB_MAX}`],
@@ -46,7 +50,7 @@ export class KubeTasks {
       child.once("message", resolve);
       child.on("error", ({ message }) => resolve({ fault: message }));
       child.once("exit", (status, name) =>
-        setImmediate(resolve, { fault: `the reader of Kubernetes' past ended with ${name ?? status}` }),
+        setImmediate(resolve, { fault: `the Kubernetes history reader exited with ${name ?? status}` }),
       );
       child.send?.(task);
     });

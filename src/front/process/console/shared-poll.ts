@@ -19,7 +19,7 @@ export interface PollPair {
   /** A few seconds old, or the same as `later` if no viewer has looked lately. */
   readonly earlier: readonly PolledMember[];
   readonly later: readonly PolledMember[];
-  /** As of `later`; absent when there is only home, or when the map is unavailable. */
+  /** As of `later`; absent when there is only the root group, or when the map is unavailable. */
   readonly groups?: GroupPoll | undefined;
 }
 

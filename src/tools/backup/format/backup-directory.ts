@@ -8,15 +8,15 @@ import { type BackupRecord, continues, decodeRecord } from "./backup-record.ts";
 const FOLDER = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 const FILE = /^(\d{8})\.(json|snap|changes)(?:\.age)?$/;
 
-/** A full copy and the changes that follow it. */
+/** A full backup and the changes that follow it. */
 export interface Folder {
   readonly name: string;
   readonly number: number;
-  /** When its full copy began, rounded down to a second. */
+  /** When its full backup began, rounded down to a second. */
   readonly begunMs: number;
   /** How many records it must have. */
   readonly count: number;
-  /** The names of its files; none if the folder is missing. */
+  /** The names of its files; none if the generation is missing. */
   readonly files: ReadonlySet<string>;
 }
 
@@ -26,20 +26,20 @@ export class BackupDamage extends ProgramError {
   readonly flaw: string;
 
   constructor(file: string, flaw: string) {
-    const message = `'${file}' ${flaw}: take the file from another copy of the backup, or name an earlier moment, which kvadm backup verify tells`;
+    const message = `'${file}' ${flaw}: take the file from another copy of the backup, or choose an earlier point in time (see kvadm backup verify)`;
     super(message, { reason: "unhealthy", code: "damaged", details: { file } });
     this.file = file;
     this.flaw = flaw;
   }
 }
 
-/** The folders of a backup as they were when this object was made. Reading needs no lock and no key. */
+/** The generations of a backup as they were when this object was made. Reading needs no lock and no key. */
 export class BackupDirectory {
   readonly path: string;
   readonly #disk: BackupDisk;
-  /** Oldest first. They include missing folders that the newest full copy lists, except those in `removed`. */
+  /** Oldest first. They include missing generations that the newest full backup lists, except those in `removed`. */
   readonly folders: readonly Folder[];
-  /** The oldest folders, if they are gone. That is how an operator frees space, and nothing later needs them. */
+  /** The oldest generations, if they are gone. That is how an operator frees space, and nothing later needs them. */
   readonly removed: readonly string[];
 
   constructor(path: string, disk = SYSTEM_BACKUP_DISK) {
@@ -69,7 +69,7 @@ export class BackupDirectory {
     refuseUrl(path);
     const directory = new BackupDirectory(path);
     if (directory.folders.length > 0) return directory;
-    const message = `'${path}' has no backup: name the directory of kvadm backup run --to`;
+    const message = `'${path}' has no backup: specify the directory of kvadm backup run --to`;
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
 
@@ -124,7 +124,7 @@ export class BackupDirectory {
     if (hash.digest("hex") !== record.sha256) throw new BackupDamage(this.pathOf(record), "is damaged");
   }
 
-  /** A folder's records in order. Throws BackupDamage at the first that is out of line, or whose file has a wrong size. */
+  /** A generation's records in order. Throws BackupDamage at the first that is out of line, or whose file has a wrong size. */
   *records({ name, count }: Folder): Generator<BackupRecord> {
     let before: BackupRecord | undefined;
     for (let index = 0; index < count; index++) {
@@ -147,7 +147,7 @@ export class BackupDirectory {
 export function refuseUrl(path: string): void {
   if (!/^[a-z][\w+.-]+:\/\//i.test(path)) return;
   throw usageError(
-    `'${path}' is a URL, but kvd uses only local paths: name one, and copy the files with a tool such as rclone`,
+    `'${path}' is a URL, but kvd uses only local paths: specify one, and copy the files with a tool such as rclone`,
   );
 }
 
@@ -183,7 +183,7 @@ function stemOf(index: number): string {
 }
 
 /**
- * In the newest folder a file of changes proves that its record was written, unless that record is still unfinished.
+ * In the newest generation a file of changes proves that its record was written, unless that record is still unfinished.
  * Elsewhere it may be left from an interrupted thinning.
  */
 function recordCount(files: ReadonlySet<string>, isNewest: boolean): number {
@@ -209,8 +209,8 @@ function listed(disk: BackupDisk, path: string): readonly string[] {
     const { code } = cause as NodeJS.ErrnoException;
     const message =
       code === "ENOTDIR"
-        ? `'${path}' is no directory; name the one that 'kvadm backup run' writes`
-        : `cannot read '${path}': ${code}; name a readable directory`;
+        ? `'${path}' is not a directory; specify the one that 'kvadm backup run' writes`
+        : `cannot read '${path}': ${code}; specify a readable directory`;
     throw localError("file", message, cause);
   }
 }

@@ -40,7 +40,7 @@ const RECORD = z.object({
 
 const SEALED = z.object({ format: z.int(), check: z.string(), record: z.unknown() });
 
-/** Describes one file of a backup. Index 0 of a folder is a full copy, and the others have changes. */
+/** Describes one file of a backup. Index 0 of a generation is a full backup, and the others have changes. */
 export type BackupRecord = Readonly<z.infer<typeof RECORD> & { format: number }>;
 export type Position = BackupRecord["to"];
 export type GroupLogs = NonNullable<BackupRecord["group_logs"]>;

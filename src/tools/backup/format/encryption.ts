@@ -15,7 +15,7 @@ export async function identitiesIn(text: string, source: string): Promise<readon
   const { identityToRecipient } = await age();
   const parsed = await Promise.allSettled(identities.map((identity) => identityToRecipient(identity)));
   if (parsed.length > 0 && parsed.every(({ status }) => status === "fulfilled")) return identities;
-  throw usageError(`${source} has no valid private key; name the file that age-keygen wrote`);
+  throw usageError(`${source} has no valid private key; specify the file that age-keygen wrote`);
 }
 
 /** Throws a usage error about `source` unless each is a public key of age. It quotes none, because one may be private. */
@@ -25,7 +25,7 @@ export async function refuseInvalidRecipients(recipients: readonly string[], sou
   try {
     for (const recipient of recipients) encrypter.addRecipient(recipient);
   } catch (cause) {
-    const message = `${source} takes public keys of age, which begin with age1; age-keygen makes one`;
+    const message = `${source} takes public keys of age, which begin with age1; age-keygen creates one`;
     throw new ProgramError(message, { reason: "usage", code: "usage", cause });
   }
 }
@@ -56,7 +56,7 @@ export async function* decrypted(
   identities: readonly string[],
 ): AsyncGenerator<Uint8Array> {
   if (identities.length === 0)
-    throw hinted("identity", usageError(`'${path}' is encrypted: name the file of its private key`));
+    throw hinted("identity", usageError(`'${path}' is encrypted: specify the file of its private key`));
   const decrypter = new (await age()).Decrypter();
   for (const identity of identities) decrypter.addIdentity(identity);
   const pieces = stored[Symbol.asyncIterator]();
@@ -69,7 +69,7 @@ export async function* decrypted(
   });
   try {
     yield* await decrypter.decrypt(file).catch((cause: unknown) => {
-      const message = `no key of --identity opens '${path}': name the private key to which it was encrypted`;
+      const message = `no key of --identity opens '${path}': specify the private key to which it was encrypted`;
       throw new ProgramError(message, { reason: "usage", code: "wrong_identity", cause });
     });
   } finally {

@@ -1,5 +1,5 @@
 // What a record says of the cluster's clock. It has the wall clock, which may jump, and cluster time, which never does but
-// stops while the cluster is down. So their difference stays the same from round to round, unless one of these has happened.
+// stops while the cluster is down. So their difference stays the same from one cycle to the next, unless one of these has happened.
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import type { BackupRecord } from "./backup-record.ts";
 
@@ -8,7 +8,7 @@ export const CLOCK_ERROR_MS = 5_000;
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
-/** Times within one round. Unless `isSure`, they are uncertain only if the clock turns out to have been wrong. */
+/** Times within one backup cycle. Unless `isSure`, they are uncertain only if the clock turns out to have been wrong. */
 export interface BackupClockUncertainty extends TimeSpan {
   readonly isSure: boolean;
 }
@@ -25,16 +25,16 @@ export function isSetBack(before: Pick<Clocks, "until_ms">, clockMs: number): bo
   return before.until_ms - clockMs > CLOCK_ERROR_MS;
 }
 
-/** The time of changes and the cluster time at the mark that has ended a round. */
+/** The time of changes and the cluster time at the mark that has ended a backup cycle. */
 export function markOf({ side }: Pick<BackupRecord, "side">): Clocks | undefined {
   const [, , until_ms, cluster_time_ms] = side?.to.split(":").map(Number) ?? [];
   return until_ms === undefined || cluster_time_ms === undefined ? undefined : { until_ms, cluster_time_ms };
 }
 
-/** Whether changes got another time than the cluster's clock showed, when this round ended. */
+/** Whether changes got another time than the cluster's clock showed, when this backup cycle ended. */
 export function isMistimed(record: Clocks & Pick<BackupRecord, "side" | "index">): boolean {
   const mark = markOf(record) ?? record;
-  // A full copy has the mark of an earlier round. Any other mark follows its record, unless the leader's clock is behind.
+  // A full backup has the mark of an earlier backup cycle. Any other mark follows its record, unless the leader's clock is behind.
   return (
     Math.abs(leapMs(mark, record)) > CLOCK_ERROR_MS || (record.index > 0 && mark.until_ms < record.until_ms)
   );

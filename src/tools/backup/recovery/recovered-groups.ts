@@ -12,7 +12,7 @@ import { contradictionOf, type Recovering, type Recovery, writeBestPath } from "
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-/** A group besides home that has shards, by the map or by its own state. */
+/** A group besides the root group that has shards, by the map or by its own state. */
 interface RecoveredGroup {
   readonly id: GroupId;
   readonly survivors: readonly StoppedNode[];
@@ -28,7 +28,7 @@ export interface RecoveredGroups {
 }
 
 interface Remains {
-  /** The plan for home. */
+  /** The plan for the root group. */
   readonly plan: RecoveryPlan;
   readonly replicas: readonly StoppedNode[];
   readonly scratch: string;
@@ -71,7 +71,7 @@ async function* rowsOf(file: string): AsyncGenerator<readonly StoredRow[]> {
   yield* (await openSnapshotSource(new SystemCrypto(), filePieces(file))).rows();
 }
 
-/** Whether each group with shards has a majority of sound directories. */
+/** Whether each group with shards has a majority of intact directories. */
 export function haveMajorities({ others, parts }: RecoveredGroups): boolean {
   return others.every(
     ({ id, recovery }) => recovery?.plan.majority !== undefined || !isInUse(parts.home.ownedShards.map, id),

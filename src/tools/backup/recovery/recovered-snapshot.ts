@@ -61,7 +61,7 @@ export async function writeRecovered(input: RecoveryInput, job: RecoveryJob): Pr
   }
 }
 
-/** The scratch directory needs an identity, so it borrows this member's. It stores every group as home, and never runs as a node. */
+/** The scratch directory needs an identity, so it borrows this member's. It stores every group as the root group, and never runs as a node. */
 function foundingIdentity({ clusterId, node, incarnation, genesis, joined }: Identity) {
   const founding = { clusterId, node, incarnation, genesis };
   return joined === undefined ? founding : { ...founding, joined };

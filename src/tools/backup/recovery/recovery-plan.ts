@@ -65,7 +65,7 @@ export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: RecoveryPa
   return timeMs === 0 ? undefined : { wallMs: undefined, stampMs: timeMs };
 }
 
-/** Whether home has a map of shards at the end of the path. */
+/** Whether the root group has a map of shards at the end of the path. */
 export function hasMap({ salvage }: RecoveryPlan, { base, end }: RecoveryPath): boolean {
   const { watermark, machine } = base.founding.mark;
   if (machine.sharding !== undefined) return true;

@@ -38,7 +38,7 @@ export interface StoppedNode {
 }
 
 export interface StoppedNodes {
-  /** Home at each node. */
+  /** The root group at each node. */
   readonly survivors: readonly StoppedNode[];
   /** The other groups at each node. */
   readonly replicas: readonly StoppedNode[];
@@ -139,16 +139,16 @@ function requireOneCluster(one: StoppedNode, other: StoppedNode): void {
   const [left, right] = [one.log.identity, other.log.identity];
   if (!equalBytes(left.clusterId, right.clusterId))
     throw usageError(
-      `${one.path} and ${other.path} belong to different clusters: name directories of only one`,
+      `${one.path} and ${other.path} belong to different clusters: specify directories of only one`,
     );
   if (left.node === right.node)
-    throw usageError(`${one.path} and ${other.path} both belong to ${one.name}: name only the newer one`);
+    throw usageError(`${one.path} and ${other.path} both belong to ${one.name}: specify only the newer one`);
 }
 
 function problemOf(error: unknown): unknown {
   if (error instanceof DataDirectoryError && (error.code === "amnesia" || error.code === "damaged")) {
     return new ProgramError(
-      `${error.message}; nothing can be recovered from this directory: name those of other members, or ` +
+      `${error.message}; nothing can be recovered from this directory: specify those of other members, or ` +
         "restore the last backup with 'kvadm snapshot restore'",
       { reason: "unhealthy", code: error.code, cause: error },
     );

@@ -3,15 +3,15 @@ import { BackupDamage, type BackupDirectory, orDamage } from "../format/backup-d
 import { type BackupRecord, continues } from "../format/backup-record.ts";
 import { erasOf, uncertainIn } from "./eras.ts";
 
-/** A stretch of time in which the backup has every moment. */
+/** An interval in which every point in time can be restored. */
 export interface Span {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** False for a full copy without a file of changes. It lacks what was written while it was made. */
+  /** False for a full backup without a file of changes. It lacks what was written while it was made. */
   readonly isExact: boolean;
 }
 
-/** The first and the last usable record of a folder. */
+/** The first and the last usable record of a generation. */
 export interface Chain {
   readonly full: BackupRecord;
   readonly last: BackupRecord;
@@ -23,7 +23,7 @@ export interface Contents {
   readonly spans: readonly Span[];
   /** The times between spans that a wrong clock has made uncertain. */
   readonly doubts: readonly TimeSpan[];
-  /** The first damage in each folder. */
+  /** The first damage in each generation. */
   readonly damages: readonly BackupDamage[];
 }
 
@@ -69,7 +69,7 @@ function join(doubts: TimeSpan[], { fromMs, untilMs }: TimeSpan): void {
   doubts.push({ fromMs: joined?.fromMs ?? fromMs, untilMs });
 }
 
-/** The parts of a span between ascending doubts. */
+/** The parts of a span that lie between intervals of clock uncertainty, given in ascending order. */
 function around(span: Span, doubts: readonly TimeSpan[]): readonly Span[] {
   const starts = [span.fromMs, ...doubts.map(({ untilMs }) => untilMs)];
   return starts
@@ -79,7 +79,7 @@ function around(span: Span, doubts: readonly TimeSpan[]): readonly Span[] {
 
 export function showDoubt({ fromMs, untilMs }: TimeSpan): string {
   const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
-  return `a clock of the cluster was wrong from ${from} to ${until}, so only the end of each round has a time`;
+  return `a clock of the cluster was wrong from ${from} to ${until}, so only the end of each incremental backup has a reliable timestamp`;
 }
 
 export function showSpan({ fromMs, untilMs, isExact }: Span): string {

@@ -1,6 +1,6 @@
-// The numbers of its folders order a backup, not their times. Each time that the cluster's clock is set back, a new folder
+// The numbers of its generations order a backup, not their times. Each time that the cluster's clock is set back, a new generation
 // begins a new era. Times never fall within an era, but two eras can show the same time, and nothing proves which clock was
-// right. A clock that leaps forward skips times instead. A moment is restored only if one era has really shown it, and if
+// right. A clock that leaps forward skips times instead. A point in time is restored only if one era has really shown it, and if
 // the changes around it have their right times.
 import { hinted, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
@@ -8,7 +8,7 @@ import { BackupDamage, type BackupDirectory, type Folder, orDamage } from "../fo
 import type { BackupRecord } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, isMistimed, isSetBack, leapMs, uncertaintyIn } from "../format/round-times.ts";
 
-/** Folders between which the clock was not set back. It has the times of its first and last readable record. */
+/** Generations between which the clock was not set back. It has the times of its first and last readable record. */
 export interface Era {
   readonly folders: readonly Folder[];
   readonly fromMs: number;
@@ -18,7 +18,7 @@ export interface Era {
 /** Two records in a row. The second has the changes between their times. */
 type Round = readonly [before: BackupRecord, record: BackupRecord];
 
-/** Oldest first. It reads only the first and the last record of each folder, because a week may have 200,000. */
+/** Oldest first. It reads only the first and the last record of each generation, because a week may have 200,000. */
 export function erasOf(directory: BackupDirectory): readonly Era[] {
   const eras: Era[] = [];
   for (const folder of directory.folders) {
@@ -36,7 +36,7 @@ export function erasOf(directory: BackupDirectory): readonly Era[] {
   return eras;
 }
 
-/** The moments between two records of an era for which the backup does not know the state. */
+/** The points in time between two records of an era for which the backup does not know the state. */
 export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeSpan | undefined {
   const [before, record] = round;
   const whole = { fromMs: before.until_ms, untilMs: record.until_ms };
@@ -54,13 +54,13 @@ export function uncertainIn(round: Round, era: Era, eras: readonly Era[]): TimeS
   return isReturn ? whole : isUndone ? (doubt ?? whole) : undefined;
 }
 
-/** A moment that a person names. `folder` says whose clock is meant. */
+/** A point in time given by the user. `folder` selects the generation whose clock applies. */
 interface Moment {
   readonly atMs: number;
   readonly folder?: string | undefined;
 }
 
-/** The era that has a moment; undefined if none has. Throws if the moment is ambiguous or uncertain. */
+/** The era that has a point in time; undefined if none has. Throws if the time is ambiguous or uncertain. */
 export function eraOf(
   directory: BackupDirectory,
   { atMs, folder }: Moment,
@@ -83,7 +83,7 @@ export function eraOf(
   );
   if (isContested && folder === undefined)
     onNote(
-      `the cluster's clock was once set back past ${shown(atMs)}; this is the moment by the clock of ${place.folder}`,
+      `the cluster's clock was once set back past ${shown(atMs)}; this time is interpreted by the clock of ${place.folder}`,
     );
   return place.era;
 }
@@ -91,7 +91,7 @@ export function eraOf(
 export function folderNamed({ folders, path }: BackupDirectory, named: string): Folder {
   const folder = folders.find(({ name }) => name === named);
   if (folder !== undefined) return folder;
-  throw usageError(`'${path}' has no folder '${named}'; kvadm backup ls shows them`);
+  throw usageError(`'${path}' has no generation '${named}'; kvadm backup ls shows them`);
 }
 
 /** Where an era has a time. */
@@ -148,7 +148,7 @@ function ambiguous(atMs: number, places: readonly Place[]): Error {
   const folders = places.map(({ folder }) => folder);
   const message =
     `${shown(atMs)} is ambiguous, because the cluster's clock was set back and has shown it more than once: ` +
-    `first in ${folders.join(", then in ")}; name one of these folders`;
+    `first in ${folders.join(", then in ")}; specify one of these generations`;
   return hinted(
     "folder",
     new ProgramError(message, { reason: "refused", code: "ambiguous_time", details: { folders } }),
@@ -159,7 +159,7 @@ function uncertain(atMs: number, { fromMs, untilMs }: TimeSpan, folder: string):
   const [before, after] = [shown(fromMs), shown(untilMs)];
   const message =
     `the state at ${shown(atMs)} is not known, because a clock of the cluster was wrong: ` +
-    `name ${before} for the state before that, or ${after} for the one after it`;
+    `specify ${before} for the state before that, or ${after} for the one after it`;
   return new ProgramError(message, {
     reason: "refused",
     code: "uncertain_time",

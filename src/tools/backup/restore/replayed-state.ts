@@ -43,7 +43,7 @@ export interface Replaying extends Reading {
 export interface RestoredSnapshot {
   readonly manifest: SnapshotManifest;
   readonly chunks: Iterable<Uint8Array>;
-  /** The principals of that moment that were revoked, or got another key, later. */
+  /** The principals of that point in time that were revoked, or got another key, later. */
   readonly revoked: readonly string[];
   /** Whether the snapshot has them. */
   readonly hasRevoked: boolean;
@@ -51,13 +51,13 @@ export interface RestoredSnapshot {
   readonly lacking: number;
 }
 
-/** A full copy with later changes applied to it, in a temporary directory. Its memory grows only with leases and TTLs. */
+/** A full backup with later changes applied to it, in a temporary directory. Its memory grows only with leases and TTLs. */
 export class ReplayedState {
   readonly #replaying: Replaying;
   readonly #path: string;
   readonly #rows: JoinedRows;
   readonly #base: SnapshotManifest;
-  /** The cluster time of the moment that is restored. */
+  /** The cluster time of the restore point. */
   readonly #nowMs: number;
   /** False if the cluster had no side log. Its leases are then inferred from the puts. */
   readonly #hasSideLog: boolean;
@@ -80,7 +80,7 @@ export class ReplayedState {
     this.#nowMs = Math.max(base.machine.timeMs, nowMs);
   }
 
-  /** Builds the state of a plan whose full copy is checked. The caller closes it. Rejects with BackupDamage. */
+  /** Builds the state of a plan whose full backup is checked. The caller closes it. Rejects with BackupDamage. */
   static async of(plan: Omit<RestorePlan, "newest">, replaying: Replaying): Promise<ReplayedState> {
     const { full, changes, atMs } = plan;
     const { scratch, job } = replaying;
@@ -93,12 +93,12 @@ export class ReplayedState {
         await state.#load(source.rows());
         return state;
       });
-      // Changes from before the clock was set back precede the moment, whatever their times.
+      // Changes from before the clock was set back precede the restore point, whatever their timestamps.
       const timedFrom = changes.findLastIndex((record, index) =>
         isSetBack(changes[index - 1] ?? full, record.until_ms),
       );
       for (const [index, record] of changes.entries()) {
-        job.onProgress(index / changes.length, `${index} of ${changes.length} files of changes applied`);
+        job.onProgress(index / changes.length, `${index} of ${changes.length} incremental backups applied`);
         await replaying.directory.check(record, job.signal);
         await loaded.apply(record, index < timedFrom ? undefined : atMs);
       }
@@ -114,7 +114,7 @@ export class ReplayedState {
     return this.#rows.count("keys");
   }
 
-  /** Applies a checked file's changes up to a moment. */
+  /** Applies a checked file's changes up to a point in time. */
   apply(record: BackupRecord, atMs = Number.POSITIVE_INFINITY): Promise<void> {
     return withContent(record, this.#replaying, async (pieces) => {
       for await (const { changes, side } of blocksIn(pieces)) {
@@ -160,7 +160,7 @@ export class ReplayedState {
     const revoked = this.#principalsBesides(new Set(newest.principals));
     const present = [...this.#table("principals")].filter(({ id }) => isPrincipalRow(id));
     const lacking = newest.principals.length - (present.length - revoked.length);
-    // Without a side log, they may have been revoked before the moment.
+    // Without a side log, they may have been revoked before the point in time.
     const hasRevoked = this.#hasSideLog && !withoutRevoked;
     if (!hasRevoked)
       await this.#put(revoked.map((id) => ({ table: "principals", id, principal: undefined })));
@@ -170,7 +170,7 @@ export class ReplayedState {
       );
 
     const revision = Math.max(this.#base.machine.revision, newest.revision);
-    // The full copy's own time may lie in the future, after a wrong clock.
+    // The full backup's own time may lie in the future, after a wrong clock.
     const lastMs = momentMsOf(plan);
     const machine = {
       ...this.#base.machine,
@@ -196,7 +196,7 @@ export class ReplayedState {
     let done = 0;
     for await (const page of pages) {
       await this.#add(page.flatMap((row) => this.#copied(row) ?? []));
-      this.#replaying.job.onProgress(++done / this.#base.chunks, "reading the full copy");
+      this.#replaying.job.onProgress(++done / this.#base.chunks, "reading the full backup");
     }
   }
 
@@ -214,7 +214,7 @@ export class ReplayedState {
     });
   }
 
-  /** Whether the full copy has this change already. To apply it again would undo a later touch. */
+  /** Whether the full backup has this change already. To apply it again would undo a later touch. */
   #has({ key, revision, put }: SavedChange): boolean {
     const record = revision <= this.#base.machine.revision ? this.#recordOf(key) : undefined;
     if (record === undefined) return false;

@@ -13,16 +13,16 @@ import { continues } from "../format/backup-record.ts";
 import { contentsOf, showSpan } from "./contents.ts";
 import { eraOf, folderNamed } from "./eras.ts";
 
-// A restore makes the state of one moment from the newest sound full copy before it, and the files of changes that
+// A restore makes the state of one point in time from the newest intact full backup before it, and the files of changes that
 // follow that copy. This file chooses them by their records, which must continue each other without a gap.
-// replayed-state.ts then applies the changes up to the moment in a temporary directory, and gives the result as a
+// replayed-state.ts then applies the changes up to the point in time in a temporary directory, and gives the result as a
 // snapshot. Each change has the whole record of its key, so it does no harm that the first ones overlap with the copy.
 // A restore never changes the backup.
 
-/** The files that make up the state of one moment. */
+/** The files that make up the state of one point in time. */
 export interface RestorePlan {
   readonly full: BackupRecord;
-  /** In order. They may begin before the end of the full copy, and go on beyond the moment. They lack the principals. */
+  /** In order. They may begin before the end of the full backup, and go on beyond the point in time. They lack the principals. */
   readonly changes: readonly BackupRecord[];
   /** Undefined: all changes count. */
   readonly atMs: number | undefined;
@@ -35,19 +35,19 @@ interface Target {
   readonly atMs: number | undefined;
   /** Later ones are not needed. */
   readonly folders: readonly Folder[];
-  /** The number of the folder with which the era of the moment begins. Earlier ones lie before it, whatever their times. */
+  /** The number of the generation with which the era of the restore point begins. Earlier ones lie before it, whatever their times. */
   readonly timedFrom: number;
 }
 
-/** By default the last moment. With `folder`, the last one of that folder, or the time by its clock. */
+/** By default the last point in time. With `folder`, the last one of that generation, or the time by its clock. */
 export type Wanted =
   | number
   | undefined
   | { readonly atMs: number | undefined; readonly folder: string | undefined };
 
 /**
- * Chooses the files for a moment. A damaged full copy is replaced by an earlier one, if the changes in between are
- * there. Rejects with BackupDamage, or if the backup lacks the moment or cannot tell which one is meant.
+ * Chooses the files for a point in time. A damaged full backup is replaced by an earlier one, if the changes in between are
+ * there. Rejects with BackupDamage, or if the backup lacks the point in time or cannot tell which one is meant.
  */
 export async function planRestore(
   directory: BackupDirectory,
@@ -73,7 +73,7 @@ export async function planRestore(
     }
     if (isTimed && full.until_ms > atMs) continue;
     const changes = await changesFor(directory, full, target, job);
-    // Without an era, the search only tells whether damage hides the moment.
+    // Without an era, the search only tells whether damage hides the point in time.
     if (changes === undefined || (atMs !== undefined && era === undefined)) break;
     const flaw = await directory.check(full, job.signal).catch(asDamage);
     if (flaw instanceof BackupDamage) {
@@ -81,7 +81,7 @@ export async function planRestore(
       continue;
     }
     if (damage !== undefined)
-      job.onNote(`'${damage.file}' ${damage.flaw}, so an earlier full copy takes its place`);
+      job.onNote(`'${damage.file}' ${damage.flaw}, so an earlier full backup is used instead`);
     return planOf(directory, { full, changes, atMs }, job);
   }
   throw damage ?? uncovered(directory, present(atMs, "the newest full copy reaches the last moment"));
@@ -96,12 +96,12 @@ function planOf(
   const last = changes.at(-1);
   if (last === undefined)
     onNote(
-      `no changes follow the full copy ${full.folder}, so what was written while it was made may be missing`,
+      `no changes follow the full backup ${full.folder}, so what was written while it was made may be missing`,
     );
   // After the loss of all disks, a scheduled run may have saved the empty cluster that took their place.
   if (atMs === undefined && full.after_gap === true && full.folder !== directory.folders[0]?.name)
     onNote(
-      `the last moment follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones`,
+      `the latest restore point follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones`,
       "earlier",
     );
   // A file also has some changes from after its time. In format 1 these may have been acknowledged before the run.
@@ -109,12 +109,12 @@ function planOf(
   return { full, changes, atMs: atMs ?? lastMs, newest: present(newest, "the full copy has a record") };
 }
 
-/** The moment that a plan restores. */
+/** The point in time that a plan restores. */
 export function momentMsOf({ full, changes, atMs }: Omit<RestorePlan, "newest">): number {
   return atMs ?? (changes.at(-1) ?? full).until_ms;
 }
 
-/** Like `changesUpTo`. For the full copy's own moment it omits missing or damaged changes, so that the copy can still be restored. */
+/** Like `changesUpTo`. For the full backup's own point in time it omits missing or damaged changes, so that the copy can still be restored. */
 async function changesFor(
   directory: BackupDirectory,
   full: BackupRecord,
@@ -133,7 +133,7 @@ async function changesFor(
 }
 
 /**
- * Undefined if the changes end, or have a gap, before the moment. Even the moment of the full copy needs the first
+ * Undefined if the changes end, or have a gap, before the restore point. Even a restore to the time of the full backup needs the first
  * file, which has what was written while the copy was made.
  */
 function changesUpTo(
@@ -167,6 +167,6 @@ function uncovered(directory: BackupDirectory, atMs: number): Error {
     spans.filter(({ fromMs }) => fromMs > atMs).sort((left, right) => left.fromMs - right.fromMs)[0],
   ];
   const offer = nearest.flatMap((span) => (span === undefined ? [] : [showSpan(span)])).join(", and ");
-  const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest that it has is ${offer}: name such a moment`;
+  const message = `the backup lacks ${new Date(atMs).toISOString()}; the nearest available is ${offer}: choose a time that the backup covers`;
   return hinted("last", new ProgramError(message, { reason: "refused", code: "not_covered" }));
 }

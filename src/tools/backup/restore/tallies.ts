@@ -37,7 +37,7 @@ export async function visitChanges(
     timeMs >= sinceMs && timeMs <= untilMs && hasBytesAt(key, 0, prefix);
   const hasOneClock = erasOf(directory).length === 1;
   for (const [at, { name, count }] of directory.folders.entries()) {
-    // A folder's name has its time in whole seconds. Its first changes may be older, but not older than the folder before.
+    // A generation's name has its time in whole seconds. Its first changes may be older, but not older than the generation before.
     const endMs = (directory.folders[at + 1]?.begunMs ?? Number.POSITIVE_INFINITY) + 1000;
     if (hasOneClock && (endMs < sinceMs || (directory.folders[at - 1]?.begunMs ?? 0) > untilMs)) continue;
     for (let index = 1; index < count; index++) {

@@ -22,9 +22,9 @@ export interface Verdict {
   readonly reachedMs: ReadonlyMap<BackupDamage, number>;
   /** The files whose hash is right. */
   readonly files: number;
-  /** How often a restored state was compared with a later full copy, or with the cluster's count of its keys. */
+  /** How often a restored state was compared with a later full backup, or with the cluster's count of its keys. */
   readonly comparisons: number;
-  /** The keys of the last moment, if a data directory was made of it. */
+  /** The keys of the last point in time, if a data directory was made of it. */
   readonly restoredKeys: number | undefined;
 }
 
@@ -35,8 +35,8 @@ interface Built {
 }
 
 /**
- * Reads every file of a backup in order. With `restores` it also replays them: where the changes of one folder lead to
- * the full copy of the next, both must give the same keys.
+ * Reads every file of a backup in order. With `restores` it also replays them: where the changes of one generation lead to
+ * the full backup of the next, both must give the same keys.
  */
 export class Verification {
   readonly #replaying: Replaying;
@@ -47,11 +47,11 @@ export class Verification {
   #comparisons = 0;
   /** Undefined after damage, until the next record. */
   #last: BackupRecord | undefined;
-  /** Whether all files since the last full copy are sound. */
+  /** Whether all files since the last full backup are intact. */
   #isWhole = false;
-  /** From the newest full copy. Undefined after damage, until the next one. */
+  /** From the newest full backup. Undefined after damage, until the next one. */
   #current: Built | undefined;
-  /** From the full copy before it, until the two are compared. */
+  /** From the full backup before it, until the two are compared. */
   #former: Built | undefined;
 
   constructor(replaying: Replaying, restores: boolean) {
@@ -95,7 +95,7 @@ export class Verification {
     if (record.index > 0 && this.#last && this.#last.recipients.join() !== record.recipients.join())
       throw new BackupDamage(
         directory.pathOf(record),
-        "has other recipients than the file before it, so a record was edited",
+        "has different recipients than the file before it, so a record was edited",
       );
     this.#files++;
     if (this.#last !== undefined && !continues(this.#last, record)) {
@@ -127,7 +127,7 @@ export class Verification {
     };
   }
 
-  /** The first changes after a full copy end after that copy, so both states then stand for the same moment. */
+  /** The first changes after a full backup end after that copy, so both states then stand for the same point in time. */
   async #apply(record: BackupRecord): Promise<void> {
     const [current, former] = [this.#current, this.#former];
     await current?.state.apply(record);
@@ -186,7 +186,7 @@ export class Verification {
   }
 }
 
-/** The only member of a plain cluster, for a directory that is never started. */
+/** The only member of an unencrypted cluster, for a directory that is never started. */
 function trialIdentity(): InitialIdentity {
   const member = { name: "n1", host: "127.0.0.1", port: DEFAULT_PORT };
   const { clusterId, genesis } = planCluster([member], new Uint8Array(32), new SystemCrypto());

@@ -13,7 +13,7 @@ const UNFINISHED_FILE = /^\d{8}\..*\.part$/;
 
 /** What is known of a file before it is written. */
 export type NewFile = Pick<BackupRecord, "folder" | "index" | "recipients"> & {
-  /** The bytes of the folder's earlier files. */
+  /** The bytes of the generation's earlier files. */
   readonly bytesBefore: number;
 };
 
@@ -45,13 +45,13 @@ export class BackupWriter {
     return new BackupWriter(path, disk);
   }
 
-  /** Whether a folder has as many files as this last record of it implies. That is much cheaper than to read them. */
+  /** Whether a generation has as many files as this last record of it implies. That is much cheaper than to read them. */
   hasAllFiles({ folder, index }: BackupRecord): boolean {
     const path = join(this.path, folder);
     return this.#disk.exists(path) && this.#disk.list(path).length === 2 * (index + 1);
   }
 
-  /** Asks the disk for each file, so it is slow for a large folder. */
+  /** Asks the disk for each file, so it is slow for a large generation. */
   bytesOf({ name, files }: Folder): number {
     return [...files].reduce((sum, file) => sum + this.#disk.size(join(this.path, name, file)), 0);
   }
@@ -73,7 +73,7 @@ export class BackupWriter {
     await this.#sync("");
   }
 
-  /** Adds a folder with a full copy. It gets its name when it is complete. */
+  /** Adds a generation with a full backup. It gets its name when it is complete. */
   async addFolder(file: NewFile, fill: Fill): Promise<BackupRecord> {
     const unfinished = `${file.folder}.part`;
     await this.#change(unfinished, (path) => this.#disk.makeDirectory(path));
@@ -90,7 +90,7 @@ export class BackupWriter {
     return this.#addPair(file.folder, file, fill);
   }
 
-  /** Removes the records and files of the folders that `kept` does not count. An interruption leaves each folder whole. */
+  /** Removes the records and files of the generations that `kept` does not count. An interruption leaves each generation whole. */
   async thin(folders: readonly Folder[], kept: Readonly<Record<string, number>>): Promise<void> {
     for (const { name, files } of folders) {
       const count = kept[name];
@@ -172,6 +172,6 @@ function locked(path: string, disk: BackupDisk): { release(): void } {
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
-  const message = `another backup is running in '${path}': wait for it, or name another directory`;
+  const message = `another backup is running in '${path}': wait for it, or specify another directory`;
   throw new ProgramError(message, { reason: "unsafe", code: "in_use" });
 }

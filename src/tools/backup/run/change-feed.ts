@@ -21,7 +21,7 @@ export class HistoryGap extends Error {
   override readonly name = "HistoryGap";
 }
 
-/** Where a round gets its changes, and where it puts them. */
+/** Where a backup cycle gets its changes, and where it puts them. */
 export interface Feed {
   readonly client: Client;
   readonly job: Job;

@@ -22,25 +22,25 @@ export function believedMs(leaderMs: number, membersMs: readonly number[]): numb
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
-/** Sees the time of each change that a round copies, corrects those in the future, and finds the moments that are uncertain. */
+/** Sees the time of each change that a backup cycle copies, corrects those in the future, and finds the points in time that are uncertain. */
 export class RoundTimes {
   readonly #last: Clocks & Pick<BackupRecord, "side" | "index">;
   readonly #round: Clocks;
   readonly #elapsedMs: () => number;
-  /** How far beyond the round a time may be right. */
+  /** How far beyond the backup cycle a time may be right. */
   readonly #marginMs: number;
   /** What the leaders have noted of their clocks. */
   readonly #noted: TimeSpan[] = [];
   #count = 0;
-  /** Whether a time lay far beyond the round, or far before the last one. */
+  /** Whether a time lay far beyond the backup cycle, or far before the last one. */
   #hasFuture = false;
   #hasPast = false;
-  /** The latest time in the round, and the one before it, which all changes get while a clock is behind. */
+  /** The latest time in the backup cycle, and the one before it, which all changes get while a clock is behind. */
   #latestMs: readonly [number, number];
   /** The latest time before the gap that a leap of the clock has left. */
   #beforeLeapMs: number;
 
-  /** `changesMs` is the cluster's time of changes when the round read the clocks, and `elapsedMs` counts from then. */
+  /** `changesMs` is the cluster's time of changes when the backup cycle read the clocks, and `elapsedMs` counts from then. */
   constructor(
     last: Clocks & Pick<BackupRecord, "side" | "index">,
     round: Clocks,
@@ -55,7 +55,7 @@ export class RoundTimes {
     this.#beforeLeapMs = last.until_ms;
   }
 
-  /** The time with which a change is stored. A restore would leave out one from the future, so that gets the round's. */
+  /** The time with which a change is stored. A restore would leave out one from the future, so that gets the backup cycle's. */
   readonly corrected = (timeMs: number): number => {
     const { until_ms: untilMs } = this.#round;
     const limitMs = untilMs + this.#marginMs;
@@ -64,7 +64,7 @@ export class RoundTimes {
       this.#hasFuture = true;
       return untilMs;
     }
-    // The first changes after a full copy begin before it.
+    // The first changes after a full backup begin before it.
     this.#hasPast ||= this.#last.index > 0 && timeMs < this.#last.until_ms - CLOCK_ERROR_MS;
     if (timeMs > this.#latestMs[0] && timeMs <= untilMs) this.#latestMs = [timeMs, this.#latestMs[0]];
     if (timeMs - this.#beforeLeapMs < leapMs(this.#last, this.#round) / 2)
@@ -78,7 +78,7 @@ export class RoundTimes {
     if (event !== undefined && event.kind !== "stands") this.#noted.push(event);
   };
 
-  /** Call after the last change, with the round's position in the side log. */
+  /** Call after the last change, with the backup cycle's position in the side log. */
   doubt(side: BackupRecord["side"]): BackupClockUncertainty | undefined {
     const [fromMs, untilMs] = [this.#last.until_ms, this.#round.until_ms];
     const hasLeapt = leapMs(this.#last, this.#round) > CLOCK_ERROR_MS;

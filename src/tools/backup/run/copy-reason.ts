@@ -7,13 +7,13 @@ const TEXTS = {
   clocks: "the cluster's clocks were set back",
   age: "the last one is older than --full-every",
   size: "the changes have outgrown the last one",
-  room: "the node on this disk needs the room that the changes take",
+  room: "the node on this disk needs the space used by incremental backups",
   upgrade: "the last one is from before the upgrade to 0.4.0",
   shards: "the changes may lack TTLs under a sharded prefix",
   principal: "a principal is new, or has a new key",
 } as const;
 
-/** Why a round makes a full copy. */
+/** Why a backup cycle makes a full backup. */
 export type CopyReason = keyof typeof TEXTS | BackupDamage | HistoryGap;
 
 /** The reason as the record of the copy stores it, to follow "because". */

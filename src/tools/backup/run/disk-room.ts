@@ -1,9 +1,9 @@
 // The service comes before its backup. A backup that shares a disk with a node watches two levels of free space:
 //
 //   needed   the node's reserve with a margin, and room for one copy of its state. The backup writes nothing below this.
-//   wanted   also room for the node to grow, and for the next full copy. Below this, the backup removes its oldest folders.
+//   wanted   also room for the node to grow, and for the next full backup. Below this, the backup removes its oldest generations.
 //
-// It looks before each write and between its rounds, because the node and other programs fill the disk too. On a disk of its
+// It looks before each write and between its backup cycles, because the node and other programs fill the disk too. On a disk of its
 // own, only the operator's limit applies.
 import type { Client } from "../../../client/client.ts";
 import { figureOf, figuresIn } from "../../../core/base/figures.ts";
@@ -21,10 +21,10 @@ import { BLOCK_BYTES, OldFolders, type SizedFolder } from "./old-folders.ts";
 /** The two levels, in reserves of the node and in free inodes. A node raises an alarm at 100 inodes. */
 const NEEDED = { reserves: 1.25, inodes: 150 };
 const WANTED = { reserves: 1.75, inodes: 400 };
-/** An early full copy must free this part of the reserve, or this many files. */
+/** An early full backup must free this part of the reserve, or this many files. */
 const GAIN_MIN = { reserves: 1 / 8, files: 100 };
 
-/** What a round has left undone for lack of room. */
+/** What a backup cycle has left undone for lack of room. */
 export type Shortfall = Extract<BackupUse["room"], "no-copy" | "paused">;
 type SharedDisk = NonNullable<BackupRecord["shared_disk"]>;
 
@@ -62,7 +62,7 @@ export class DiskRoom {
   /** A week has thousands of files, so they are listed only now and then. */
   #folders: readonly SizedFolder[] = [];
   #listedMs = Number.NEGATIVE_INFINITY;
-  /** No folder can go before a round has added one. */
+  /** No generation can be deleted until a backup cycle has added one. */
   #isSpent = false;
 
   constructor(context: RoomContext, gauge: RoomGauge) {
@@ -97,7 +97,7 @@ export class DiskRoom {
 
   /**
    * Makes room for a write, or rejects with NoRoom. A write that `completesCopy` may borrow the room for the node's state,
-   * because the folder before it can go only afterwards.
+   * because the generation before it can go only afterwards.
    */
   async claim(bytes: number, signal: AbortSignal, completesCopy = false): Promise<void> {
     await this.#giveWay(bytes, signal);
@@ -107,10 +107,10 @@ export class DiskRoom {
   /** Rejects with NoRoom before a node is asked for a snapshot that the backup could not store. */
   async claimCopy(signal: AbortSignal): Promise<void> {
     await this.#giveWay(0, signal);
-    this.#demand(this.#shared?.state_bytes ?? 0, "has paused its full copies");
+    this.#demand(this.#shared?.state_bytes ?? 0, "has paused its full backups");
   }
 
-  /** Whether a new full copy would free room that is wanted, by taking the place of the changes up to this record. */
+  /** Whether a new full backup would free room that is wanted, by taking the place of the changes up to this record. */
   gainsByCopy({ folder_bytes, index }: BackupRecord): boolean {
     if (this.#shared === undefined || !this.#isSpent) return false;
     const { reserve_bytes, state_bytes } = this.#shared;
@@ -120,7 +120,7 @@ export class DiskRoom {
     return (lack.bytes > 0 && gainsBytes) || (lack.files > 0 && files > GAIN_MIN.files);
   }
 
-  /** Call after every round, also after one that has failed. */
+  /** Call after every backup cycle, also after one that has failed. */
   async onRound(shortfall: Shortfall | undefined, hasCopied: boolean): Promise<void> {
     if (hasCopied || shortfall !== this.#shortfall) this.#listedMs = Number.NEGATIVE_INFINITY;
     this.#shortfall = shortfall;
@@ -129,12 +129,12 @@ export class DiskRoom {
     await this.#report();
   }
 
-  /** Call about every second between two rounds. */
+  /** Call about every second between two backup cycles. */
   async watch(): Promise<void> {
     if (await this.#tidy()) await this.#report();
   }
 
-  /** Returns whether it has listed the folders anew. */
+  /** Returns whether it has listed the generations anew. */
   async #tidy(): Promise<boolean> {
     const { clock, job } = this.#context;
     const { limit } = this.#gauge;
@@ -147,7 +147,9 @@ export class DiskRoom {
       const allowed = `${limit.name} allows ${formatBytes(bytesMax)}`;
       this.#onFreed(await this.#old.free(this.#bytes() - bytesMax, 0, job.signal), allowed);
       const rest =
-        this.#folders.length > 1 ? "the last whole copy with what follows it" : "the newest folder alone";
+        this.#folders.length > 1
+          ? "the last intact full backup with its incremental backups"
+          : "the newest generation alone";
       if (this.#bytes() > bytesMax) job.onNote(`${rest} has ${formatBytes(this.#bytes())}, and ${allowed}`);
     }
     this.#listedMs = clock.nowMs();
@@ -159,7 +161,7 @@ export class DiskRoom {
     const { bytes, files } = this.#lack(comingBytes);
     if (bytes <= 0 && files <= 0) return;
     const removed = await this.#old.free(bytes, files, signal);
-    this.#onFreed(removed, "the node on this disk needs the room");
+    this.#onFreed(removed, "the node on this disk needs the space");
     this.#isSpent = removed.length === 0 || this.#folders.length === 1;
   }
 
@@ -189,7 +191,7 @@ export class DiskRoom {
         ? `${formatBytes(freeBytes)} are free, and both need ${formatBytes(neededBytes)}`
         : `only ${freeInodes} inodes are free`;
     throw new NoRoom(
-      `the backup in '${this.#context.writer.path}' ${outcome}, because the node on its disk needs the room (${lack}); ` +
+      `the backup in '${this.#context.writer.path}' ${outcome}, because the node on its disk needs the space (${lack}); ` +
         `${this.#reach()}; free space on that disk, or move the backup to another one`,
     );
   }

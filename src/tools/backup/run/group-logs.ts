@@ -6,8 +6,8 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 import { copySideLog, isQuiet, presentSidePosition, type Reader, sidePageAt } from "./side-feed.ts";
 
 // A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first mark,
-// and ends with the group. So a backup follows the groups that existed at its full copy. Once a group has come or gone, or
-// has forgotten entries, the positions are undefined, and only a new full copy has all TTLs.
+// and ends with the group. So a backup follows the groups that existed at its full backup. Once a group has come or gone, or
+// has forgotten entries, the positions are undefined, and only a new full backup has all TTLs.
 
 /** Turns the groups' side logs on. Call it before the snapshot. */
 export async function presentGroupLogs(map: ShardMap, reader: Reader): Promise<GroupLogs | undefined> {

@@ -3,7 +3,7 @@ import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { markSideLog, type Reader } from "./side-feed.ts";
 
-/** Where each group stood when a round began. The round saves at least the changes up to there. */
+/** Where each group stood when a backup cycle began. The backup cycle saves at least the changes up to there. */
 export interface RoundStart {
   readonly revisions: ReadonlyMap<GroupId, number>;
   readonly mapEpoch: number;
@@ -12,14 +12,14 @@ export interface RoundStart {
 /** A backup's side of `kv/backup-holds.ts`: it tells each group which of its changes are saved. */
 export class HistoryHolds {
   readonly #reader: Reader;
-  /** Until its first round is saved, a run holds all history. */
+  /** Until its first backup cycle is saved, a run holds all history. */
   #saved: RoundStart = { revisions: new Map([[ROOT_GROUP, 0]]), mapEpoch: 0 };
 
   constructor(reader: Reader) {
     this.#reader = reader;
   }
 
-  /** Call before a round chooses where it ends. A node that restarts later finds the hold by these marks. */
+  /** Call before a backup cycle chooses where it ends. A node that restarts later finds the hold by these marks. */
   async begin(map: ShardMap | undefined): Promise<RoundStart> {
     const groups = [ROOT_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
     const revisions = new Map<GroupId, number>();
@@ -35,7 +35,7 @@ export class HistoryHolds {
     return { revisions, mapEpoch: map?.epoch ?? 0 };
   }
 
-  /** Call when that round is on disk. */
+  /** Call when that backup cycle is on disk. */
   release(saved: RoundStart): Promise<void> {
     this.#saved = saved;
     return this.renew();

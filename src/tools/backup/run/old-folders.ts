@@ -11,13 +11,13 @@ import { COPY_RECORDS } from "./thinning.ts";
 /** Most files of a backup that follows are smaller than the block that they take. */
 export const BLOCK_BYTES = 4096;
 
-/** A folder with its size on the disk, and the time that its full copy reaches. */
+/** A generation with its size on the disk, and the time that its full backup reaches. */
 export type SizedFolder = Folder & { readonly bytes: number; readonly sinceMs: number };
 
-/** Removes a backup's folders before their time, oldest first. */
+/** Deletes generations before their retention ends, oldest first. */
 export class OldFolders {
   readonly #writer: BackupWriter;
-  /** The folders whose full copy has failed its check. To read them again would only cost time. */
+  /** The generations whose full backup has failed its check. To read them again would only cost time. */
   readonly #damaged = new Set<string>();
 
   constructor(writer: BackupWriter) {
@@ -39,7 +39,7 @@ export class OldFolders {
       });
   }
 
-  /** Frees so many bytes and files if it can, and returns the names of the removed folders. The newest whole copy always stays. */
+  /** Frees so many bytes and files if it can, and returns the names of the removed generations. The newest whole copy always stays. */
   async free(bytes: number, files: number, signal: AbortSignal): Promise<readonly string[]> {
     const folders = this.list();
     const directory = this.#writer.read();

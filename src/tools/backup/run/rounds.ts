@@ -40,22 +40,22 @@ import { HistoryHolds } from "./history-holds.ts";
 import { copySideLog, isQuiet, presentSidePosition, sidePageAt } from "./side-feed.ts";
 import { type KeepRule, keepRuleOf, keptRecords, withCopies } from "./thinning.ts";
 
-// A backup is a row of folders. Each holds one full copy, and then files of the changes that followed it: a chain. A run
-// works in rounds. A round checks the newest chain, appends the changes that the cluster has acknowledged since its last
-// record, and begins a new folder if a full copy is due. The record of a file says at which positions of the cluster's
+// A backup is a sequence of generations. Each holds one full backup, and then files of the changes that followed it: a chain. A run
+// works in backup cycles. A backup cycle checks the newest chain, appends the changes that the cluster has acknowledged since its last
+// record, and begins a new generation if a full backup is due. The record of a file says at which positions of the cluster's
 // history the file begins and ends, and it is written last. So the directory is the only state, and a run may be killed
-// at any time. A chain never skips a change: if it is damaged, or the history no longer continues it, the round ends it
-// and makes a full copy after a gap.
+// at any time. A chain never skips a change: if it is damaged, or the history no longer continues it, the backup cycle ends it
+// and makes a full backup after a gap.
 
 /** While nothing changes, a run that follows writes a record only this often. */
 const IDLE_MS = 60_000;
-/** A run that follows waits this long after a full copy before new principals cause another. */
+/** A run that follows waits this long after a full backup before new principals cause another. */
 const FULL_COPY_PAUSE_MS = 5 * 60_000;
-/** A restore must apply all changes of a folder. So they may not outgrow both this and twice the full copy. */
+/** A restore must apply all changes of a generation. So they may not outgrow both this and twice the full backup. */
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
 /** A run that follows spends at most this share of its time on checking its files again. */
 const CHECK_SHARE = 0.02;
-/** A check reads the whole newest folder, and costs far more than a round. It is this rare, unless a file is missing. */
+/** A check reads the whole newest generation, and costs far more than a backup cycle. It is this rare, unless a file is missing. */
 const ROUNDS_PER_CHECK = 10;
 
 export interface BackupSettings {
@@ -78,13 +78,13 @@ export interface BackupContext extends Source {
   readonly room?: DiskRoom;
 }
 
-/** What one round has written. */
+/** What one backup cycle has written. */
 export interface Round {
-  /** The full copy, if it made one. */
+  /** The full backup, if it made one. */
   readonly full: BackupRecord | undefined;
   readonly last: BackupRecord;
   readonly changes: number;
-  /** The folders that it has removed, and those of which it has kept only the full copy. */
+  /** The generations that it has removed, and those of which it has kept only the full backup. */
   readonly removed: readonly string[];
   readonly thinned: readonly string[];
   /** It has removed nothing, because neither the directory nor the run says what to keep. */
@@ -96,18 +96,18 @@ export class RecipientsNeeded extends Error {
   override readonly name = "RecipientsNeeded";
 }
 
-/** No chain can be continued, until the next full copy begins one. */
+/** No chain can be continued, until the next full backup begins one. */
 interface Break {
   readonly cause: CopyReason;
 }
 
-/** The fields of a record that describe the cluster at one moment. */
+/** The fields of a record that describe the cluster at one point in time. */
 type Facts = Pick<
   BackupRecord,
   "cluster_id" | "until_ms" | "cluster_time_ms" | "principals" | "leader_lease_ms" | "keep" | "shared_disk"
 >;
 
-/** Brings a directory up to date with a cluster, round by round. */
+/** Brings a directory up to date with a cluster, one backup cycle at a time. */
 export class Rounds {
   #holds: HistoryHolds;
   #context: BackupContext;
@@ -150,7 +150,7 @@ export class Rounds {
   }
 
   /**
-   * Saves every change that is acknowledged by now, and a full copy if one is due. Rejects with HistoryGap if the
+   * Saves every change that is acknowledged by now, and a full backup if one is due. Rejects with HistoryGap if the
    * changes after that copy are lost, and with NoRoom while the backup must pause.
    */
   async next(): Promise<Round> {
@@ -190,7 +190,7 @@ export class Rounds {
     const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(full);
     if (this.#isFirstRound && !this.#hasSideLog)
       job.onNote(
-        "until all members run 0.4.0, only full copies have the exact leases, principals and audit trail",
+        "until all members run 0.4.0, only full backups have the exact leases, principals and audit trail",
       );
     this.#isFirstRound = false;
     if ("cause" in this.#chain) throw new HistoryGap(reasonText(this.#chain.cause));
@@ -200,7 +200,7 @@ export class Rounds {
   }
 
   /**
-   * The last round of a run that was stopped. It has a job of its own, since that of the run is aborted. It begins no full
+   * The last backup cycle of a run that was stopped. It has a job of its own, since that of the run is aborted. It begins no full
    * copy, so it returns undefined if there is no chain to continue.
    */
   async finish(job: Job): Promise<Round | undefined> {
@@ -214,12 +214,12 @@ export class Rounds {
     return { full: undefined, last, changes, lacksKeepRule: false, removed: [], thinned: [] };
   }
 
-  /** Tells the cluster that this backup is alive. Call it every HOLD_RENEWAL_MS, also during a round. Never rejects. */
+  /** Tells the cluster that this backup is alive. Call it every HOLD_RENEWAL_MS, also during a backup cycle. Never rejects. */
   async renewHolds(): Promise<void> {
     if (this.#hasSideLog) await this.#holds.renew();
   }
 
-  /** Every later moment needs all files of the newest folder, so a run builds only on files that it has checked. */
+  /** Every later point in time needs all files of the newest generation, so a run builds only on files that it has checked. */
   async #checkFiles(): Promise<void> {
     const { clock, writer, settings, job } = this.#context;
     const startMs = clock.nowMs();
@@ -250,7 +250,7 @@ export class Rounds {
   #reasonForCopy(): CopyReason | undefined {
     if ("cause" in this.#chain) return this.#chain.cause;
     const { full, last } = this.#chain;
-    // The times within a folder never fall, so they would stay in the future.
+    // The times within a generation never fall, so they would stay in the future.
     if (isSetBack(last, this.#clockMs)) return "clocks";
     const ageMs = last.until_ms - full.until_ms;
     if (ageMs >= this.#context.settings.fullEveryMs) return "age";
@@ -259,7 +259,7 @@ export class Rounds {
     if (this.#hasSideLog && last.side === undefined) return "upgrade";
     if (this.#map && !last.group_logs) return "shards";
     if (this.#hasSideLog) return undefined;
-    // Without a side log, only a full copy has the verifiers of the secrets.
+    // Without a side log, only a full backup has the verifiers of the secrets.
     const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
     if (hasNewKey && (this.#isFirstRound || ageMs >= FULL_COPY_PAUSE_MS)) return "principal";
     return undefined;
@@ -311,7 +311,7 @@ export class Rounds {
     return full;
   }
 
-  /** If a full copy does not fit, the chain before it goes on. Throws any other error again. */
+  /** If a full backup does not fit, the chain before it goes on. Throws any other error again. */
   #postpone(error: unknown): undefined {
     if (!(error instanceof NoRoom) || "cause" in this.#chain) throw error;
     if (this.#shortfall !== "no-copy") this.#context.job.onNote(error.message);
@@ -345,7 +345,7 @@ export class Rounds {
     const { full, last } = this.#chain;
     const { facts: polled, leader } = await this.#poll();
     await this.#context.room?.claim(0, this.#context.job.signal, last.index === 0);
-    // After the clock was set back, this round ends the folder. Its changes keep the times that the former clock gave them.
+    // After the clock was set back, this backup cycle ends the generation. Its changes keep the times that the former clock gave them.
     const reachedMs = isSetBack(last, this.#clockMs) ? this.#changesMs : polled.until_ms;
     const facts = { ...polled, until_ms: Math.max(last.until_ms, reachedMs) };
     try {
@@ -415,7 +415,7 @@ export class Rounds {
     });
   }
 
-  /** Where a round ends. Without shards the leader also tells how many keys there are at that position. */
+  /** Where a backup cycle ends. Without shards the leader also tells how many keys there are at that position. */
   async #target(leader: PolledMember): Promise<{ readonly target: Position; readonly keys?: number }> {
     const { client, job } = this.#context;
     const target = await presentPosition(client, job.signal);
@@ -438,7 +438,7 @@ export class Rounds {
     const clusterId = toHex(status.clusterId);
     this.#clusterId ??= clusterId;
     if (clusterId !== this.#clusterId) {
-      const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: name a new directory`;
+      const message = `'${writer.path}' has the backup of another cluster, and a restored cluster counts as another: specify a new directory`;
       throw new ProgramError(message, { reason: "unsafe", code: "foreign_cluster" });
     }
     room?.onPoll(members);
@@ -474,7 +474,7 @@ function holdsOf(context: BackupContext): HistoryHolds {
   return new HistoryHolds(context);
 }
 
-/** The newest folder's records, or the reason why it cannot be continued. */
+/** The newest generation's records, or the reason why it cannot be continued. */
 async function chainIn(
   directory: BackupDirectory,
   recipients: readonly string[],

@@ -9,7 +9,7 @@ import { type Feed, HistoryGap } from "./change-feed.ts";
 // A position in the side log is the id, the revision and both times of the last entry that was read. No other history
 // has the same four numbers.
 
-/** Without a group, it reads home's side log. `backupId` tells this backup's marks from those of others. */
+/** Without a group, it reads the root group's side log. `backupId` tells this backup's marks from those of others. */
 export type Reader = Pick<Feed, "client" | "job"> & { readonly backupId: number; readonly group?: GroupId };
 
 type SideFeed = Feed & Reader & { readonly onSideEntry?: (entry: SideEntry) => void };
@@ -42,7 +42,7 @@ export async function sidePageAt(position: string, reader: Reader): Promise<Side
   throw new HistoryGap(
     found === "forgotten"
       ? "the cluster's history no longer has the changes since the last backup"
-      : "the cluster has another history than at the last backup: it was made anew, or set back",
+      : "the cluster has a different history than at the last backup: it was recreated or rolled back",
   );
 }
 

@@ -5,18 +5,18 @@ const DAY_MS = 24 * 3_600_000;
 /** 1970 began on a Thursday, and weeks begin on Monday. */
 const WEEK_OFFSET_MS = 3 * DAY_MS;
 
-/** What a backup keeps. Days and weeks are those of UTC, and count only if they have a full copy. */
+/** What a backup keeps. Days and weeks are those of UTC, and count only if they have a full backup. */
 export interface KeepRule {
-  /** Every moment that is at most this old. */
+  /** The window for point-in-time recovery. */
   readonly ms: number;
-  /** The first full copy of each of the last so many days, and weeks. */
+  /** The first full backup of each of the last so many days, and weeks. */
   readonly days: number;
   readonly weeks: number;
 }
 
 const DEFAULT_KEEP: KeepRule = { ms: 3 * DAY_MS, days: 7, weeks: 4 };
 
-/** A full copy is exact only together with its first file of changes. */
+/** A full backup is exact only together with its first file of changes. */
 export const COPY_RECORDS = 2;
 
 /** The directory's rule, with the parts that a run names. */
@@ -26,7 +26,7 @@ export function keepRuleOf(stored: KeepRule | undefined, named: Partial<KeepRule
 
 type Copy = Pick<BackupRecord, "until_ms" | "cluster_time_ms" | "revision">;
 
-/** A folder, and the record of its full copy unless that is damaged. */
+/** A generation, and the record of its full backup unless that is damaged. */
 export type DatedFolder = Pick<Folder, "name" | "begunMs" | "count"> & { readonly copy: Copy | undefined };
 
 export function withCopies(directory: BackupDirectory, folders: readonly Folder[]): readonly DatedFolder[] {
@@ -37,7 +37,7 @@ export function withCopies(directory: BackupDirectory, folders: readonly Folder[
 }
 
 /**
- * Decides how many records each folder keeps once there is a new full copy: all, or COPY_RECORDS. Folders that are to
+ * Decides how many records each generation keeps once there is a new full backup: all, or COPY_RECORDS. Generations that are to
  * go are left out.
  */
 export function keptRecords(
@@ -59,14 +59,14 @@ export function keptRecords(
   const copies = new Set([...firstOfEach(DAY_MS, rule.days), ...firstOfEach(7 * DAY_MS, rule.weeks)]);
   const kept: Record<string, number> = {};
   for (const [at, { name, count }] of folders.entries()) {
-    // A folder's moments end where the next one begins.
+    // A generation's points in time end where the next one begins.
     if ((agesMs[at + 1] ?? 0) < rule.ms) kept[name] = count;
     else if (copies.has(name)) kept[name] = Math.min(count, COPY_RECORDS);
   }
   return kept;
 }
 
-/** How old each full copy is at least. One whose record is damaged counts as being as young as the next. */
+/** How old each full backup is at least. One whose record is damaged counts as being as young as the next. */
 function agesOf(folders: readonly DatedFolder[], newest: Copy): readonly number[] {
   let [ageMs, later] = [0, newest];
   return folders

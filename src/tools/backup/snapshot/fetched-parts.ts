@@ -87,7 +87,7 @@ async function viewOf(client: Client): Promise<ShardView> {
   } catch (error) {
     if (!(error instanceof KvdError && error.failure.retryable)) throw error;
     const message =
-      "nothing was saved, because the groups serve nothing while home has no leader: start a majority, or see kvadm recover";
+      "nothing was saved, because the groups are unavailable while the root group has no leader: start a majority, or see kvadm recover";
     throw new ProgramError(message, { reason: "notApplied", code: "no_leader", cause: error });
   }
 }

@@ -59,7 +59,7 @@ export function partsOf(home: Part, others: readonly Part[], purpose: "backup" |
 }
 
 /**
- * Makes one snapshot in which home has every key, without history. Its manifest has its hash and its number of keys, so this
+ * Makes one snapshot in which the root group has every key, without history. Its manifest has its hash and its number of keys, so this
  * reads the parts once, and its chunks read them again.
  *
  * A part may have several rows for a key, and only its manifest says how many keys remain. So a temporary state in `scratch`

@@ -17,14 +17,14 @@ interface Copy {
   readonly scopes: readonly Scope[];
 }
 
-/** Shards that come from another group than the owner in home's map. */
+/** Shards that come from another group than the owner in the root group's map. */
 export interface StandIn extends Scope {
   readonly owner: GroupId;
   readonly source: GroupId;
 }
 
 /**
- * Decides from which state each key is taken, when the states of the groups were saved at different moments. Shards
+ * Decides from which state each key is taken, when the states of the groups were saved at different points in time. Shards
  * that moved in between are in two of them, or in none.
  */
 export class ShardCover {

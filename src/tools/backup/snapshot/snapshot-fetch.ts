@@ -24,7 +24,7 @@ export interface Source {
   readonly timeoutMs: number;
   /** The timeout for each chunk of a snapshot, if the user has set one. */
   readonly chunkTimeoutMs?: number | undefined;
-  /** The member that sends the snapshot of home; by default a follower. */
+  /** The member that sends the snapshot of the root group; by default a follower. */
   readonly sender?: Address | undefined;
 }
 

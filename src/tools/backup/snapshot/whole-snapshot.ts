@@ -14,7 +14,7 @@ const ATTEMPTS_MAX = 3;
 
 export interface Saved {
   readonly manifest: SnapshotManifest;
-  /** The node that sent the snapshot of home. */
+  /** The node that sent the snapshot of the root group. */
   readonly node: string;
   /** The other groups whose keys are in the snapshot. */
   readonly groups: readonly GroupId[];

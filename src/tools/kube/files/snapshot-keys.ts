@@ -45,7 +45,7 @@ export class SnapshotKeys implements KeyReader {
     if (rows === undefined)
       throw new SnapshotFileError(
         "not_a_snapshot",
-        "this is a bbolt file without etcd's buckets: name a snapshot of etcd",
+        "this is a bbolt file without etcd's buckets: specify an etcd snapshot",
       );
     const index = new SortedIndex<Span>(scratch, job.signal);
     const stage = new Stage(job, "indexed", file.bytes);

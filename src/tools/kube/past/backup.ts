@@ -1,5 +1,5 @@
-// Where the history ends, the cluster's backup goes on. It has full copies and every change in between, but a change
-// lacks the value that it replaced. So a reader starts at a full copy, and remembers the last value of each object.
+// Where the history ends, the cluster's backup goes on. It has full backups and every change in between, but a change
+// lacks the value that it replaced. So a reader starts at a full backup, and remembers the last value of each object.
 import { tmpdir } from "node:os";
 import type { RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
@@ -25,7 +25,7 @@ import type { Cluster } from "./registry.ts";
 /** Returns the private keys of an encrypted backup. */
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
 
-/** Folders whose changes follow each other without a gap, and whose times do not fall. */
+/** Generations whose changes follow each other without a gap, and whose times do not fall. */
 type Stretch = readonly { readonly full: BackupRecord; readonly last: BackupRecord }[];
 
 /** The newest backup of this cluster in these directories, or else why the first has none. */
@@ -40,7 +40,7 @@ export async function findBackup(
       const backup = new DirectoryBackup(path, ask);
       const isAhead = typeof revision === "number" && backup.next > revision + 1;
       const isOwn = backup.clusterId === toHex(cluster.client.clusterId) && !isAhead;
-      return isOwn ? backup : `the backup in ${path} is of another cluster`;
+      return isOwn ? backup : `the backup in ${path} belongs to another cluster`;
     } catch (error) {
       if (!(error instanceof ProgramError)) throw error;
       const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
@@ -77,7 +77,7 @@ export class DirectoryBackup implements Backup {
     this.#stretches = stretchesOf(this.#directory);
     const [first, last] = [this.#stretches.at(-1)?.[0]?.full, this.#stretches.at(-1)?.at(-1)?.last];
     if (first === undefined || last === undefined)
-      throw new BackupDamage(path, "has no full copy that can be read");
+      throw new BackupDamage(path, "has no readable full backup");
     this.fromMs = first.until_ms;
     this.copiesMs = this.#stretches.flat().map(({ full }) => full.until_ms);
     this.untilMs = last.until_ms;
@@ -130,7 +130,7 @@ export class DirectoryBackup implements Backup {
   }
 }
 
-/** Oldest first. It reads only the first and the last record of each folder, because a week may have 200,000. */
+/** Oldest first. It reads only the first and the last record of each generation, because a week may have 200,000. */
 function stretchesOf(directory: BackupDirectory): readonly Stretch[] {
   const stretches: Stretch[number][][] = [];
   for (const { name, count } of directory.folders) {
@@ -168,7 +168,7 @@ class Replay {
       let done = 0;
       for await (const page of source.rows()) {
         signal.throwIfAborted();
-        onProgress(done++ / source.manifest.chunks, "reading the full copy");
+        onProgress(done++ / source.manifest.chunks, "reading the full backup");
         for (const stored of page) {
           const row =
             stored.table === "keys" ? visibleRow(crypto, source.manifest.machine, stored) : undefined;
@@ -200,7 +200,7 @@ class Replay {
     const writes: Write[] = [];
     for (const { key, revision, timeMs, author, put } of changes.filter(({ key }) => wants(key))) {
       const [offset, length = 0, known = 0] = this.#spans.get(keyText(key)) ?? [];
-      // The full copy has the changes that were made while it was saved.
+      // The full backup has the changes that were made while it was saved.
       if (known >= revision) continue;
       if (timeMs >= sinceMs && timeMs <= untilMs) {
         const previous = offset === undefined ? undefined : await this.#read(offset, length);

@@ -57,7 +57,7 @@ export interface Risk {
     | "would_erase"
     | "reinstalled";
   readonly text: string;
-  /** The remedy, if it takes another restore. */
+  /** The fix, if it takes another restore. */
   readonly remedy?: (words: RemedyWords) => string;
 }
 
@@ -65,9 +65,9 @@ export interface Risk {
 export interface RemedyWords {
   /** Prints manifests instead of writing. */
   readonly manifests: string;
-  /** Chooses another moment. */
+  /** Chooses another point in time. */
   readonly moment: string;
-  /** Overrides the doubts. Unlike the others it is an instruction, such as "add X". */
+  /** Overrides the risk checks. Unlike the others it is an instruction, such as "add X". */
   readonly force: string;
 }
 
@@ -194,7 +194,7 @@ export function described(name: ObjectName, { before, after, time }: States, mod
   const fate = before === undefined ? "created" : after === undefined ? "deleted" : fateOf(old, now);
   const written =
     before && now && fate === "changed" && objectIn({ value: restoredValue(before.value, after?.value) });
-  // An object that exists keeps its version, or else is in doubt.
+  // An object that exists keeps its version, or else is considered risky.
   const changes = (written ? fieldChanges(now, written) : []).filter(
     (change) => !isNoise(change) && change.path[0] !== "apiVersion",
   );

@@ -29,7 +29,7 @@ const SEALED_RECORD: Risk = {
 
 export interface Wish extends RestoreMode {
   readonly scope: Scope;
-  /** Writes the objects in doubt too. */
+  /** Also writes risky objects. */
   readonly isForced?: boolean;
   /** A lower limit for the objects that differ. */
   readonly objectsMax?: number;
@@ -62,7 +62,7 @@ export async function choose(
   const review = async (current: Registry): Promise<void> => {
     if (!wish.isForced && !wish.asManifests) await doubts.raise(current, chosen);
     await leaveHomeless(current, chosen);
-    // An owner that was gone before that moment does not differ, and so is no candidate. A manifest needs no owner.
+    // An owner that was gone before that point in time does not differ, and so is no candidate. A manifest needs no owner.
     const longGone = await goneOwnersOf(current, wish.asManifests ? [] : otherOwnersOf(chosen, ownership));
     const leaveOrphan = (one: Candidate): boolean => {
       const gone = [

@@ -1,4 +1,4 @@
-// Without a time, a restore takes the state just before the deletion. This file finds that moment.
+// Without a time, a restore takes the state just before the deletion. This file finds that point in time.
 
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { Revisions } from "../../../client/options.ts";
@@ -31,7 +31,7 @@ export interface Search extends Past {
 }
 
 /**
- * Divides a scope into parts that one moment can bring back, in the order in which to restore them. Throws `bad_request`
+ * Divides a scope into parts that one point in time can bring back, in the order in which to restore them. Throws `bad_request`
  * if it finds no deletion.
  */
 export async function deletionsOf(
@@ -92,7 +92,7 @@ export async function lastDeletion(
 
 function refuseUnreadable(target: ObjectName, value: Uint8Array | undefined): void {
   if (value === undefined || !hasContents(target) || objectIn({ value })) return;
-  const message = `kvd cannot read ${visible(fullLabelOf(target))}, and so cannot tell when its deletion began; name a time`;
+  const message = `kvd cannot read ${visible(fullLabelOf(target))}, and so cannot tell when its deletion began; specify a time`;
   throw hinted("moment", misuse(message));
 }
 
@@ -113,7 +113,7 @@ async function deletionsInBackup(
   const found = new Map<ObjectName, Deletion>();
   const livedAt = new Map<ObjectName, number>();
   const canSearch = typeof backup !== "string" && (first > 1 || skipsHistory);
-  // Newest first and one full copy at a time, because most deletions that people look for are recent.
+  // Newest first and one full backup at a time, because most deletions that people look for are recent.
   let untilMs = Number.POSITIVE_INFINITY;
   for (const sinceMs of canSearch ? backup.copiesMs.toReversed() : []) {
     const missing = new Set<ObjectName | undefined>(sought.filter((target) => !found.has(target)));
@@ -185,7 +185,7 @@ async function lastBurst(cluster: Cluster, scope: Scope, search: Search): Promis
   throw hinted("anyState", misuse(`there is no deletion of ${scope.label}: ${reachText(search)}`));
 }
 
-/** The state of a moment: from the history if that has it, and else from the backup. */
+/** The state of a point in time: from the history if that has it, and else from the backup. */
 export async function stateAt(
   cluster: Cluster,
   search: Search,
@@ -202,6 +202,6 @@ export async function stateAt(
   if (from !== undefined) return { from, close: async () => undefined };
   if (typeof backup !== "string")
     return backup.stateAt(cluster, timeMs !== undefined && revision !== undefined ? timeMs - 1 : timeMs);
-  const message = `that moment is too old: ${reachText(search)}; name a backup`;
+  const message = `that point in time is too old: ${reachText(search)}; specify a backup`;
   throw hinted("backup", new KvdError({ ...failure("compacted", "not_applied", message), oldest: first }));
 }

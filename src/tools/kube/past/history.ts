@@ -24,16 +24,16 @@ export interface Window {
 /** The past before the history's start. */
 export interface Backup {
   readonly path: string;
-  /** It has every moment between these times. */
+  /** It can restore any point in this interval. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** The times of its full copies, oldest first. Before `fromMs` it has gaps. */
+  /** The times of its full backups, oldest first. Before `fromMs` it has gaps. */
   readonly copiesMs: readonly number[];
   /** The first revision that it lacks. */
   readonly next: number;
   /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
   visit(cluster: Cluster, window: Window, take: Taker): Promise<void>;
-  /** Kubernetes' keys at a moment, by default at the last one. */
+  /** Kubernetes' keys at a point in time, by default at the last one. */
   stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState>;
 }
 
@@ -80,7 +80,7 @@ function isInHistory({ first, firstMs }: Past, timeMs: number): boolean {
 export function reachText(past: Past): string {
   const { first, firstMs, backup } = past;
   const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
-  if (firstMs === 0) return "the history has every change since the move from etcd";
+  if (firstMs === 0) return "the history has every change since the migration from etcd";
   const history = `the history reaches back to ${time(firstMs)}`;
   if (first <= 1) return `${history}, when the cluster began`;
   if (typeof backup === "string") return `${history}, and ${backup}`;

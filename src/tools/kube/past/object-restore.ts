@@ -71,7 +71,7 @@ export async function planObjects(cluster: Cluster, asked: RestoreWish): Promise
     const problem = old
       ? "was already being deleted then;"
       : "did not exist then; check its name and namespace, or";
-    const message = `${visible(fullLabelOf(target))} ${problem} name a time before its deletion`;
+    const message = `${visible(fullLabelOf(target))} ${problem} specify a time before its deletion`;
     throw hinted("moment", misuse(message));
   }
   const choice = await choose(cluster, restore.steps(), wish);

@@ -1,6 +1,6 @@
 // One object that the API server cannot load makes every list of its kind fail, and a restarted server never gets ready.
 // kvd does not know that server's configuration. So it takes the objects that are stored now as witnesses: the server
-// reads them, and so it has their keys and their versions. An old value without a witness is in doubt. A value tells only
+// reads them, and so it has their keys and their versions. An old value without a witness is risky. A value tells only
 // the name of its key, and a rotation may keep that name. So the witness of a key must be unchanged since then.
 import type { Difference } from "../../../client/replies.ts";
 import { equalBytes } from "../../../core/base/bytes.ts";
@@ -31,7 +31,7 @@ const byManifest: Remedy = ({ manifests }) => `apply the output of ${manifests} 
 const byConversion: Remedy = ({ manifests }) =>
   `convert the output of ${manifests} to the version in kubectl api-resources, and apply that`;
 
-/** Finds the doubts about the objects of one plan. */
+/** Finds the risks of restoring the objects of one plan. */
 export class Risks {
   /** The old state of each definition that differs. */
   readonly #oldDefinitions = new Map<string, Fields | undefined>();
@@ -62,7 +62,7 @@ export class Risks {
     }
   }
 
-  /** Gives each object in doubt that reason. It reads the witnesses anew each time. */
+  /** Marks each risky object with the reason. It rereads the witnesses each time. */
   async raise(registry: Registry, candidates: readonly Candidate[]): Promise<void> {
     this.#answers = new Map();
     const wanted = candidates.filter(({ reason, fate }) => reason === undefined && fate !== "created");
@@ -81,7 +81,7 @@ export class Risks {
       return {
         code: "unknown_encoding",
         text: "its value is damaged, or in an encoding that kvd does not know",
-        remedy: ({ moment }) => `try another moment with ${moment}`,
+        remedy: ({ moment }) => `try another point in time with ${moment}`,
       };
     const definition = definitionOf(name.folder);
     const ofVersion = (): Promise<Risk | undefined> => {

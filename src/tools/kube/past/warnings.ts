@@ -45,7 +45,7 @@ export async function warningsOf(
     ...about(
       puts.filter(({ uid, fate }) => uid === undefined && fate !== "created"),
       "kvd cannot read the value, so it puts the bytes back without a check of owners or of a deletion that had begun; " +
-        "if the object vanishes again, name a time before its deletion",
+        "if the object vanishes again, specify a time before its deletion",
     ),
     ...about(
       await withLostVolumes(registry, claims, returning(VOLUMES)),
@@ -65,7 +65,7 @@ export async function warningsOf(
   return [
     ...about([...claims, ...returning(VOLUMES)], "a restore cannot bring back the content of a volume"),
     ...(asManifests ? ofManifests() : await ofStoredBytes()),
-    ...about(running(PODS), "the containers start anew, without their memory and local files"),
+    ...about(running(PODS), "the containers restart, without their memory and local files"),
     ...about(
       await withLostNodes(registry, running(PODS)),
       "its node is gone, so the Pod will not run; apply its manifest without spec.nodeName",
@@ -80,7 +80,7 @@ export async function warningsOf(
     ),
     ...about(
       halfwayRecords(puts),
-      "a command of Helm was under way then, so Helm will refuse to upgrade the release; name an earlier time, or run helm rollback",
+      "a Helm command was running then, so Helm will refuse to upgrade the release; specify an earlier time, or run helm rollback",
     ),
     ...(scope.doubt === undefined ? [] : [scope.doubt]),
     ...(await takenAddresses(registry, puts)),

@@ -181,7 +181,7 @@ async function endedLeases(
 /** The usual advice after an unknown outcome, to repeat a request by its id, does not apply here. */
 function incomplete(error: KvdError): ProgramError {
   const { code, message } = error.failure;
-  return new ProgramError(`the copy is not complete: ${message}; repeat the command once that is mended`, {
+  return new ProgramError(`the copy is not complete: ${message}; fix the problem and run the command again`, {
     reason: reasonOf(error.failure),
     code,
     cause: error,

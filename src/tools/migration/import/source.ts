@@ -192,6 +192,6 @@ function adviceFor(error: EtcdError): readonly [advice: string, hint?: Hint] {
     isEtcdError(error, "permissionDenied") ||
     /user name/.test(error.message)
   )
-    return ["name a user who may read all keys, such as root", "etcdLogin"];
+    return ["specify a user who may read all keys, such as root", "etcdLogin"];
   return ["check it with etcdctl endpoint health"];
 }

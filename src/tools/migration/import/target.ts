@@ -37,7 +37,7 @@ export class ImportTarget {
   /** Changes nothing. Refuses a cluster that has other keys than those of an incomplete copy. */
   static async open(client: Client, timeLeftMs: TimeLeft): Promise<ImportTarget> {
     if ((await client.shards.view()).map.prefixes.length > 0)
-      throw refusal("sharded", "this cluster has sharded prefixes, which etcd's clients cannot use");
+      throw refusal("sharded", "this cluster has sharded prefixes, which etcd clients cannot use");
     const target = new ImportTarget(client, timeLeftMs, (await client.get(MARKER)).record?.modRevision ?? 0);
     for await (const { key, record } of client.scan({ keysOnly: true })) target.#demandOwn(key, record);
     return target;

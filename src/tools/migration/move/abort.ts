@@ -38,7 +38,7 @@ export async function abortMove(move: Move, force: boolean): Promise<Aborted> {
     if (journal.plan !== plan.cluster_id && !force)
       throw unsafe(
         "other_move",
-        "this machine has moved with another plan: name that one, so that kvd can be asked for new writes",
+        "this machine was migrated with another plan: specify that one, so that kvd can be asked for new writes",
       );
     lost = await asAdmin(plan, plan.members, (client) =>
       writesSince(move, client, journal.member, journal.origin),

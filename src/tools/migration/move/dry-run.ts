@@ -28,7 +28,7 @@ import { directoryServices } from "./services.ts";
 import { startVerified } from "./serving.ts";
 import { addressOfUrl, DEFAULT_CLIENT_URL, isEverywhere } from "./verdicts.ts";
 
-// A rehearsal is the move itself, made while etcd serves: the same code restores a live snapshot, and starts a real node with
+// A dry run is the migration itself, made while etcd serves: the same code restores a live snapshot, and starts a real node with
 // the final settings and as the final user. Only its directory and its ports differ, and it is a cluster of one. Both stores
 // then get the same questions (questions.ts).
 
@@ -57,7 +57,7 @@ export async function rehearse(
   const { member } = own;
   const flags = own.running?.flags ?? flagsOf(member);
   const login = loginOf(move.login, own.running?.variables);
-  // An etcd that is stopping has closed its port, and a rehearsal would then only lengthen the outage.
+  // An etcd that is stopping has closed its port, and a dry run would then only lengthen the outage.
   if (!isStopped(member)) await portsOf(own, flags, prepared.config);
   const directory = dryRunDirectory(machine);
   return inTemporary(directory, async (made) => {
@@ -102,12 +102,12 @@ export function dryRunText({ name }: PlannedMember, { pauseMs, callers }: DryRun
     callers === 0
       ? ""
       : `, and has answered ${callers === 1 ? "one kind" : `${callers} kinds`} of client as etcd does`;
-  return `${name} has rehearsed the move${compared}; once etcd has stopped, kvd will serve in about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}`;
+  return `${name} has completed the dry run${compared}; once etcd has stopped, kvd will serve in about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}`;
 }
 
 const dryRunDirectory = (machine: Machine): string => `${machine.dataDirectory()}.rehearsal`;
 
-/** Removes what a rehearsal has left, if its command was killed. */
+/** Removes what a dry run has left, if its command was killed. */
 export async function endDryRun(machine: Machine): Promise<void> {
   const directory = dryRunDirectory(machine);
   await directoryServices(directory).stopNode();
@@ -218,6 +218,6 @@ async function unreached(call: RollCall, { job }: Move): Promise<Difference[]> {
   }
   return silent.map(({ name, endpoint }) => ({
     name: "udp",
-    text: `no datagram comes back from ${name} at ${endpoint}: open that UDP port in the firewalls, and rehearse on both machines at once`,
+    text: `no datagram comes back from ${name} at ${endpoint}: open that UDP port in the firewalls, and start the dry run on both machines at once`,
   }));
 }

@@ -1,4 +1,4 @@
-// Nobody uses etcd's certificates while kvd serves, so nobody notices when they expire or their authority is replaced. The
+// Nobody uses etcd's certificates while kvd serves, so nobody notices when they expire or their CA is replaced. The
 // trial etcd does not show it either: it has no peers, and it runs at another address. So they are checked here.
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
@@ -40,7 +40,7 @@ async function flawOf(
   if (own === undefined) return "it has no certificate";
   if (who === "peers" && !hasPeers) return undefined;
   if (isExpired(own)) return `it expired on ${expiryDayOf(own)}`;
-  // On other sites the door shows this very file, and the clients may trust an authority that etcd does not know.
+  // On other sites the etcd listener shows this very file, and the clients may trust a CA that etcd does not know.
   if (who === "clients" && !isKubeadms(paths[0])) return undefined;
   const host = addressOfUrl(flags.get(urlsFlag)?.split(",")[0] ?? "")?.host;
   if (host !== undefined && !(isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)))

@@ -26,7 +26,7 @@ export interface Configuration {
   /** The same, but paths are absolute, and those of the host. */
   readonly flags: EtcdFlags;
   readonly remarks: readonly Remark[];
-  /** What kvd does not fully understand. Each blocks the move. */
+  /** What kvd does not fully understand. Each blocks the migration. */
   readonly unclear: readonly string[];
   /** When its files last changed, or when the process was read; in ms since 1970. */
   readonly timeMs: number;
@@ -158,7 +158,7 @@ export class Reading {
 const CONFIGURATION = {
   name: "a configuration of etcd",
   bytesMax: HAND_WRITTEN_BYTES_MAX,
-  advice: "name etcd's process id, its manifest, its config file or its environment file",
+  advice: "specify etcd's process id, its manifest, its config file or its environment file",
 };
 const NEEDED_PATHS = /^(?:data-dir|wal-dir|cert-file|key-file|trusted-ca-file|client-crl-file)$/;
 const ONLY_INSIDE = "only etcd's container has this path: put it on a volume that outlasts the container";

@@ -12,7 +12,7 @@ import { lastStartOf, logPath, ownerOfSegment } from "./member-file.ts";
 import { PLAN, type Plan, type PlannedMember } from "./plan-file.ts";
 import { isSecret } from "./verdicts.ts";
 
-// The plan's directory keeps what a machine last saw of its etcd, and how the rehearsal ended. After the stop the move goes by
+// The plan's directory keeps what a machine last saw of its etcd, and how the dry run ended. After the stop the migration goes by
 // that record, although a later process may have had other flags or data. So it refuses if it finds a trace of one. Not every
 // process leaves a trace, so it warns unless it has itself watched etcd until the stop.
 
@@ -28,12 +28,12 @@ const RECORD = z.object({
   given: pairs,
   flags: pairs,
   hasPassed: z.boolean().default(false),
-  /** These stay until a rehearsal passes. */
+  /** These stay until a dry run passes. */
   obstacles: z.array(z.object({ name: z.string().optional(), text: z.string() })).default([]),
 });
 export type EtcdRecord = Configuration & z.infer<typeof RECORD>;
 
-/** How a rehearsal has ended. */
+/** The result of a dry run. */
 type Outcome = "passed" | readonly Obstacle[];
 
 export const recordName = ({ name }: PlannedMember): string => `${name}.etcd.json`;
@@ -60,7 +60,11 @@ export async function readRecord(
   try {
     return { ...RECORD.parse(JSON.parse(text)), source: path, remarks: [], unclear: [] };
   } catch (cause) {
-    throw localError("file", `'${path}' is damaged: remove it, and rehearse while etcd runs`, cause);
+    throw localError(
+      "file",
+      `'${path}' is damaged: remove it, and repeat the dry run while etcd is running`,
+      cause,
+    );
   }
 }
 
@@ -91,14 +95,17 @@ export async function demandLastProcess(
   const hasRestarted = record?.startMs !== undefined && record.startMs !== lastStartOf(member);
   const restart = `etcd has started again since ${seen}`;
   const obstacles = [
-    ...(record?.obstacles ?? []).map(({ name, text }) => ({ name, text: `in the last rehearsal: ${text}` })),
+    ...(record?.obstacles ?? []).map(({ name, text }) => ({ name, text: `in the last dry run: ${text}` })),
     ...laterCopies(member).map((path) => ({
       name: "copy",
       text: `this member has later run in '${path}', so writes may be missing from '${member.data_dir}'`,
     })),
   ];
   if (hasRestarted && saved === undefined)
-    obstacles.push({ name: "restart", text: `${restart}, so a new check of clients may be missing` });
+    obstacles.push({
+      name: "restart",
+      text: `${restart}, so a new client authentication setting may be missing`,
+    });
   const remedy = `start etcd, and use kvadm move run ${plan.directory} --wait`;
   const isAccepted = ({ name }: Obstacle) => name !== undefined && plan.ignored_flags.includes(name);
   demandNone(
@@ -110,7 +117,7 @@ export async function demandLastProcess(
   const facts = [
     record?.hasPassed
       ? "this command has not watched etcd stop"
-      : "this machine has never rehearsed the move",
+      : "this machine has not completed a dry run of the migration",
     hasRestarted ? restart : seen && `etcd may have changed since ${seen}`,
   ];
   const origin =
@@ -118,7 +125,7 @@ export async function demandLastProcess(
   say(
     `warning: ${facts.filter(Boolean).join(", and ")}\n` +
       `kvd takes the data in '${member.data_dir}', and the flags of ${origin}; ` +
-      `if etcd last ran with others, writes or checks of clients are lost: then run kvadm move abort, ${remedy}`,
+      `if etcd last ran with others, writes or client authentication settings are lost: then run kvadm move abort, ${remedy}`,
   );
 }
 

@@ -14,7 +14,7 @@ export function isKubeadms(path: string | undefined): path is string {
 /** How to renew one of kubeadm's certificates. With the cluster's own configuration, kubeadm would skip it. */
 export function renewalOf(path: string): string {
   const name = `${isKubeadms(path) ? "etcd-" : ""}${basename(path, ".crt")}`;
-  // A machine that has joined since the move has never had this file, and kubeadm renews only what exists.
+  // A machine that has joined since the migration has never had this file, and kubeadm renews only what exists.
   if (!existsSync(path)) return `kubeadm init phase certs ${name} (MOVING.md, Move back)`;
   return `kubeadm certs renew ${name} --config local.yaml (MOVING.md, Certificates)`;
 }

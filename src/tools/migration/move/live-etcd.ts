@@ -25,7 +25,7 @@ export async function sourceOf(flags: EtcdFlags, login: Login, options: GrpcOpti
     .filter((url) => addressOfUrl(url) !== undefined);
   const access = { ...login, urls: urls.length > 0 ? urls : [DEFAULT_CLIENT_URL] };
   const own = access.urls.some((url) => url.startsWith("https:")) ? flags.get("cert-file") : undefined;
-  // The configuration need not name the authority of the member's own certificate.
+  // The configuration need not name the CA of the member's own certificate.
   const secure = own && {
     tls: await clientTls(flags, login.tls),
     pinned: certificatesIn(await readPem(own))[0]?.raw,

@@ -46,20 +46,20 @@ const BEGUN = z.object({
   /** The plan's `cluster_id`. */
   plan: z.string(),
   member: PLANNED_MEMBER,
-  /** The text of the settings before the move; null if there was no such file. */
+  /** The text of the settings before the migration; null if there was no such file. */
   settingsBefore: z.string().nullable(),
 });
 const JOURNAL = z.discriminatedUnion("stage", [
-  /** The node's files are being made. The move has not started it. */
+  /** The node's files are being made. The migration has not started it. */
   BEGUN.extend({ stage: z.literal("restoring") }),
   /** It may have run. `moved`: it serves, and has been verified. */
   BEGUN.extend({ stage: z.literal(["started", "moved"]), offer: OFFER, origin: ORIGIN }),
-  /** On the way back. `revision` was kvd's before the door closed. `returned`: etcd has the data. */
+  /** On the rollback. `revision` was kvd's before the etcd listener closed. `returned`: etcd has the data. */
   BEGUN.extend({
     stage: z.literal(["closed", "returned"]),
     members: z.array(PLANNED_MEMBER),
     revision: z.number(),
-    /** The settings and the journal that open the door again. */
+    /** The settings and the journal that open the etcd listener again. */
     open: z.object({ settings: z.string(), journal: z.string().nullable() }),
   }),
 ]);
@@ -76,14 +76,14 @@ export interface Move {
   readonly etcdConfig: string | undefined;
   /** How long another machine may be silent. */
   readonly patienceMs: number;
-  /** What a rehearsal shows to both stores, besides what it finds. */
+  /** What a dry run shows to both stores, besides what it finds. */
   readonly login: Login;
   readonly job: Job;
   /** Tells the operator what to do next, while the command goes on. */
   readonly say: (text: string) => void;
 }
 
-/** The files that a move changes on one machine. Methods reject with a ProgramError. */
+/** The files that a migration changes on one machine. Methods reject with a ProgramError. */
 export class Machine {
   readonly services: Services;
   readonly #settingsPath: string;
@@ -95,13 +95,13 @@ export class Machine {
     this.#journalPath = join(services.settingsDirectory, "move.json");
   }
 
-  /** Undefined if no move has begun here. */
+  /** Undefined if no migration has begun here. */
   journal(): Journal | undefined {
     if (!existsSync(this.#journalPath)) return undefined;
     try {
       return JOURNAL.parse(JSON.parse(readFileSync(this.#journalPath, "utf8")));
     } catch (cause) {
-      const message = `cannot read '${this.#journalPath}': run this as root, and with the kvadm that began the move`;
+      const message = `cannot read '${this.#journalPath}': run this as root, and with the kvadm that began the migration`;
       throw localError("file", message, cause);
     }
   }
@@ -133,7 +133,7 @@ export class Machine {
     return log && log.recovered.end > FIRST_SLOT;
   }
 
-  /** The file of the way back. It exists until that has ended. */
+  /** The file of the rollback. It exists until that has ended. */
   fileForEtcd(): string {
     return join(dirname(this.dataDirectory()), "etcd.db");
   }
@@ -232,7 +232,7 @@ export async function setAside(directory: string, path: string): Promise<string 
   );
 }
 
-/** Moves these entries of a directory into a new folder within it, and returns that folder. */
+/** Moves these entries of a directory into a new directory within it, and returns that directory. */
 export function setAsideWithin(directory: string, names: readonly string[]): Promise<string> {
   const aside = `before-${timeStamp()}`;
   const move = async (path: string): Promise<string> => {
@@ -307,7 +307,7 @@ export class BlockedError extends ProgramError {
 }
 
 /** Throws a BlockedError that lists them. */
-export function demandNone(obstacles: readonly Obstacle[], { directory }: Plan, remedy = "mend that"): void {
+export function demandNone(obstacles: readonly Obstacle[], { directory }: Plan, remedy = "fix that"): void {
   if (obstacles.length === 0) return;
   const names = [...new Set(obstacles.flatMap(({ name }) => name ?? []))];
   const accepting =

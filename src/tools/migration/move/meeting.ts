@@ -25,9 +25,9 @@ const NOTE = z.object({
   name: z.string(),
   direction: z.enum(["to kvd", "back to etcd"]),
   offer: OFFER.optional(),
-  /** It has passed the checks of the way back. */
+  /** It has passed the checks of the rollback. */
   isReady: z.boolean().optional(),
-  /** Its door is closed. */
+  /** Its etcd listener is closed. */
   isClosed: z.boolean().optional(),
   /** The revision of the file for etcd that it serves. */
   fileRevision: z.number().optional(),

@@ -10,7 +10,7 @@ import { corruptionsIn } from "../snapshot/etcd-store.ts";
 import type { Plan, PlannedMember } from "./plan-file.ts";
 
 // A stopped member has a database and a log. The database has the log's entries up to its raft index. An acknowledged write
-// is in the logs of a majority, and so in the log that would win an election. The move therefore takes the newest database,
+// is in the logs of a majority, and so in the log that would win an election. The migration therefore takes the newest database,
 // and from that log the further entries up to the last index that a majority has. How etcd stopped does not matter.
 
 /** What a machine tells the others about its member's data. */
@@ -28,7 +28,7 @@ const LOG_START_BYTES = 512;
 
 type Directories = Pick<PlannedMember, "data_dir" | "wal_dir">;
 
-/** Where the data of a move come from. */
+/** Where the data of a migration come from. */
 export interface Choice {
   /** The member with the newest database, and the one with the best log. Among equals, each is the first. */
   readonly file: string;
@@ -67,8 +67,8 @@ export function isStopped(member: Directories): boolean {
 }
 
 /**
- * This time changes at each start of etcd, because etcd then tests whether it can write to the folder. etcd's log would
- * not show the restart of a follower. In ms since 1970; undefined without such a folder.
+ * This time changes at each start of etcd, because etcd then tests whether it can write to the directory. etcd's log would
+ * not show the restart of a follower. In ms since 1970; undefined without such a directory.
  */
 export const lastStartOf = ({ data_dir }: Directories): number | undefined =>
   statSync(join(data_dir, "member"), { throwIfNoEntry: false })?.mtimeMs;
@@ -114,7 +114,7 @@ export function demandPlanned(plan: Plan, member: PlannedMember, file: ReadableF
   if (corruption !== undefined) throw new ProgramError(corruption, { reason: "unsafe", code: "corrupt" });
   const segment = segmentsIn(logPath(member)).at(-1);
   if (segment === undefined) {
-    const message = `'${logPath(member)}' has no log of etcd, so nothing shows that its data are complete: name this machine's configuration`;
+    const message = `'${logPath(member)}' has no etcd log, so nothing shows that its data is complete: specify this machine's configuration`;
     throw hinted("etcdConfig", new ProgramError(message, { reason: "unsafe", code: "incomplete" }));
   }
   const { etcd_member_ids: ids, etcd_former_ids: former = [] } = plan;
@@ -174,6 +174,6 @@ export function entriesOf(log: Buffer, { log: name, raftIndex, lastIndex }: Choi
   const message =
     `etcd's logs reach index ${lastIndex}, but the newest file only ${raftIndex}, and the log of ${name} lacks some entries between, ` +
     "so writes may be missing: start etcd on all machines, and repeat kvadm move run with --wait; " +
-    "if a member does not start, its data are damaged: replace it, or restore etcd from a snapshot, and make a new plan";
+    "if a member does not start, its data is damaged: replace it, or restore etcd from a snapshot, and make a new plan";
   throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
 }

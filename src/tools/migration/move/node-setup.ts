@@ -36,7 +36,7 @@ import { propertiesOf } from "./systemd.ts";
 import { type TlsSetup, tlsSetupOf } from "./tls-setup.ts";
 import { HOSTS_SETTINGS, isEverywhere } from "./verdicts.ts";
 
-// The steps that make a node of a member. The move and its rehearsal both take them.
+// The steps that make a node of a member. The migration and its dry run both take them.
 
 /** Of etcd's file: a fetched copy, the index of its keys, and a data directory of twice its size. */
 const SPACE_FACTOR = 4;
@@ -80,7 +80,7 @@ export async function prepare(
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
   const { bavail, bsize } = statfsSync(nearestDirectory(directory));
   if (bavail * bsize < neededBytes) {
-    const message = `the move needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
+    const message = `the migration needs ${formatBytes(neededBytes)} of free space for '${directory}': free some, or defragment etcd`;
     throw localError("no_space", message);
   }
   const tls = await tlsSetupOf(settingsHere(member), machine.services);
@@ -97,7 +97,7 @@ export async function prepare(
   return { member, node, tls, settings, settingsBefore, config: machine.configOf(settings) };
 }
 
-/** A rehearsal runs outside the unit's sandbox, so it would not notice this. */
+/** A dry run runs outside the unit's sandbox, so it would not notice this. */
 async function demandWritable(directory: string): Promise<void> {
   const property = await propertiesOf("kvd.service");
   // ReadWritePaths does not override this.
@@ -117,7 +117,7 @@ async function demandWritable(directory: string): Promise<void> {
   throw localError("file", `kvd.service may not write to '${directory}': ${remedy}`);
 }
 
-/** Does not spell out the node's own address, so that the door follows a change of it. */
+/** Does not spell out the node's own address, so that the etcd listener follows a change of it. */
 function settingsHere({ settings, endpoint }: PlannedMember): PlannedMember["settings"] {
   const hasIpv6 = Object.values(networkInterfaces()).some((list) =>
     list?.some(({ family }) => family === "IPv6"),
@@ -248,7 +248,7 @@ async function writeNode(
     for (const [path, original] of originals)
       job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
   if (pem !== undefined) {
-    job.onNote("kubeadm no longer renews the door's certificate: kvadm cert renew does");
+    job.onNote("kubeadm no longer renews the etcd listener's certificate: kvadm cert renew does");
     job.onNote(
       "etcd's Pod is gone, so a backup job that uses kubectl exec on it will fail: see MOVING.md, Backups",
     );

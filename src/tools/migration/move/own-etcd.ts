@@ -108,7 +108,7 @@ export async function ownEtcd(search: Search, planned: PlannedMember, purpose: P
 
 /**
  * The record knows where an unchanged path lies on the host. On the way to kvd it also fills in a partial file, so that no
- * check of clients is lost. On the way back it does not, so that none is taken for granted.
+ * check of clients is lost. On the rollback it does not, so that none is taken for granted.
  */
 function updated(saved: Configuration, record: EtcdRecord | undefined, purpose: Purpose): Configuration {
   if (record === undefined) return saved;

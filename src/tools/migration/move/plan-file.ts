@@ -25,11 +25,11 @@ import { addressOfUrl } from "./verdicts.ts";
 export const PLAN_FILE = "plan.yaml";
 const FORMAT = 1;
 const HEAD =
-  "# SECRET: the plan of a move from etcd. Copy the whole directory to each machine, and keep it.\n";
+  "# SECRET: the plan for a migration from etcd. Copy the whole directory to each machine, and keep it.\n";
 export const PLAN = {
   name: "a plan",
   bytesMax: HAND_WRITTEN_BYTES_MAX,
-  advice: "name the directory that kvadm move plan wrote",
+  advice: "specify the directory that kvadm move plan wrote",
 };
 
 export const PLANNED_MEMBER = z.strictObject({
@@ -110,7 +110,7 @@ export function readNodeFile({ directory, cluster_id }: Plan, { name }: PlannedM
   const text = readPrivateFile(path);
   const node = named(path, () => parseNodeFile(text, new SystemCrypto()));
   if (toHex(node.clusterId) === cluster_id && plannedMember(node).name === name) return node;
-  const message = `'${path}' is of another node or another plan: copy the plan's whole directory again`;
+  const message = `'${path}' belongs to another node or another plan: copy the plan's whole directory again`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }
 

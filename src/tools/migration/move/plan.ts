@@ -55,9 +55,9 @@ export interface SiteReport {
   /** Undefined if etcd could not be asked, which is then a problem. */
   readonly etcd: LiveEtcd | undefined;
   readonly members: readonly PlannedMember[];
-  /** What blocks the move, besides flags. */
+  /** What blocks the migration, besides flags. */
   readonly problems: readonly (string | ProgramError)[];
-  /** The plan's directory, by name. Undefined if anything blocks the move. */
+  /** The plan's directory, by name. Undefined if anything blocks the migration. */
   readonly files: ReadonlyMap<string, string> | undefined;
 }
 
@@ -139,8 +139,8 @@ export async function planMove(request: PlanRequest, job: Job): Promise<SiteRepo
   );
   if (isOpen && !isLocal)
     problems.push(
-      "etcd lets in everyone, which kvd does only on loopback and without TLS: " +
-        "demand client certificates, or add the user root and users for the clients, and run etcdctl auth enable",
+      "etcd accepts unauthenticated clients, which kvd does only on loopback and without TLS: " +
+        "require client certificates, or add the user root and users for the clients, and run etcdctl auth enable",
     );
   const isBlocked = configurations.some(({ verdicts }) =>
     verdicts.some(({ verdict }) => verdict === "blocking"),
@@ -179,7 +179,7 @@ async function usualSources(): Promise<readonly string[]> {
     ({ source, flags }) =>
       `  ${source}: ${flags.get("data-dir")} at ${flags.get("listen-client-urls") ?? DEFAULT_CLIENT_URL}`,
   );
-  throw usageError(["several clusters of etcd run here: name one by its process id", ...lines].join("\n"));
+  throw usageError(["several etcd clusters run here: specify one by its process id", ...lines].join("\n"));
 }
 
 /** Where the other machines may have their configuration. */
@@ -197,7 +197,7 @@ async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" 
   };
 }
 
-/** The trial reads a snapshot as the move will read the real file, so it meets the same refusals. */
+/** The trial reads a snapshot as the migration will read the real file, so it meets the same refusals. */
 async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, job: Job): Promise<LiveEtcd> {
   const source = await sourceOf(own.flags, loginOf(login, isObserved(own) ? own.variables : undefined), {
     timeoutMs,
@@ -268,7 +268,7 @@ function ownersOf(
       : (members.find(({ peerURLs }) => peerURLs.some((url) => urls.includes(url))) ??
         members.find(({ name, ID }) => (index === 0 ? ID === askedId : name === one.flags.get("name"))));
     if (owner !== undefined) return owner;
-    const message = `'${one.source}' is of no member of the etcd in '${configurations[0]?.source}': name only one cluster's configurations`;
+    const message = `'${one.source}' belongs to no member of the etcd in '${configurations[0]?.source}': specify only one cluster's configurations`;
     throw new ProgramError(message, { reason: "usage", code: "foreign" });
   });
 }

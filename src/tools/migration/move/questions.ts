@@ -17,7 +17,7 @@ import type { EtcdFlags } from "./etcd-flags.ts";
 import type { Login } from "./live-etcd.ts";
 import { namesIn } from "./machine.ts";
 
-// A rehearsal asks etcd and kvd the same questions, as each caller that this machine can play, and compares who is let in.
+// A dry run asks etcd and kvd the same questions, as each caller that this machine can play, and compares who is let in.
 // No question changes anything: the write is a transaction whose condition never holds.
 
 /** A store's port on this machine. */
@@ -85,7 +85,7 @@ function pairsBeside(flags: EtcdFlags): readonly (readonly [path: string, pair: 
   const pairs = files.flatMap(({ path, chain }) => {
     const [own] = chain;
     const key = files.find(({ key }) => key !== undefined && own?.checkPrivateKey(key))?.key;
-    // An authority's key is for signing.
+    // A CA's key is for signing.
     if (key === undefined || (own?.ca && path === flags.get("trusted-ca-file"))) return [];
     return [
       [path, { cert: chain.join(""), key: `${key.export({ type: "pkcs8", format: "pem" })}` }] as const,
@@ -134,7 +134,7 @@ export async function differencesOf(
   const differences: Difference[] = [];
   let isAnyLetIn = false;
   for (const [index, caller] of callers.entries()) {
-    job.onProgress(index / callers.length, "asking etcd and kvd the same questions");
+    job.onProgress(index / callers.length, "comparing the responses of etcd and kvd");
     const differing = async (): Promise<readonly string[]> => {
       const [etcd, kvd] = await Promise.all(
         (["etcd", "kvd"] as const).map((store) =>
@@ -158,7 +158,7 @@ export async function differencesOf(
   }
   if (!isAnyLetIn)
     job.onNote(
-      "etcd has refused every client that was tried, so only refusals were compared: name a user or a certificate",
+      "etcd has refused every client that was tried, so only refusals were compared: specify a user or a certificate",
     );
   return differences;
 }

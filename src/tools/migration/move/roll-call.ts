@@ -8,7 +8,7 @@ import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { endpointOf, type Plan, type PlannedMember } from "./plan-file.ts";
 
-// While etcd runs, it holds the port of the meeting. So machines that rehearse call each other at kvd's UDP port, which also
+// While etcd runs, it holds the port of the meeting. So machines in a dry run contact each other at kvd's UDP port, which also
 // tries that path. A machine on which no command runs refuses the datagram, and that shows an open path as well.
 
 /** `absent`: the datagram arrives, but no command runs there. */

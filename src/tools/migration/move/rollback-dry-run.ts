@@ -14,13 +14,13 @@ import { accepts, callersOf, differencesOf } from "./questions.ts";
 import { execute } from "./services.ts";
 import { isEverywhere } from "./verdicts.ts";
 
-// The way back is rehearsed while kvd serves: a real etcd starts from the restored file, alone, on spare ports of loopback,
+// The rollback is tested while kvd serves: a real etcd starts from the restored file, alone, on spare ports of loopback,
 // and with the member's checks of clients. Both stores then get the same questions (questions.ts).
 
 const LOOK_EVERY_MS = 50;
 const LAST_WORDS_MAX = 400;
 
-/** The member as it runs in the rehearsal. */
+/** The member as it runs in the dry run. */
 export async function trialMember(member: PlannedMember, directory: string): Promise<PlannedMember> {
   const [client, peer] = await freePorts(2, "tcp");
   const settings = { ...member.settings, "etcd.listen": `127.0.0.1:${client}` };
@@ -102,6 +102,6 @@ export async function differencesFromEtcd(
 
 function startFailure(log: string): Error {
   const last = log.split("\n").findLast((line) => /fatal|panic|"error"| [CE] \| /.test(line)) ?? log.trim();
-  const message = `etcd does not start: ${last.slice(0, LAST_WORDS_MAX)}; mend its configuration, or name it`;
+  const message = `etcd does not start: ${last.slice(0, LAST_WORDS_MAX)}; fix its configuration, or specify it`;
   return hinted("etcdConfig", localError("etcd_start", message));
 }

@@ -11,7 +11,7 @@ import { propertiesOf } from "./systemd.ts";
 type Variables = Map<string, string>;
 
 const KINDS =
-  "name etcd's process id, kubeadm's etcd.yaml, etcd's config file, its environment file or its unit";
+  "specify etcd's process id, kubeadm's etcd.yaml, etcd's config file, its environment file or its unit";
 /** A comment, or an assignment. A value in quotes may have several lines. */
 const LINE =
   /[ \t]*(?:#.*(?<!\\)|(\w+)=(?:"((?:[^"\\$`]|\\\n)*)"|'([^']*)'|([^\n"'\\$`#;]*?))[ \t]*|)(?:\n|$)/y;
@@ -53,7 +53,7 @@ const POD = z.object({
 export async function readSaved(source: string): Promise<Configuration> {
   const read = await configurationIn(source, new Reading(source));
   if (read.given.size > 0 || read.unclear.length > 0) return read;
-  throw usageError(`'${source}' has no option of etcd: ${KINDS}`);
+  throw usageError(`'${source}' has no etcd option: ${KINDS}`);
 }
 
 async function configurationIn(path: string, reading: Reading): Promise<Configuration> {
@@ -124,7 +124,7 @@ function podStart(path: string, content: unknown, reading: Reading): Start {
   const container = containers.find(
     ({ name, command }) => name === "etcd" || basename(command[0] ?? "") === "etcd",
   );
-  if (container === undefined) throw usageError(`'${path}' is no Pod with a container of etcd: ${KINDS}`);
+  if (container === undefined) throw usageError(`'${path}' is not a Pod with an etcd container: ${KINDS}`);
   const variables: Variables = new Map();
   const expanded = (text: string): string =>
     text.replaceAll(/\$\((\w+)\)/g, (whole, name: string) => variables.get(name) ?? whole);

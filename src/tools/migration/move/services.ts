@@ -51,7 +51,7 @@ export interface Services {
   /** Why the node has ended, if it has and nothing starts it again. */
   lastWords(): string | undefined;
   restartNode(): Promise<void>;
-  /** `keyFile` is undefined in a plain cluster. */
+  /** `keyFile` is undefined in an unencrypted cluster. */
   startBackup(endpoint: string, keyFile: string | undefined): Promise<void>;
   stopBackup(): Promise<void>;
   stopNode(): Promise<void>;

@@ -55,9 +55,9 @@ export function untilServing(move: Move, client: Client): Promise<void> {
 }
 
 /**
- * Starts the node, and shows that it has what etcd's file had, and that its door is open. A cluster is founded only by all of
+ * Starts the node, and shows that it has what etcd's file had, and that its etcd listener is open. A cluster is bootstrapped only by all of
  * its members, and its id depends on the file, so this also shows that all have started from that file. Resolves to the
- * moment at which the door served, by `performance.now`.
+ * moment at which the etcd listener served, by `performance.now`.
  */
 export async function startVerified(move: Move, member: PlannedMember, origin: Origin): Promise<number> {
   await move.machine.services.startNode();
@@ -77,7 +77,7 @@ async function untilOpen(move: Move, client: Client, member: PlannedMember, orig
   if (toHex(clusterId) !== origin.clusterId)
     throw unsafe("foreign", `a node of another cluster answers at ${member.endpoint}`);
   const door = endpointOf(member.settings["etcd.listen"] ?? "");
-  await until(move, async () => (await accepts(door)) || `the door at port ${door.port} is closed`);
+  await until(move, async () => (await accepts(door)) || `the etcd listener on port ${door.port} is closed`);
 }
 
 async function compareKeys(move: Move, client: Client, member: PlannedMember, origin: Origin): Promise<void> {

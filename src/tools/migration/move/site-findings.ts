@@ -20,7 +20,7 @@ import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 const KUBEADM_CONFIG = "/registry/configmaps/kube-system/kubeadm-config";
 const API_SERVER_MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const SOON_MS = 30 * 24 * 3_600_000;
-/** The certificates that kubeadm no longer renews, relative to etcd's folder. The door has its own. */
+/** The certificates that kubeadm no longer renews, relative to etcd's directory. The etcd listener has its own. */
 const UNRENEWED = [
   [
     "../apiserver-etcd-client.crt",
@@ -28,8 +28,8 @@ const UNRENEWED = [
     "the API server cannot reach kvd after that; restart it with the new one",
   ],
   ["healthcheck-client.crt", "advice", "a backup job that uses it fails after that"],
-  ["server.crt", "advice", "the way back to etcd needs it"],
-  ["peer.crt", "advice", "the way back to etcd needs it"],
+  ["server.crt", "advice", "a rollback to etcd needs it"],
+  ["peer.crt", "advice", "a rollback to etcd needs it"],
 ] as const;
 
 type Local = Omit<Finding, "subject">;
@@ -91,9 +91,9 @@ async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
   if (existsSync(databasePath(member)) && !isStopped(member))
     found.push({
       severity: "critical",
-      evidence: `etcd runs on ${member.data_dir}, which lacks all writes since the move`,
+      evidence: `etcd runs on ${member.data_dir}, which lacks all writes since the migration`,
       consequence: "its clients read old data, and kvd never sees their writes",
-      remedy: `${stop ?? "stop etcd"}; when etcd has stopped, restart kvd and etcd's clients`,
+      remedy: `${stop ?? "stop etcd"}; when etcd has stopped, restart kvd and etcd clients`,
     });
   else if (stop !== undefined)
     found.push({

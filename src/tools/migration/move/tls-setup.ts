@@ -12,7 +12,7 @@ import type { Services } from "./services.ts";
 const PEM = {
   name: "a certificate, key or revocation list",
   bytesMax: 256 * 2 ** 20,
-  advice: "run this as root, on a machine of etcd",
+  advice: "run this as root, on an etcd host",
 };
 /** The names of the copies, beside kvd's settings. */
 const COPIES = {
@@ -63,7 +63,7 @@ export async function tlsSetupOf(
   return { settings, copies, pem };
 }
 
-/** Checks the pair. Returns it as one text if it is kubeadm's, which stops renewing it, and its authority can sign here. */
+/** Checks the pair. Returns it as one text if it is kubeadm's, which stops renewing it, and its CA can sign here. */
 async function renewablePem(settings: TlsSetup["settings"]): Promise<string | undefined> {
   const { "tls.cert": certPath, "tls.key": keyPath, "tls.ca": caPath } = settings;
   if (certPath === undefined || keyPath === undefined) return undefined;
@@ -79,13 +79,13 @@ async function renewablePem(settings: TlsSetup["settings"]): Promise<string | un
       ? [key, cert, ca].join("\n")
       : undefined;
   } catch (cause) {
-    const message = `'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form: name this machine's configuration`;
+    const message = `'${certPath}' and '${keyPath}' are not a certificate and its key in PEM form: specify this machine's configuration`;
     throw hinted("etcdConfig", localError("tls", message, cause));
   }
 }
 
 /**
- * The directory of the authority that signs the doors' certificates. Undefined if the doors use etcd's own files, so that no
+ * The directory of the CA that signs the etcd listeners' certificates. Undefined if the etcd listeners use etcd's own files, so that no
  * client sees kvd's. Throws a ProgramError if this machine lacks it.
  */
 export function etcdCaOf({ members: [member] }: Plan): string | undefined {
@@ -93,7 +93,7 @@ export function etcdCaOf({ members: [member] }: Plan): string | undefined {
   if (!isKubeadms(certificate)) return undefined;
   const directory = dirname(certificate);
   if (existsSync(join(directory, AUTHORITY_KEY_FILE))) return directory;
-  const message = `the API servers trust only etcd's authority, and this machine has no '${join(directory, AUTHORITY_KEY_FILE)}': run this on a control plane`;
+  const message = `the API servers trust only etcd's CA, and this machine has no '${join(directory, AUTHORITY_KEY_FILE)}': run this on a control plane`;
   throw hinted("authority", localError("tls", message));
 }
 

@@ -35,8 +35,8 @@ import { differencesFromEtcd, trialMember } from "./rollback-dry-run.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
 
-// The way back runs on every machine, with the meeting and the journal of the move (to-kvd.ts). Each machine rehearses
-// it first. Once all are there, each closes its door. The first member then saves the cluster as a file of etcd, and each restores that with
+// The rollback runs on every machine, with the meeting and the journal of the migration (to-kvd.ts). Each machine tests
+// it first. Once all are there, each closes its etcd listener. The first member then saves the cluster as a file of etcd, and each restores that with
 // etcd's own tool. A machine stops its node only when etcd's directory is ready.
 //
 // A machine may fail after others have stopped their nodes, and kvd can then no longer save a file. So the first member offers
@@ -62,7 +62,7 @@ interface BackOptions {
   readonly force: boolean;
 }
 
-/** This machine's part in the way back. Rejects with a ProgramError. */
+/** This machine's part in the rollback. Rejects with a ProgramError. */
 export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOptions): Promise<Returned> {
   const { machine } = move;
   await machine.services.demandUsable();
@@ -95,7 +95,7 @@ export async function moveToEtcd(move: Move, { tool, isDryRun, force }: BackOpti
       if (journal.stage === "closed") {
         await check();
         meeting.tell({ isReady: true });
-        if (journal !== begun) await meeting.gather("begun the way back", (note) => note.isReady);
+        if (journal !== begun) await meeting.gather("started the rollback", (note) => note.isReady);
         await closeEtcdApi(move, meeting, journal);
         revision = saves ? await save(move, meeting, journal, path) : await fetch(meeting, saver, path);
         if (revision < journal.revision)
@@ -155,8 +155,8 @@ function adviceAt(stage: Journal["stage"] | undefined): string {
   if (stage === "returned")
     return "etcd has the data here: repeat this command on all machines, and start etcd once it has the data on every machine that is left";
   if (stage === "closed")
-    return "the door is closed: repeat this command on all machines; to stay on kvd, run kvadm move abort on all, but only if none has reported that etcd has the data";
-  return "nothing was changed here; if a machine is gone for good, run kvadm member remove first";
+    return "the etcd listener is closed: repeat this command on all machines; to stay on kvd, run kvadm move abort on all, but only if none has reported that etcd has the data";
+  return "nothing was changed here; if a machine is permanently lost, run kvadm member remove first";
 }
 
 async function restorerOf(named: string | undefined): Promise<string> {
@@ -180,7 +180,7 @@ async function returningOf(move: Move, begun: Journal | undefined, force: boolea
   if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
     throw unsafe(
       "not_moved",
-      "kvd does not serve on this machine: to give up a half-done move, run kvadm move abort",
+      "kvd does not serve on this machine: to cancel an incomplete migration, run kvadm move abort",
     );
   const { members, revision } = await asAdmin(plan, plan.members, async (client) => {
     const { membership } = await client.operator.members({ signal: job.signal });
@@ -247,7 +247,7 @@ function returningMember({ members }: Plan, name: string, endpoint: string): Pla
 }
 
 /**
- * Takes the way back in a temporary directory while kvd serves, and returns how long that took. Without `force`, it rejects
+ * Performs the rollback in a temporary directory while kvd serves, and returns how long that took. Without `force`, it rejects
  * if etcd would treat a client differently.
  */
 async function rehearse(
@@ -257,12 +257,12 @@ async function rehearse(
 ): Promise<number> {
   const { member } = journal;
   const log = member.wal_dir;
-  // Unmounting is no remedy: once the disk is mounted again, etcd would replay its log from before the move.
+  // Unmounting is no fix: once the disk is mounted again, etcd would replay its log from before the migration.
   if (log && existsSync(log) && lstatSync(log).dev !== statSync(dirname(log)).dev)
     throw localError(
       "file",
       `etcd's --wal-dir '${log}' is a mount point, so it cannot be replaced: ` +
-        `change that flag to '${log}/log', and name that configuration with --etcd-config`,
+        `change that flag to '${log}/log', and specify that configuration with --etcd-config`,
     );
   const directory = join(member.data_dir, "rehearsal");
   return inTemporary(directory, async () => {
@@ -304,10 +304,10 @@ async function saveChecked(move: Move, { member, members }: Returning, sink: Sin
     for (const [setting, flag, isOn] of checks)
       if (isOn && member.settings[setting] === undefined)
         reasons.push(
-          `kvd has ${setting}, and etcd has no ${flag}: add it to etcd's flags (a config file overrides them all), and name that configuration with --etcd-config`,
+          `kvd has ${setting}, and etcd has no ${flag}: add it to etcd's flags (a config file overrides them all), and specify that configuration with --etcd-config`,
         );
     const isChecking = measures?.settings.get("etcd.trust_authority") === "off" && move.plan.is_encrypted;
-    // All machines may rehearse at once, and a node keeps only its newest snapshot.
+    // All machines may do a dry run at once, and a node keeps only its newest snapshot.
     const { access } = await saveTo(sink, client, move, endpointOf(member.endpoint));
     for (const { kind, text } of access.findings) {
       if (kind === "withdrawn")
@@ -343,7 +343,7 @@ async function closeEtcdApi({ machine }: Move, meeting: Meeting, journal: Return
 
 /** Returns the file's revision. */
 async function save(move: Move, meeting: Meeting, { members }: Returning, path: string): Promise<number> {
-  await meeting.gather("closed the door", (note) => note.isClosed);
+  await meeting.gather("closed the etcd listener", (note) => note.isClosed);
   const sink = await WholeFile.create(path, true);
   const saving = asAdmin(move.plan, members, async (client) => {
     await untilServing(move, client);
@@ -386,7 +386,7 @@ async function restore(
       ...(fresh.log ? [`--wal-dir=${fresh.log}`] : []),
       `--initial-advertise-peer-urls=${member.peer_url}`,
       `--initial-cluster=${members.map(({ etcd_name, peer_url }) => `${etcd_name}=${peer_url}`)}`,
-      // Members of another file, and those with the data from before the move, then belong to another cluster.
+      // Members of another file, and those with the data from before the migration, then belong to another cluster.
       `--initial-cluster-token=kvd-${toHex(hash).slice(0, 16)}`,
     ],
     "see that its disk has space",

@@ -34,11 +34,11 @@ import { RollCall } from "./roll-call.ts";
 import { startBackup, startVerified } from "./serving.ts";
 import { isEnabled, USUAL_UNIT } from "./systemd.ts";
 
-// The move replaces each member of etcd by a node of kvd on the same machine. One command runs on every machine, and
+// The migration replaces each member of etcd by a node of kvd on the same machine. One command runs on every machine, and
 // the commands meet at etcd's peer port. Each offers the raft index of its member's file, and all restore the newest
 // file. No node starts before all have restored a file with the same hash, and the cluster takes no write before all
 // have started. Each machine records its stage in a journal, so a repeated command goes on where it stopped. etcd's files
-// are only read, so a move that is given up loses none of etcd's data. Before a node starts, a fence keeps etcd
+// are only read, so a migration that is given up loses none of etcd's data. Before a node starts, a fence keeps etcd
 // from serving them (fence.ts).
 
 const LOOK_EVERY_MS = 100;
@@ -56,7 +56,7 @@ type Started = Extract<Journal, { stage: "started" | "moved" }>;
 type Place = Pick<OwnEtcd, "member" | "unit">;
 
 /**
- * This machine's part in the move. A `dry-run` only rehearses it. `wait` does that first if etcd still runs, and then waits for
+ * This machine's part in the migration. A `dry-run` only tests it. `wait` does that first if etcd still runs, and then waits for
  * etcd to stop. Rejects with a ProgramError.
  */
 export async function moveToKvd(move: Move, mode: "now" | "wait" | "dry-run"): Promise<Moved> {
@@ -110,7 +110,7 @@ async function recordedDryRun(
   return rehearsed;
 }
 
-/** Says when all machines are ready. If etcd is stopped before that, the outage has begun, and the move must not wait. */
+/** Says when all machines are ready. If etcd is stopped before that, the outage has begun, and the migration must not wait. */
 async function rehearseUntilStop(
   move: Move,
   own: OwnEtcd,
@@ -131,7 +131,7 @@ async function rehearseUntilStop(
       const missing = [...(await call.others(signal))].flatMap(([{ name }, state]) =>
         state === "ready" ? [] : name,
       );
-      const text = `do not stop etcd yet: this command has not rehearsed on ${missing.join(", ")}, or a firewall blocks kvd's UDP port`;
+      const text = `do not stop etcd yet: the dry run has not completed on ${missing.join(", ")}, or a firewall blocks kvd's UDP port`;
       if (missing.length === 0) break;
       if (text !== told) say(text);
       told = text;
@@ -146,7 +146,7 @@ async function rehearseUntilStop(
     const isGone = error instanceof ProgramError && error.code === "etcd_unavailable";
     if (job.signal.aborted || !(isGone || stop.signal.aborted)) throw error;
     if (!call.isReady)
-      job.onNote(`the rehearsal was given up, because ${isGone ? error.message : "etcd has stopped"}`);
+      job.onNote(`the dry run was aborted, because ${isGone ? error.message : "etcd has stopped"}`);
     job.onProgress(undefined, "waiting until etcd has stopped");
     while (!stop.signal.aborted) await pause(LOOK_EVERY_MS, job.signal);
   } finally {
@@ -167,7 +167,7 @@ async function meet(move: Move, next: Prepared | Started, unlock: () => void): P
       )
         throw unsafe(
           "old_file",
-          "etcd has run on this machine since its node was made, so the node's data are old",
+          "etcd has run on this machine since its node was made, so the node's data is old",
         );
       meeting.tell(
         { offer, ...("stage" in next && { restored: next.origin.hash }) },
@@ -201,7 +201,7 @@ async function ownOf(move: Move): Promise<OwnEtcd> {
   demandNone(obstacles, move.plan);
   if (own.member.is_assumed)
     move.job.onNote(
-      `no configuration of ${own.member.etcd_name} was found here, so it gets another member's checks of clients; if its own differ, name them`,
+      `no configuration of ${own.member.etcd_name} was found here, so it gets another member's client authentication settings; if its own differ, name them`,
       "etcdConfig",
     );
   return own;
@@ -213,12 +213,12 @@ function resumable({ plan, machine }: Move): Extract<Journal, { stage: "restorin
   if ("open" in journal)
     throw unsafe(
       "other_move",
-      "this machine is on its way back to etcd: finish with kvadm move back, or run kvadm move abort",
+      "this machine is being rolled back to etcd: finish with kvadm move back, or run kvadm move abort",
     );
   if (journal.plan === plan.cluster_id) return journal;
   throw unsafe(
     "other_move",
-    "this machine has begun a move with another plan: name that plan, or give it up with kvadm move abort",
+    "this machine has started a migration with another plan: specify that plan, or cancel it with kvadm move abort",
   );
 }
 
@@ -255,7 +255,9 @@ async function restoreTogether(
 ): Promise<Started> {
   const { plan, machine } = move;
   const { member, settingsBefore } = prepared;
-  const choice = choiceOf(await meeting.gather("stopped etcd and begun the move", (note) => note.offer));
+  const choice = choiceOf(
+    await meeting.gather("stopped etcd and started the migration", (note) => note.offer),
+  );
   const from = choice.file;
   const entries = entriesOf(
     choice.log === member.name ? log : await buffer(meeting.fetch(choice.log, "log")),
@@ -271,7 +273,7 @@ async function restoreTogether(
   const hashes = await meeting.gather("restored the file", (note) => note.restored);
   const others = [...hashes].flatMap(([name, hash]) => (hash === origin.hash ? [] : name));
   if (others.length > 0)
-    throw unsafe("other_file", `${others.join(", ")} restored another file than the newest, that of ${from}`);
+    throw unsafe("other_file", `${others.join(", ")} restored a file other than the newest, that of ${from}`);
   const started = { plan: plan.cluster_id, member, settingsBefore, stage: "started", offer, origin } as const;
   await machine.record(started);
   return started;

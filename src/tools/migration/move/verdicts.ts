@@ -19,11 +19,11 @@ export interface Verdict {
   readonly value: string;
   /** `ignored` is a blocking flag that the operator has given up. */
   readonly verdict: "carried over" | "not needed" | "blocking" | "ignored";
-  /** What it becomes, or why it does not; for a blocking flag also the remedy. */
+  /** What it becomes, or why it does not; for a blocking flag also the fix. */
   readonly note: string;
   /** The settings of kvd that it gives. Those of `tls` name etcd's own files. */
   readonly settings: Readonly<Record<string, string>>;
-  /** It cannot be given up, because kvd would have no door, or would lack a file that it needs. */
+  /** It cannot be given up, because kvd would have no etcd listener, or would lack a file that it needs. */
   readonly isFinal?: boolean;
 }
 
@@ -34,7 +34,7 @@ type Rule = (value: string, flags: EtcdFlags, choices: Choices) => Outcome;
 export interface Choices {
   /** Flags that may not block. */
   readonly ignored_flags: readonly string[];
-  /** These have `etcd.plain_http` if the door may do without TLS. */
+  /** These have `etcd.plain_http` if the etcd listener may do without TLS. */
   readonly settings: Verdict["settings"];
 }
 
@@ -94,10 +94,10 @@ const RULES: Readonly<Record<string, Rule>> = {
       ? notNeeded("it names no port")
       : carried({ "etcd.advertise": formatEndpoint(address) });
   },
-  "listen-client-http-urls": () => blocking("kvd serves JSON on the port of gRPC: point those clients there"),
+  "listen-client-http-urls": () => blocking("kvd serves JSON on the gRPC port: point those clients there"),
   "listen-metrics-urls": (value) =>
     /https:/i.test(value)
-      ? blocking("kvd's port for metrics has no TLS: scrape /metrics at the clients' port instead")
+      ? blocking("kvd's metrics port has no TLS: scrape /metrics on the client port instead")
       : listening("etcd.metrics_listen", value.split(",")),
   "cert-file": withTls((value) => carried({ "tls.cert": value })),
   "key-file": withTls((value) => carried({ "tls.key": value })),
@@ -106,14 +106,14 @@ const RULES: Readonly<Record<string, Rule>> = {
       "tls.ca": value,
       "tls.trust_roots": "on",
       "etcd.trust_authority": "on",
-      // With an authority, etcd demands a certificate even without --client-cert-auth.
+      // With a CA, etcd demands a certificate even without --client-cert-auth.
       ...(!isOn(flags.get("client-cert-auth")) && { "etcd.client_cert": "unnamed" }),
     }),
   ),
   "client-cert-auth": withTls((value, flags) => {
     if (!isOn(value)) return notNeeded("it is off");
     if (flags.has("trusted-ca-file")) return carried({ "etcd.client_cert": "required" });
-    return blocking("kvd does not trust the system's authorities: add --trusted-ca-file");
+    return blocking("kvd does not trust the system's CAs: add --trusted-ca-file");
   }),
   "client-crl-file": withAuthority((value) => carried({ "tls.crl": value })),
   "client-cert-allowed-hostname": withAuthority((value) => carried({ "tls.allowed_hosts": value })),
@@ -125,15 +125,13 @@ const RULES: Readonly<Record<string, Rule>> = {
       ? blocking("name etcd's files in DATA-DIR/fixtures/client with --cert-file and --key-file")
       : notNeeded("the files are named"),
   ),
-  "cipher-suites": withTls(() => blocking("kvd offers the ciphers of Node, and has no setting for them")),
+  "cipher-suites": withTls(() => blocking("kvd uses Node's default ciphers, and has no setting for them")),
   "tls-min-version": withTls((value) =>
     value === "TLS1.2" ? notNeeded("kvd's too") : blocking("kvd also accepts TLS 1.2"),
   ),
   "tls-max-version": () => notNeeded("each client chooses TLS 1.2 or 1.3"),
   cors: (value) =>
-    value === "*"
-      ? notNeeded("it is etcd's default")
-      : blocking("kvd refuses requests from the web pages of other sites"),
+    value === "*" ? notNeeded("it is etcd's default") : blocking("kvd rejects cross-origin requests"),
   "quota-backend-bytes": numbered((bytes) =>
     bytes <= 0
       ? notNeeded("without a quota, kvd uses what the disk has")
@@ -145,14 +143,14 @@ const RULES: Readonly<Record<string, Rule>> = {
   "max-txn-ops": numbered((count) =>
     count <= TXN_OPERATIONS_MAX
       ? carried({ "etcd.max_txn_ops": `${count}` })
-      : blocking(`kvd allows ${TXN_OPERATIONS_MAX}: see that no client needs more`, {
+      : blocking(`kvd allows ${TXN_OPERATIONS_MAX}: make sure that no client needs more`, {
           "etcd.max_txn_ops": `${TXN_OPERATIONS_MAX}`,
         }),
   ),
   "max-request-bytes": numbered((bytes) =>
     bytes <= VALUE_BYTES_MAX
       ? notNeeded(`kvd takes values of ${VALUE_BYTES_MAX} bytes`)
-      : blocking(`kvd takes values of ${VALUE_BYTES_MAX} bytes: see that no client writes larger ones`),
+      : blocking(`kvd takes values of ${VALUE_BYTES_MAX} bytes: make sure that no client writes larger ones`),
   ),
   "election-timeout": numbered((ms) =>
     ms > ELECTION_TIMEOUT_MS
@@ -191,12 +189,13 @@ const NOT_NEEDED: Readonly<Record<string, string>> = {
     feature-gates v2-deprecation`,
   "kvd's members always compare their data": `
     initial-corrupt-check corrupt-check-time compact-hash-check-enabled compact-hash-check-time`,
-  "kvd always stores what is left of a lease": "enable-lease-checkpoint enable-lease-checkpoint-persist",
-  "the door sends progress every 5 seconds": "watch-progress-notify-interval",
-  "the door has its own limits for connections": `
+  "kvd always persists the remaining TTL of a lease":
+    "enable-lease-checkpoint enable-lease-checkpoint-persist",
+  "kvd sends progress notifications every 5 seconds": "watch-progress-notify-interval",
+  "kvd has its own connection limits": `
     max-concurrent-streams grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout
     socket-reuse-address socket-reuse-port socket-options`,
-  "the door always serves JSON, and refuses browsers": "enable-grpc-gateway host-whitelist",
+  "the etcd API always serves JSON, and refuses browsers": "enable-grpc-gateway host-whitelist",
   "passwords stay, and clients log in again": "auth-token auth-token-ttl bcrypt-cost",
   "kvd has its own log, metrics and traces": `
     logger log-outputs log-output log-format log-package-levels debug enable-log-rotation
@@ -270,7 +269,10 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
   const secure = urls.filter((url) => /https:/i.test(url));
   if (secure.length > 0 && secure.length < urls.length) {
     const { settings } = listening("etcd.listen", secure);
-    return blocking("the door has one port, with TLS: move the clients of the other URLs there", settings);
+    return blocking(
+      "the etcd listener has one port, with TLS: move the clients of the other URLs there",
+      settings,
+    );
   }
   if (secure.length > 0 || urls.map(addressOfUrl).every((one) => one === undefined || isLoopback(one)))
     return listening("etcd.listen", urls);

@@ -53,9 +53,9 @@ function* changedChecks({ isEnabled, users }: AuthStore): Iterable<AccessFinding
   if (!isEnabled && users.length > 0)
     yield {
       kind: "unchecked",
-      text: "etcd will not check the users' passwords and rights until you run etcdctl auth enable",
+      text: "etcd will not check the users' passwords and permissions until you run etcdctl auth enable",
     };
-  // Every encrypted cluster has the founder, whose key is meant for kvadm.
+  // Every encrypted cluster has the initial admin, whose key is meant for kvadm.
   const names = users
     .filter((user) => user.passwordHash === "" && user.name !== FOUNDER)
     .map(({ name }) => name);
@@ -83,6 +83,6 @@ function withdrawn({ isEnabled, users }: AuthStore, trail: readonly AuditEntry[]
     kind: risks.length > 0 ? "withdrawn" : "advice",
     text:
       `etcd reads only a certificate's name, so it cannot tell one that kvadm key rotate or revoke has withdrawn: ${outcome}; ` +
-      "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new authority",
+      "list such certificates, and those of tls.crl, in etcd's --client-crl-file, or give etcd and its clients a new CA",
   };
 }

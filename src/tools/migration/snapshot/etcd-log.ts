@@ -3,7 +3,7 @@ import { join } from "node:path";
 import protobuf from "protobufjs/minimal.js";
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 
-// etcd's write-ahead log is a folder of segments. Each frame in a segment has the length of its record, and in the highest
+// etcd's write-ahead log is a directory of segments. Each frame in a segment has the length of its record, and in the highest
 // byte that of the padding. Zeros follow the last frame. A record has a type, the checksum of all data so far, and its data.
 
 export interface LogEntry {

@@ -53,7 +53,7 @@ export async function readEtcdStore(
   if (meta === undefined || changes === undefined)
     throw new SnapshotFileError(
       "not_a_snapshot",
-      "this is a bbolt file without etcd's buckets: name a snapshot of etcd",
+      "this is a bbolt file without etcd's buckets: specify an etcd snapshot",
     );
   const { floor, raftIndex } = readMeta(meta);
   const census = new Census();
@@ -89,7 +89,7 @@ export async function readEtcdStore(
 export function founderConflict({ users }: AuthStore, id: string): string | undefined {
   if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
   return (
-    `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all rights; ` +
+    `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all permissions; ` +
     "make the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
   );
 }

@@ -120,7 +120,7 @@ test("only a Job or Pod that will run is said to run again", async (t, client, k
     await client.delete(`${root}${kind}s/default/x`);
     const { status, stdout, stderr } = await kvcli(`kube restore ${kind}/x ${flags}`);
     t.strictSame(
-      [status, /runs again|start anew/.test(stdout + stderr)],
+      [status, /runs again|containers restart/.test(stdout + stderr)],
       [0, runs],
       JSON.stringify([fields, flags]),
     );

@@ -88,8 +88,7 @@ test("a record that is named or selected comes back deployed too", async (t, cli
 
 test("a record from the middle of a command is named", async (t, client, kvcli) => {
   const helm = helmOn(client);
-  const stdout =
-    /warning: secret\/sh.helm.release.v1.web.v1: a command of Helm was under way.*is incomplete/s;
+  const stdout = /warning: secret\/sh.helm.release.v1.web.v1: a Helm command was running.*is incomplete/s;
   await helm.install();
   await helm.mark("pending-upgrade");
   const at = await moment();

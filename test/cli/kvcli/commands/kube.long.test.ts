@@ -261,7 +261,7 @@ test("--at rolls an object back, but never over a change after the plan", async 
     ["kube restore ns/sealed", /cannot tell when its deletion began/],
     [line.replace("web", "wbe"), /did not exist then/],
     ["kube restore deploy/web", /it exists, and --at/],
-    ["kube restore deploy", /name one object/],
+    ["kube restore deploy", /specify one object/],
     ["kube restore deplyo/web", /no kind is named 'deplyo'/],
     ["kube changes --etcd-prefix /other", /no keys below \/other\//],
   ] as const)

@@ -190,7 +190,7 @@ t.test("an invalid request is refused, and no lease is granted for it", async (t
   t.match(await ask(`PUT ${LOCK}`, body({ lease: 77 })), { status: 404, json: { code: "lease_not_found" } });
   t.match(await ask(`POST ${LOCK}`, { ...body({ ttl: "1h" }), headers: { "idempotency-key": "a" } }), {
     status: 400,
-    json: { detail: /name a lease/ },
+    json: { detail: /specify a lease/ },
   });
   t.match(await ask(`DELETE ${LOCK}`), { status: 400, json: { detail: /lease=ID/ } });
   for (const path of ["/v1/locks/", "/v1/locks/a%zz", `/v1/locks/${"x".repeat(1_906)}`])

@@ -34,7 +34,7 @@ t.test("the report says who is behind and what helps, and counts no learner as a
     findings: [
       { remedy: /kvadm refetch n2/ },
       { subject: "n3", evidence: /behind/ },
-      { evidence: /never saved/ },
+      { evidence: /never backed up/ },
     ],
   });
 });

@@ -82,7 +82,7 @@ t.test("a new copy costs only the oldest folder, and backup and doctor say what 
   leave(wanted + 250_000);
   await run();
   t.strictSame(folders(), [2, 3, 4]);
-  t.match(notes, [/removed 000001-.* needs the room; the backup reaches back to 2/]);
+  t.match(notes, [/removed 000001-.* needs the space; the backup reaches back to 2/]);
   t.match((await kvadm("doctor")).stdout, /own backup takes 1.*reaches\s+back\s+to\s+2/s);
 });
 
@@ -131,7 +131,7 @@ t.test(
     leave(needed + 250_000);
     await client.put("small", "1");
     t.has(await run(), { changes: 1 });
-    t.match(notes.at(-1), /has paused its full copies/);
+    t.match(notes.at(-1), /has paused its full backups/);
     const { revision } = await client.put("larger", randomBytes(400_000));
     await t.rejects(run(), { reason: "local", message: /has paused, .*reaches back to 2/ });
     t.strictSame(folders(), [3]);

@@ -177,7 +177,7 @@ t.test("nothing is written if the file would lack the keys of the groups", async
   await cluster.runFor(10_000);
   await t.rejects(finished(save({ onWrite: () => t.fail("a part was written") })), {
     reason: "notApplied",
-    message: /nothing was saved.*while home has no leader/,
+    message: /nothing was saved.*while the root group has no leader/,
   });
 });
 

@@ -65,7 +65,7 @@ t.test(
     });
     t.strictSame(readdirSync(at("kvd")), ["kvd.yaml"]);
     await etcd.kill(0, "SIGTERM");
-    t.match(await kvadm("run", ...machine), { status: 5, stderr: /in the last rehearsal: .*own.pem/ });
+    t.match(await kvadm("run", ...machine), { status: 5, stderr: /in the last dry run: .*own.pem/ });
     await etcd.startAll();
 
     setUp("http.listen: off");

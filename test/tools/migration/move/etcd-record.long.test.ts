@@ -94,7 +94,7 @@ t.test("of two etcds with the same ids, only the chosen one moves", options, asy
   const { at, start, plan, run } = await siteOf(t);
   const [events, main] = [await start("events", 1), await start("m")];
   const recorded = () => readFileSync(at("plan/default.etcd.json"), "utf8");
-  t.match(await plan(), { status: 2, stderr: /several clusters/ });
+  t.match(await plan(), { status: 2, stderr: /several etcd clusters/ });
   t.match(await plan(main.pid, events.pid), { status: 5, stderr: /the same member's id/ });
   writeFileSync(at("flags"), main.command.join(" "));
   t.match(await plan(at("flags")), { status: 0 });
@@ -110,7 +110,7 @@ t.test("of two etcds with the same ids, only the chosen one moves", options, asy
   );
   t.match(recorded(), `"pid":${later.pid},`);
   await later.stop();
-  t.match(await run(), { status: 0, stderr: /never rehearsed.*\nkvd takes the data in '.*m2'/ });
+  t.match(await run(), { status: 0, stderr: /not completed a dry run.*\nkvd takes the data in '.*m2'/ });
 });
 
 t.test("a move with a damaged or missing file is refused, and makes no node", options, async (t) => {
@@ -123,9 +123,9 @@ t.test("a move with a damaged or missing file is refused, and makes no node", op
   const cases = [
     ["plan/plan.yaml", "format: 1", 2, /plan\.yaml: .*copy the plan's directory again/s],
     ["plan/plan.yaml", otherIds, 8, /has other members than the plan/],
-    ["plan/default.etcd.json", "{", 9, /json' is damaged: remove it, and rehearse/],
+    ["plan/default.etcd.json", "{", 9, /json' is damaged: remove it, and repeat the dry run/],
     ["m/member/snap/db", undefined, 9, /cannot read etcd's file .*ENOENT; name this machine's/],
-    [log, undefined, 8, /has no log of etcd/],
+    [log, undefined, 8, /has no etcd log/],
     [log, "", 7, /its log does not begin with the member's id/],
   ] as const;
   const etcdFiles = () => readdirSync(at("m"), { recursive: true }).sort();

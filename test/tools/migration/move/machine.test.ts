@@ -21,7 +21,7 @@ t.test("a journal that cannot be read does not pass for a move that has not begu
   const machine = new Machine(directoryServices(t.testdir({ "move.json": '{"stage":"later"}' })));
   t.throws(() => machine.journal(), {
     reason: "local",
-    message: /move\.json'.* the kvadm that began the move/,
+    message: /move\.json'.* the kvadm that began the migration/,
   });
 });
 

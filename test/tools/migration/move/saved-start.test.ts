@@ -153,8 +153,8 @@ t.test("a unit is what systemd says of it", async (t) => {
 
 t.test("what is no configuration of etcd is refused by its name", async (t) => {
   for (const text of ["", "PATH=/bin\n", "etcd:x:902:902::/var/lib/etcd:\n"])
-    await t.rejects(read(text), /form' has no option of etcd/);
+    await t.rejects(read(text), /form' has no etcd option/);
   const pod = "kind: Pod\nspec:\n  containers: [{ name: api, command: [kube-apiserver] }]\n";
-  await t.rejects(read(pod), /is no Pod with a container of etcd/);
+  await t.rejects(read(pod), /is not a Pod with an etcd container/);
   await t.rejects(readSaved(join(directory, "absent")), /cannot read .*ENOENT/);
 });

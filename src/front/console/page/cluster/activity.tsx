@@ -20,13 +20,13 @@ const PLOTS: readonly PlotKind[] = [
     title: "Write latency",
     unit: "ms",
     lines: { p50: "writeP50Ms", p99: "writeP99Ms" },
-    empty: "No client wrote through this node",
+    empty: "No writes on this node",
   },
   {
     title: "Read latency",
     unit: "ms",
     lines: { p50: "readP50Ms", p99: "readP99Ms" },
-    empty: "No client read from this node",
+    empty: "No reads on this node",
   },
   {
     title: "Disk sync",

@@ -19,7 +19,7 @@ export function ClusterMap({ report: { members, leader } }: { readonly report: C
       class="map"
       viewBox={`-115 ${middle - 112} 230 224`}
       role="img"
-      aria-label="The members and their paths"
+      aria-label="Cluster members and network links"
     >
       {placed.flatMap((from, index) =>
         placed

@@ -41,7 +41,7 @@ function Summary({ report }: { readonly report: ClusterReport }): VNode {
     Answering: `${answering} of ${members.length}`,
     "Can lose": spareVoters === undefined ? "–" : counted(spareVoters, "voter"),
     Keys: figure(report.keys),
-    [report.groups.length === 0 ? "Revisions/s" : "Home revs/s"]: figure(report.revisionsPerSecond),
+    [report.groups.length === 0 ? "Revisions/s" : "Root revs/s"]: figure(report.revisionsPerSecond),
   };
   return (
     <section class="summary">

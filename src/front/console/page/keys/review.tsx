@@ -36,7 +36,7 @@ export function Review({ write, isOvertaken, onBack, onDone }: ReviewProps): VNo
       <p class="key">{escaped(write.key)}</p>
       {isOvertaken && (
         <p class="notice warning">
-          This key has changed since you began to edit it. You would overwrite that change.
+          This key has changed since you started editing it. You would overwrite that change.
         </p>
       )}
       {write.kind === "delete-folder" ? (

@@ -61,7 +61,7 @@ export function Timeline({ settings, identity, onIdentity, onRows, onChoose }: T
       </ul>
       <ListEnd
         paged={{ items: isLoading ? undefined : rows, problem, ...more }}
-        empty="Nobody has changed such an object in this time."
+        empty="No matching objects changed in this period."
         more="Show older changes"
         loading={last ? "Reading older changes…" : "Loading…"}
       />

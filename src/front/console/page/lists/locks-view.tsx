@@ -52,7 +52,7 @@ export function LocksView(): VNode {
           paged={{ items: held?.locks, problem }}
           empty="No lock is held."
         />
-        {held?.more && <p class="muted">There are more locks than one list can hold.</p>}
+        {held?.more && <p class="muted">There are too many locks to show them all.</p>}
       </section>
       <section class="card stack">
         <h1>Leases</h1>

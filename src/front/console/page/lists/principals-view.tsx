@@ -40,7 +40,7 @@ export function PrincipalsView(): VNode {
         label="Principals"
         columns={COLUMNS}
         paged={{ items, problem }}
-        empty="There are no principals. The command kvadm key create makes one."
+        empty="There are no principals. Create one with kvadm key create."
       />
     </section>
   );

@@ -38,8 +38,7 @@ function Folder({ route }: { readonly route: Route }): VNode {
   const separator = unescaped(settings["separator"] ?? "/");
   const wanted = { prefix, separator, keys: settings["keys"] !== undefined };
   const { value: space, problem } = useAnswer((signal) => api.space(wanted, signal));
-  if (space === undefined)
-    return <ListEnd paged={{ problem }} empty="" loading="Adding up the keys and their history…" />;
+  if (space === undefined) return <ListEnd paged={{ problem }} empty="" loading="Calculating space usage…" />;
   const total = space.bytes + space.historyBytes;
   const linkOf = (name: Uint8Array): string =>
     name.at(-1) === separator[0] ? linkTo("space", name, settings) : linkTo("keys", name);
@@ -85,7 +84,7 @@ function Folder({ route }: { readonly route: Route }): VNode {
         empty={
           total === 0
             ? "There are no keys here."
-            : "There are no folders here. Tick “Single keys too” to list the keys."
+            : "There are no folders here. Select “Single keys too” to list the keys."
         }
       />
     </>

@@ -49,7 +49,7 @@ export function Table<Row>({ label, columns, paged, empty }: TableProps<Row>): V
   );
 }
 
-/** A bar of two parts, which are fractions of its full length. It repeats figures of its row, so screen readers skip it. */
+/** A bar of two parts, which are fractions of its full length. It repeats numbers of its row, so screen readers skip it. */
 export function Share({ parts }: { readonly parts: readonly [number, number] }): VNode {
   return (
     <span class="share" aria-hidden="true">

@@ -24,7 +24,7 @@ const FIELDS: readonly Field[] = [
   { kind: "flag", name: "all", label: "Unchanged keys too" },
 ];
 
-/** A folder at a moment of the past, compared with the present. */
+/** A folder at a past point in time, compared with the present. */
 export function PastView({ route }: { readonly route: Route }): VNode {
   const { root } = useViewer();
   const { from, all } = route.settings;
@@ -55,7 +55,7 @@ interface FolderProps {
   readonly withUnchanged: boolean;
 }
 
-/** Resolves an age once, so that the list and the restore mean the same moment. */
+/** Resolves an age once, so that the list and the restore mean the same point in time. */
 function Resolved({ typed, ...folder }: FolderProps & { readonly typed: string }): VNode {
   return useMemo(() => {
     try {
@@ -99,7 +99,7 @@ function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: 
         empty={
           withUnchanged
             ? "There were no keys here, and there are none now."
-            : "Nothing here differs from then."
+            : "Nothing here has changed since then."
         }
       />
       {isRestoring && <RestoreDialog prefix={prefix} from={from} moment={moment} onClose={close} />}

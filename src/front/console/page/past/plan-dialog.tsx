@@ -106,5 +106,5 @@ function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: b
 
 /** A restore takes several writes, so any failure may come after some of them. */
 function failureText({ detail }: Problem, noun: string): string {
-  return `The restore did not finish, and some ${noun}s may be back already: ${detail}. It is safe to press the button again.`;
+  return `The restore did not finish, and some ${noun}s may already be restored: ${detail}. It is safe to press the button again.`;
 }

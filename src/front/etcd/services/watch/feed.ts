@@ -19,7 +19,7 @@ export interface FeedListener {
 
 /**
  * One watch at the node that serves many cursors. It covers one range with all of their keys. The node pushes changes until
- * they fill a page, and the feed then asks for the next page, so a slow door is never flooded.
+ * they fill a page, and the feed then asks for the next page, so a slow listener is never flooded.
  */
 export class Feed {
   readonly cursors = new Set<Cursor>();

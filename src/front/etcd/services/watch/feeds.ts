@@ -9,7 +9,7 @@ import type { EtcdApi } from "../service.ts";
 import { asKvdError, type Cursor, type Scope } from "./cursor.ts";
 import { Feed, type FeedListener } from "./feed.ts";
 
-/** The feeds of one door. No poll can span a sharded prefix, so there is a feed for each gap between them: usually one. */
+/** The feeds of one listener. No poll can span a sharded prefix, so there is a feed for each gap between them: usually one. */
 export class Feeds implements FeedListener {
   /** Each of these is called whenever a feed has advanced. */
   readonly waiters = new Set<() => void>();
@@ -87,7 +87,7 @@ export class Feeds implements FeedListener {
       const prefix = this.#shardedIn(cursor.scope);
       if (prefix === undefined) this.add(cursor, found.revision);
       else {
-        const message = `${shownKey(prefix)} is now sharded, so etcd's clients cannot watch its keys`;
+        const message = `${shownKey(prefix)} is now sharded, so etcd clients cannot watch its keys`;
         cursor.failure = new KvdError(failure("cross_shard", "not_applied", message));
         cursor.onDue();
       }

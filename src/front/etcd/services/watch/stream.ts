@@ -21,15 +21,15 @@ const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
 export interface WatchLimits {
   readonly streamWatchesMax: number;
   readonly etcdWatchesMax: number;
-  /** A revision is sent whole, so the door has to hold it. A larger one cancels the watch. */
+  /** A revision is sent whole, so the listener has to hold it. A larger one cancels the watch. */
   readonly revisionBytesMax: number;
-  /** The watches of a door that may hold a large batch at the same time. The others get ordinary ones. */
+  /** The watches of a listener that may hold a large batch at the same time. The others get ordinary ones. */
   readonly catchUpsMax: number;
   /** How often a quiet watch with `progress_notify` is told its revision. */
   readonly progressMs: number;
 }
 
-/** What all streams of a door share. */
+/** State shared by all streams on a listener. */
 export interface SharedByStreams {
   readonly feeds: Feeds;
   readonly limits: WatchLimits;

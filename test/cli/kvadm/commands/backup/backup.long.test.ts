@@ -117,7 +117,7 @@ async function liveKeys(): Promise<Record<string, string>> {
 }
 
 t.test("doctor tells that there is no backup", async (t) => {
-  t.match((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /^advice .*never saved this cluster/m);
+  t.match((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /^advice .*never backed up this cluster/m);
 });
 
 t.test("every moment is restored, also across full copies, and files never change", async (t) => {
@@ -179,7 +179,7 @@ t.test("the node's metrics tell how far the last backup reaches, also after a re
   await cluster.restart("n1");
   await client.get("start");
   await until("HTTP answers", () => fetch(`${cluster.urls()[0]}/metrics`).catch(() => undefined));
-  t.notMatch((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /never saved/);
+  t.notMatch((await runAt(cluster, KVADM, ["doctor"], "60s")).stdout, /never backed up/);
   const { spans } = await json("ls @/main");
   const metrics = await (await fetch(`${cluster.urls()[0]}/metrics`)).text();
   t.equal(Number(/^kvd_backup_time_seconds (.*)/m.exec(metrics)?.[1]), Date.parse(spans[0].until) / 1000);
@@ -292,7 +292,7 @@ t.test("a backup that outgrows its size loses its oldest folders, and never the 
   for (const _ of [1, 2]) await backup("run --to @/small --full-every 1ms --keep-size 100%");
   t.strictSame(folders(), [1, 2]);
   t.match(await backup("run --to @/small --keep-size 1"), {
-    stderr: /removed 000001-.*\n.*the newest folder alone/,
+    stderr: /removed 000001-.*\n.*the newest generation alone/,
   });
   t.strictSame(folders(), [2]);
   t.match(await backup("verify @/small"), { status: 0 });
@@ -669,7 +669,7 @@ t.test("a time that the clock has shown twice is restored only with its folder",
   t.strictSame((await restored(`@/twice --at ${time} --folder ${fresh}`)).keys, await liveKeys());
   t.match(await backup("restore @/twice --folder 7 --out @/none.snap"), {
     status: 2,
-    stderr: /no folder '7'/,
+    stderr: /no generation '7'/,
   });
 });
 
@@ -803,9 +803,9 @@ t.test("a cluster that was made anew under the same id gets a full copy", async 
   t.teardown(() => fresh.close());
   await fresh.put("only", "this");
   await fresh.advanceRevision(revision);
-  t.match(await backup("run --to @/anew"), { status: 0, stderr: /gap, because .* made anew/ });
+  t.match(await backup("run --to @/anew"), { status: 0, stderr: /gap, because .* recreated/ });
   t.strictSame((await restored("@/anew")).keys, { only: "this" });
-  t.match(await backup("restore @/anew --out @/out.snap --force"), { stderr: /follows a gap.*made anew/ });
+  t.match(await backup("restore @/anew --out @/out.snap --force"), { stderr: /follows a gap.*recreated/ });
   t.match(await json("verify @/anew"), { spans: { length: 2 }, damaged: { length: 0 } });
 });
 

@@ -267,7 +267,7 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
       });
     t.match(await look(plain, "--user", "root:unused"), { status: 0 });
     for (const line of ["user add root:a:b", "auth enable"]) t.equal(etcdctl(line).status, 0);
-    t.match(await look(plain), { status: 5, stderr: /name a user who may read all keys/ });
+    t.match(await look(plain), { status: 5, stderr: /specify a user who may read all keys/ });
     t.match(await look(plain, "--user", "root:wrong"), { status: 5, stderr: /check --user and --password/ });
     t.match(await look(plain, "--user", "root:a:b"), { status: 0 });
     const environment = { ETCDCTL_USER: "root", ETCDCTL_PASSWORD: "a:b" };

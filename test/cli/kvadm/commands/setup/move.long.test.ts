@@ -88,7 +88,8 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   const before = files();
   t.match(await on(0, "run", "--timeout=1s"), {
     status: 3,
-    stderr: /warning: .* never rehearsed.*\n.*--wait\n[^$]*no answer from n1 .*\n.*nothing was changed here/,
+    stderr:
+      /warning: .* not completed a dry run.*\n.*--wait\n[^$]*no answer from n1 .*\n.*nothing was changed here/,
   });
   const oldOf = (member: number) => describe(member, `--data-dir=${dir}/old-${member}`);
   const old = await Promise.all(MEMBERS.map((member) => on(member, "run", "--ignore=copy", oldOf(member))));
@@ -97,7 +98,7 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
   for (const member of MEMBERS) describe(member);
   copyFileSync(join(plan, "n0.node"), join(dir, "n0.node"));
   copyFileSync(join(plan, "n1.node"), join(plan, "n0.node"));
-  t.match(await on(0, "run"), { status: 8, stderr: /n0.node' is of another node or another plan/ });
+  t.match(await on(0, "run"), { status: 8, stderr: /n0.node' belongs to another node or another plan/ });
   copyFileSync(join(dir, "n0.node"), join(plan, "n0.node"));
 
   t.match(await onAll("run"), [/1 keys at revision 2 are verified/, /are verified/, /are verified/]);
@@ -134,10 +135,10 @@ t.test("three members with passwords move to kvd and back", { skip, timeout: 900
     const restorer = isInstalled("etcdutl") ? "etcdutl" : "etcdctl";
     writeFileSync(join(dir, "restorer"), `#!/bin/sh\n${failing}\nexec ${restorer} "$@"`, { mode: 0o755 });
     t.match(await Promise.all(MEMBERS.map((one) => on(one, "back", `--etcdutl=${dir}/restorer`))), [
-      { stderr: member === 0 ? /the door is closed: repeat/ : /etcd has the data here: repeat/ },
-      { stderr: /the door is closed: repeat/ },
+      { stderr: member === 0 ? /the etcd listener is closed: repeat/ : /etcd has the data here: repeat/ },
+      { stderr: /the etcd listener is closed: repeat/ },
       // It may have restored the file before it hears of the failure, but it must not leave as if all were done.
-      { stderr: /(?:the door is closed|etcd has the data here): repeat/ },
+      { stderr: /(?:the etcd listener is closed|etcd has the data here): repeat/ },
     ]);
   }
   await onAll("back");

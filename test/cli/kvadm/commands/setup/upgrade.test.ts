@@ -44,5 +44,8 @@ t.test(
 );
 
 t.test("a finish without an answer warns that no node may go back", async (t) => {
-  await t.rejects(finish("y", VERSION), { reason: "unknown", message: /no answer; let no node go back/ });
+  await t.rejects(finish("y", VERSION), {
+    reason: "unknown",
+    message: /no answer; do not downgrade any node/,
+  });
 });

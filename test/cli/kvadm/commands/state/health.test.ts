@@ -84,7 +84,7 @@ t.test(
     const { findings } = JSON.parse(stdout);
     t.same(
       findings.filter((finding: Finding) => !ofTheMachine(finding)).map(({ evidence }: Finding) => evidence),
-      ["kvadm backup run has never saved this cluster"],
+      ["kvadm backup run has never backed up this cluster"],
     );
     t.equal(status, findings.every(({ severity }: Finding) => severity === "advice") ? 0 : 7);
     // A link that is replaced counts afresh, as when two nodes have dialled each other at once.
@@ -105,7 +105,7 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
   const ofTheCluster = findings.filter((finding: Finding) => !ofTheMachine(finding));
   t.match(ofTheCluster, [
     { subject: "n2", severity: "warning" },
-    { subject: "cluster", severity: "advice", evidence: /has never saved this cluster/ },
+    { subject: "cluster", severity: "advice", evidence: /has never backed up this cluster/ },
   ]);
   t.match(await kvadm("is-healthy"), { status: 7, stdout: "no\n" });
   t.match(await kvadm("is-ready", "n2"), { status: 1, stdout: "no\n" });
