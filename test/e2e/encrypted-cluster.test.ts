@@ -19,7 +19,7 @@ t.teardown(async () => {
 });
 
 /** The commands of the manual, with directories of the test. */
-const GUIDE = readFileSync(join(REPOSITORY, "docs/OPERATIONS.md"), "utf8");
+const GUIDE = readFileSync(join(REPOSITORY, "docs/guides/install.md"), "utf8");
 const section = /### Without systemd\n([\s\S]*?)\n#/.exec(GUIDE)?.[1] ?? "";
 const [init = "", start = ""] = statementsOf(section)
   .filter(({ kind }) => kind === "block")

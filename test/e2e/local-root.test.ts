@@ -55,7 +55,7 @@ t.test(
         const commands = removal.stderr.match(/^ {2}kvadm .*\n/gm) ?? [];
         t.equal(commands.length, 4);
         t.match(
-          readFileSync(join(REPOSITORY, "docs/OPERATIONS.md"), "utf8"),
+          readFileSync(join(REPOSITORY, "docs/guides/members.md"), "utf8"),
           commands.join(" "),
           "the runbook runs them",
         );

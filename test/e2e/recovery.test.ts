@@ -16,7 +16,9 @@ import { statementsOf } from "../framework/machines/statements.ts";
 import { runAt } from "../framework/processes/run-at.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 
-const PAGE = readFileSync(join(REPOSITORY, "docs/RECOVERY.md"), "utf8");
+const GUIDES = ["undo", "backup"]
+  .map((name) => readFileSync(join(REPOSITORY, `docs/guides/${name}.md`), "utf8"))
+  .join("");
 const [FOLDERS, FOLDER_KEYS] = [20, 500];
 const PATIENT = { timeout: 300_000 };
 
@@ -44,7 +46,7 @@ function type(line: string, keyFile = ADMIN_KEY) {
 
 /** The commands in the blocks of one section of the page. */
 function commandsUnder(heading: string): readonly string[] {
-  const section = PAGE.split(/^## /m).find((text) => text.startsWith(heading)) ?? "";
+  const section = GUIDES.split(/^## /m).find((text) => text.startsWith(heading)) ?? "";
   return statementsOf(section).flatMap(({ kind, text }) => (kind === "block" ? text : []));
 }
 
@@ -85,7 +87,7 @@ for (const prefix of ["app/", "users/"]) {
     async (t) => {
       if (isSharded) await admin.shards.spread(prefix, 2).then(() => admin.shards.settled());
       await fill(prefix);
-      const [backUp = ""] = commandsUnder("Backups").map((line) => line.replace("/srv/kvd", BACKUP));
+      const [backUp = ""] = commandsUnder("Backup commands").map((line) => line.replace("/srv/kvd", BACKUP));
       t.match(await type(backUp), { status: 0, stdout: /a full copy/ });
       await admin.putAll(
         Array.from({ length: 100 }, (_, index) => [`${prefix}3/${index}`, "after the copy"]),
@@ -104,7 +106,7 @@ for (const prefix of ["app/", "users/"]) {
             .replace(/\b(?:30m|14:05)\b/, before),
         );
 
-      const [summary, diff, history, watch, get, ...unknown] = commandsUnder("Who and when");
+      const [summary, diff, history, watch, get, ...unknown] = commandsUnder("Find what changed");
       t.strictSame(unknown, [], "the test knows every command of the page");
       const found = await follow(summary);
       const [, first = ""] = /^10000 +deleted +deploy +(\S+)/m.exec(found.stdout) ?? [];
@@ -122,7 +124,7 @@ for (const prefix of ["app/", "users/"]) {
         const offered = await type(`${/kvcli restore .*/.exec(stderr)?.[0]} --dry-run -o json`);
         t.match(offered.stdout.slice(-200), /"put":10000,"delete":0,"leave":0/, stderr);
       }
-      const [restore, ...others] = commandsUnder("Undo");
+      const [restore, ...others] = commandsUnder("Restore keys");
       t.match(await follow(`${restore} --yes`), {
         status: 0,
         stdout: /^restored: 10000 put, 0 deleted, 0 left$/m,
@@ -182,7 +184,7 @@ async function replaceNodes(snapshot: () => Promise<string>): Promise<string> {
 
 t.test("after all three disks are lost, the backup brings the keys back", PATIENT, async (t) => {
   const [app, users] = [present(lost.get("app/"), "deleted"), present(lost.get("users/"), "deleted")];
-  const [run, ls, verify, changes, some, all, ...unknown] = commandsUnder("Backups");
+  const [run, ls, verify, changes, some, all, ...unknown] = commandsUnder("Backup commands");
   t.strictSame(unknown, [], "the test knows every command of the page");
   const file = join(directory, "kvd.snap");
   const follow = (line = "", time = "", keyFile = ADMIN_KEY) =>

@@ -108,9 +108,9 @@ t.test("a restart waits five seconds at most, because systemd never resets the d
 });
 
 t.test("the unit names documentation that the build makes or the repository has", async (t) => {
-  t.equal(valueFor("Documentation"), "man:kvd(8) file:///usr/share/doc/kvd/OPERATIONS.md");
+  t.equal(valueFor("Documentation"), "man:kvd(8) file:///usr/share/doc/kvd/guides/operate.md");
   t.ok(manPages().has("kvd.8"));
-  t.ok(existsSync(join(ROOT, "docs/OPERATIONS.md")));
+  t.ok(existsSync(join(ROOT, "docs/guides/operate.md")));
 });
 
 t.test("the check would see a misspelt key, a bad value and a missing program", { skip }, async (t) => {

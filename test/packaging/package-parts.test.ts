@@ -20,8 +20,8 @@ t.test("every link of the packaged manual leads to a packaged file", async (t) =
     targets.filter((target) => !files.has(target)),
     [],
   );
-  t.match(files.get("README.md"), "](OPERATIONS.md");
-  t.match(files.get("OPERATIONS.md"), "](SECURITY.md#");
+  t.match(files.get("README.md"), "](guides/");
+  t.match(files.get("guides/install.md"), "](../SECURITY.md#");
 });
 
 t.test("the build warns of a Node that gets no more fixes", async (t) => {

@@ -3,41 +3,50 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse } from "yaml";
 import { unreachable } from "../../src/core/base/assert.ts";
+import { ALARM_KINDS } from "../../src/core/wire/alarm.ts";
 import { withDirectory } from "../framework/clusters/with-cluster.ts";
 import { Host } from "../framework/machines/host.ts";
 import { distinct, type Statement, statementsOf } from "../framework/machines/statements.ts";
 import { REPOSITORY } from "../framework/repository.ts";
-import { sourceFiles } from "../framework/source-files.ts";
 import { until } from "../framework/until.ts";
 import { rowOf, rows, treatmentOf } from "./treatments.ts";
 
 const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");
-const GUIDE = "docs/OPERATIONS.md";
-const TROUBLESHOOTING = "docs/TROUBLESHOOTING.md";
-const RECOVERY = "docs/RECOVERY.md";
-const BESIDES_RESTORES = /^.*?(?=\n## A lost cluster)/s;
-const INCIDENT = /^## What just happened\?.*?(?=^## )/ms;
-const PLAIN_CLUSTER = /^## A plain cluster on one host\n.*/ms;
+/** Each page continues with the cluster of the previous one. test/e2e/recovery.test.ts covers undo and backups. */
+const PAGES = [
+  "docs/guides/install.md",
+  "docs/guides/set-up-cluster.md",
+  "docs/guides/automate.md",
+  "docs/guides/operate.md",
+  "docs/guides/upgrade.md",
+  "docs/guides/members.md",
+  "docs/guides/users.md",
+  "docs/guides/tls.md",
+  "docs/guides/monitor.md",
+  "docs/concepts/disk-space.md",
+  "docs/guides/leadership.md",
+  "docs/guides/restore.md",
+  "docs/guides/troubleshoot.md",
+  "docs/guides/repair-node.md",
+  "docs/reference/alarms.md",
+  "docs/guides/respond-to-alerts.md",
+  "docs/guides/lost-quorum.md",
+];
+/** test/e2e/incident.test.ts runs this section, after causing an incident. */
+const INCIDENT = /^## Capture an incident\n.*?(?=^## )/ms;
 
 type Placed = Statement & { readonly place: string };
 
 /** Empties every line, so that the lines after it keep their numbers. */
 const blank = (text: string): string => text.replace(/.+/g, "");
-const placed = (path: string, text: string): readonly Placed[] =>
-  statementsOf(text).map((statement) => ({ ...statement, place: `${path}:${statement.line}` }));
+const placed = (path: string): readonly Placed[] =>
+  statementsOf(textOf(path).replace(INCIDENT, blank)).map((statement) => ({
+    ...statement,
+    place: `${path}:${statement.line}`,
+  }));
 
-const guide = textOf(GUIDE);
-const plainStart = guide.search(PLAIN_CLUSTER);
-/** The commands for three machines, in the order in which a reader of the documents meets them. */
-const ENCRYPTED = distinct([
-  ...placed(GUIDE, guide.slice(0, plainStart)),
-  // test/e2e/recovery.test.ts follows the sections on undo and backups.
-  ...placed(RECOVERY, textOf(RECOVERY).replace(BESIDES_RESTORES, blank)),
-  // test/e2e/incident.test.ts takes the steps of this section, after an incident of its own.
-  ...placed(TROUBLESHOOTING, textOf(TROUBLESHOOTING).replace(INCIDENT, blank)),
-]);
-/** The last part of the guide starts another cluster. */
-const PLAIN = distinct(placed(GUIDE, blank(guide.slice(0, plainStart)) + guide.slice(plainStart)));
+const ENCRYPTED = distinct(PAGES.flatMap(placed));
+const PLAIN = distinct(placed("docs/guides/local-cluster.md"));
 const STATEMENTS = [...ENCRYPTED, ...PLAIN];
 
 const MISSING = "it has no row in test/runbook/treatments.ts, and might harm this machine";
@@ -85,7 +94,7 @@ async function followAll(t: Test, host: Host, statements: readonly Placed[]): Pr
 
 for (const [cluster, statements] of [
   ["three encrypted machines", ENCRYPTED],
-  ["a plain cluster", PLAIN],
+  ["an unencrypted cluster", PLAIN],
 ] as const) {
   t.test(`the commands for ${cluster} do what the guides say`, { timeout: 600_000 }, async (t) => {
     await withDirectory(async (directory) => {
@@ -116,25 +125,19 @@ t.test("commands that do not run here run where their row says, and every row is
   }
 });
 
-t.test("an alarm of the table is one that a node can raise", async (t) => {
-  const [, table = ""] = /^## Alarms\n(.*?)^## /ms.exec(textOf(TROUBLESHOOTING)) ?? [];
+t.test("the reference lists exactly the alarms that a node can raise", async (t) => {
+  const [, table = ""] = /^## Alarms\n(.*?)^## /ms.exec(textOf("docs/reference/alarms.md")) ?? [];
   const firstColumn = table.split("\n").map((row) => row.split("|")[1] ?? "");
   const alarms = firstColumn.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = ""]) => text));
-  t.ok(alarms.length >= 8, "the alarms were found");
-  const sources = [
-    ...sourceFiles("src/node/runtime", [".ts"]),
-    ...sourceFiles("src/node/daemon", [".ts"]),
-    ...sourceFiles("src/node/recorder", [".ts"]),
-    ...sourceFiles("src/core/paxos", [".ts"]),
-    ...sourceFiles("src/front/process", [".ts"]),
-  ];
-  const raised = sources.map(({ text }) => text).join("\n");
-  for (const part of alarms.flatMap((alarm) => alarm.split("…")).map((piece) => piece.trim()))
-    t.ok(raised.includes(part), part);
+  t.strictSame(alarms.sort(), Object.keys(ALARM_KINDS).sort());
 });
 
 t.test("a block of settings can be read", async (t) => {
-  const blocks = [...textOf(GUIDE).matchAll(/^ *```yaml\n(.*?)^ *```$/gms)];
+  const blocks = [
+    ...PAGES.map(textOf)
+      .join("")
+      .matchAll(/^ *```yaml\n(.*?)^ *```$/gms),
+  ];
   t.ok(blocks.length > 0);
   for (const [, text = ""] of blocks) t.type(parse(text), Object);
 });

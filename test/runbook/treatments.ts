@@ -67,7 +67,7 @@ const HARMLESS = /^(?:kvadm|kvcli|kvd|kvlab|curl|mkdir|printf|export|until) /;
  * beginning (`...`). All others run in the test, unless they could harm this machine.
  */
 const TABLE: Readonly<Record<string, Treatment>> = {
-  // A plain cluster.
+  // An unencrypted cluster.
   "kvadm cluster new n1=127.0.0.1:7401 ...": {
     kind: "runs",
     before: (host) => done(host, "mkdir -p /etc/kvd /var/lib/kvd"),
@@ -126,7 +126,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Upgrades. A new cluster has nothing to finish.
   "apt install ./kvd_...": inStory("Upgrade"),
-  "apt install --allow-downgrades ...": inStory("Go back"),
+  "apt install --allow-downgrades ...": inStory("Downgrade"),
   "kvadm upgrade finish": { kind: "runs", shows: /finished already/ },
 
   // Under systemd.
@@ -159,7 +159,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm inspect /var/lib/kvd/main": { kind: "runs", shows: /n1/ },
   "kvadm refetch ...": { kind: "runs", statuses: [2], shows: /not fenced/ },
   "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /leads/ },
-  // These verbs only call code that the named files test.
+  // These commands only call code that the named files test.
   "kvadm dev up": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: "DevCluster.up" },
   "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.test.ts", as: '"dev", "chaos"' },
   "kvadm dev kill n1": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: ".kill(" },

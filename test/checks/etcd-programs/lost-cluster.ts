@@ -7,7 +7,7 @@ import { createEvent, EVENTS, newConfigMaps } from "./kube-objects.ts";
 import { API_SERVER_FLAGS, KvdCluster, NODES } from "./kvd-cluster.ts";
 import { ADDRESSES, eventually, type Site } from "./site.ts";
 
-/** One kube-apiserver keeps running while kvd loses all disks, and is restored as docs/RECOVERY.md says. */
+/** One kube-apiserver keeps running while kvd loses all disks, and is restored as docs/guides/restore.md says. */
 export async function checkLostCluster(site: Site): Promise<void> {
   const kvd = await KvdCluster.start(site);
   await kvd.run("kvadm backup run --to backup");

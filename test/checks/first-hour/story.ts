@@ -97,12 +97,12 @@ async function rejoinAfterTrial(site: Site): Promise<void> {
 }
 
 async function moveBackup(site: Site): Promise<void> {
-  await site.run("n1", documented("docs/RECOVERY.md", "Schedule backups").join(""));
+  await site.run("n1", documented("docs/guides/backup.md", "Schedule backups").join(""));
 }
 
 /** n1 and n2 keep their systems. n3 stands for a new machine, and gets kvd from the tarball. */
 async function restore(site: Site): Promise<void> {
-  const [prepare = "", onEach = ""] = documented("docs/RECOVERY.md", "A lost cluster");
+  const [prepare = "", onEach = ""] = documented("docs/guides/restore.md", "Restore from a backup");
   for (const name of NAMES) await site.run(name, "systemctl stop kvd-backup.timer kvd-backup kvd");
   await site.run("n3", `${PURGE}; rm -r /var/backups/kvd; tar -xf kvd-*.tar.gz`);
   await site.run("n3", "kvd-*/bin/kvd init --single --data-dir /tmp/unpacked; kvd-*/install");

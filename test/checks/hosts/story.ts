@@ -23,7 +23,7 @@ const step = (what: string): void => console.log(`== ${what}`);
 /** The commands of the blocks under a heading of the manual, as they stand there. */
 function documented(heading: string): readonly string[] {
   const [, section = ""] =
-    new RegExp(`^#+ ${heading}\n(.*?)^#+ `, "ms").exec(readFileSync("docs/OPERATIONS.md", "utf8")) ?? [];
+    new RegExp(`^#+ ${heading}\n(.*?)^#+ `, "ms").exec(readFileSync("docs/guides/upgrade.md", "utf8")) ?? [];
   return statementsOf(section).flatMap(({ kind, text }) => (kind === "block" ? [text] : []));
 }
 
@@ -37,7 +37,7 @@ export interface StoryOptions {
   readonly oldDeb: string | undefined;
 }
 
-/** Years of operating three machines, step by step as in docs/OPERATIONS.md. */
+/** Years of operating three machines, step by step as in docs/guides. */
 export class Story {
   readonly #network: HostNetwork;
   readonly #options: StoryOptions;
@@ -85,7 +85,7 @@ export class Story {
 
   async #upgrade(): Promise<void> {
     const [save, install, status] = documented("Upgrade");
-    const [downgrade] = documented("Go back");
+    const [downgrade] = documented("Downgrade");
     const [finish] = documented("Finish");
     const installOn = async (names: readonly string[], command: string | undefined): Promise<void> => {
       for (const name of names) {

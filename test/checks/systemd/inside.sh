@@ -39,12 +39,12 @@ property() { systemctl show --property="$2" --value "$1"; }
 has_property() { property "$1" "$2" | grep -q -- "$3" || { property "$1" "$2"; return 1; }; }
 journal_has() { journalctl --no-pager -u "$1" | grep -q -- "$2" || { journalctl --no-pager -n 20 -u "$1"; return 1; }; }
 leader() { kvadm leader -o value; }
-# documented HEADING N [PAGE]: the Nth block under that heading of OPERATIONS.md or of PAGE, as it stands there.
+# documented HEADING N [PAGE]: the Nth block under that heading of local-cluster.md or of PAGE, as it stands there.
 documented() {
   awk -v heading="$1" -v wanted="$2" '
     /^##/ { title = $0; sub(/^#+ /, "", title); inside = title == heading; blocks = 0 }
     /^ *```/ { open = !open; if (open) blocks++; next }
-    inside && open && blocks == wanted' "/kvd-test/${3:-OPERATIONS.md}"
+    inside && open && blocks == wanted' "/kvd-test/${3:-local-cluster.md}"
 }
 exposure() {
   local score
@@ -61,7 +61,7 @@ check "no data is made by it" not test -e /var/lib/kvd/main
 check "kvd has a version" kvd --version
 check "the units have no fault" systemd-analyze verify --man=no kvd.service kvd@n1.service kvd-backup.timer
 check "the manual page that the unit names is there" test -s /usr/share/man/man8/kvd.8.gz
-check "the alerts are where the manual says" test -s "$(grep -o '/usr/share/.*alerts.yaml' /usr/share/doc/kvd/OPERATIONS.md)"
+check "the alerts are where the manual says" test -s "$(grep -o '/usr/share/.*alerts.yaml' /usr/share/doc/kvd/guides/monitor.md)"
 check "bash completes kvcli" bash -c '. /usr/share/bash-completion/completions/kvcli && complete -p kvcli'
 check "settings are for root and the group kvd" equal "$(stat -c '%U %G %a' /etc/kvd/kvd.yaml)" "root kvd 640"
 

@@ -77,7 +77,7 @@ t.test("the alerts fire when they should, and only then", { skip: noPromtool }, 
 });
 
 t.test("every alert is in the runbook, and every panel has its place", async (t) => {
-  const runbook = readFileSync("docs/TROUBLESHOOTING.md", "utf8");
+  const runbook = readFileSync("docs/guides/respond-to-alerts.md", "utf8");
   t.equal(new Set(rules.map(({ alert }) => alert)).size, rules.length);
   for (const { alert } of rules) t.ok(runbook.includes(`\`${alert}\``), alert);
   const places = dashboard.panels.map(({ gridPos: { x, y } }) => `${x},${y}`);
@@ -85,6 +85,6 @@ t.test("every alert is in the runbook, and every panel has its place", async (t)
 });
 
 t.test("the manual's job for Prometheus uses HTTPS, which a node needs beyond loopback", async (t) => {
-  const [example = ""] = /^scrape_configs:[^`]*/m.exec(readFileSync("docs/OPERATIONS.md", "utf8")) ?? [];
+  const [example = ""] = /^scrape_configs:[^`]*/m.exec(readFileSync("docs/guides/monitor.md", "utf8")) ?? [];
   t.match(parse(example), { scrape_configs: [{ scheme: "https", tls_config: { ca_file: String } }] });
 });
