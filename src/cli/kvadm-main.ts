@@ -4,7 +4,7 @@ import { runIfSimple, runProgram } from "./shared/program/program.ts";
 import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
-/** Scripts call these verbs in loops, so they run without loading the others. */
+/** Scripts call these commands in loops, so they run without loading the others. */
 const COMMON = {
   name: "kvadm",
   commands: [statusCommand, leaderCommand, isLeaderCommand],

@@ -37,7 +37,7 @@ import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 
 const TASKS = {
   "Everyday use": [statusCommand, leaderCommand, failoverCommand, compactCommand, doctorCommand],
-  "Check the state of the cluster": [
+  "Monitor the cluster": [
     topCommand,
     netCommand,
     healthCommand,
@@ -45,7 +45,7 @@ const TASKS = {
     isReadyCommand,
     isLeaderCommand,
   ],
-  "Set it up and change it": [
+  "Set up and configure": [
     clusterCommand,
     memberCommand,
     upgradeCommand,
@@ -53,19 +53,12 @@ const TASKS = {
     shardCommand,
     groupCommand,
   ],
-  "Move from etcd": [moveCommand, importEtcdCommand],
+  "Migrate from etcd": [moveCommand, importEtcdCommand],
   "Control access": [keyCommand, certCommand, contextCommand],
-  "Back it up": [backupCommand, snapshotCommand],
-  "Find the cause of a problem": [
-    auditCommand,
-    checkCommand,
-    traceCommand,
-    logCommand,
-    inspectCommand,
-    bundleCommand,
-  ],
-  "Repair it": [refetchCommand, recoverCommand],
-  "Try it out": [devCommand],
+  "Back up and restore": [backupCommand, snapshotCommand],
+  Troubleshoot: [auditCommand, checkCommand, traceCommand, logCommand, inspectCommand, bundleCommand],
+  Repair: [refetchCommand, recoverCommand],
+  "Local development": [devCommand],
 };
 
 /** The program for operators. */
@@ -78,7 +71,7 @@ export const KVADM: Program = {
   examples: [
     ["$0 status", "show the state of all members"],
     ["$0 top", "show their load"],
-    ["$0 dev up", "three real nodes on this host, to try things out"],
+    ["$0 dev up", "start a local three-node cluster"],
   ],
   exitTable: CLIENT_EXIT_TABLE,
 };

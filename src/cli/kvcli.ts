@@ -29,9 +29,9 @@ const TASKS = {
   "Everyday use": [getCommand, putCommand, delCommand, lsCommand, watchCommand, benchCommand],
   "Read many keys": [mgetCommand, rangeCommand, countCommand, duCommand],
   "Change keys atomically": [mputCommand, incrCommand, appendCommand, casCommand, rmwCommand, txnCommand],
-  "Look back and undo": [historyCommand, diffCommand, restoreCommand, kubeCommand],
+  "History and undo": [historyCommand, diffCommand, restoreCommand, kubeCommand],
   "Test keys in scripts": [waitCommand, assertCommand],
-  "Let keys expire": [ttlCommand, touchCommand, leaseCommand],
+  "Expire keys": [ttlCommand, touchCommand, leaseCommand],
   "Coordinate programs": [lockCommand, electCommand],
   "Copy data": [exportCommand, importCommand],
   "Test the connection": [pingCommand, latencyCommand],
@@ -40,7 +40,7 @@ const TASKS = {
 /** The command-line client. */
 export const KVCLI: Program = {
   name: "kvcli",
-  describe: "read and change the data of a kvd cluster",
+  describe: "read and write data in a kvd cluster",
   commands: Object.values(TASKS).flat(),
   tasks: TASKS,
   options: GLOBAL_OPTIONS,

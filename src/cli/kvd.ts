@@ -26,7 +26,7 @@ export const KVD: Program = {
       type: "string",
       choices: ["table", "json"],
       default: "table",
-      describe: "format of results; the log has its own",
+      describe: "the output format; does not affect the log",
     },
     "check-config": { type: "boolean", describe: "validate the settings and report any errors" },
     "print-config": { type: "boolean", describe: "show every setting and where it comes from" },

@@ -15,7 +15,7 @@ import { processTerminal } from "./shared/terminal/terminal.ts";
 /** The program that runs kvd's own code in a simulation with faults. */
 export const KVLAB: Program = {
   name: "kvlab",
-  describe: "run kvd's own code in a repeatable simulation that injects faults",
+  describe: "run kvd in a deterministic simulator with fault injection",
   commands: [
     labRunCommand,
     labReplayCommand,
@@ -32,7 +32,7 @@ export const KVLAB: Program = {
       choices: ["table", "json"],
       describe: "output format; or KVD_OUTPUT",
     },
-    quiet: { alias: "q", type: "boolean", describe: "print nothing, and only set the exit status" },
+    quiet: { alias: "q", type: "boolean", describe: "print nothing, and only set the exit code" },
   },
   examples: [["$0 run --seeds 1..100", "run a hundred seeds; a failure prints its replay command"]],
   exitTable: LAB_EXIT_TABLE,

@@ -69,6 +69,7 @@ function describeCommand(prefix: string, command: Command): readonly string[] {
   const also = aliases === undefined ? "" : ` Also ${aliases.join(", ")}.`;
   const words = Object.entries(positionals).flatMap(([name, positional]) => describeOne(name, positional));
   const more = [
+    ...(command.details === undefined ? [] : [sentence(command.details)]),
     ...words,
     ...describeOptions(options),
     ...describeExamples(prefix.split(" ")[0] ?? "", examples),

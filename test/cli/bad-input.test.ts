@@ -47,7 +47,7 @@ const OF_KVCLI: readonly Row[] = [
     /--ttl: '99ms' is not a duration between 100ms and \d+h/,
   ],
   [["put", "a", "1", "--ttl", "-5s", ...NOBODY], 2, /--ttl: '-5s' is not a duration between 100ms and/],
-  [["put", "a", "1", "--if-absent", "--if-rev", "1"], 2, /exclude each other; name one/],
+  [["put", "a", "1", "--if-absent", "--if-rev", "1"], 2, /are mutually exclusive/],
   [["put", "a", "1", "--if-rev", "-1"], 2, /'-1' is not an integer from 0/],
   [["put", "a", "1", "--if-rev", "1.5"], 2, /'1\.5' is not an integer/],
   [
@@ -77,7 +77,7 @@ const OF_KVCLI: readonly Row[] = [
   [["del", "--prefix", "a"], 2, /needs --yes or --expect-count N/],
   [["ls", "--limit", "0"], 2, /'0' is not an integer from 1/],
   [["touch", "a", "1"], 2, /'1' is not a duration/],
-  [["lease"], 2, /lease: a verb is missing; see kvcli lease --help/],
+  [["lease"], 2, /lease: a subcommand is missing; see kvcli lease --help/],
   [["lease", "grnat"], 2, /unknown command 'grnat'; did you mean grant\?/],
   [["lease", "grant"], 2, /argument is missing/],
   [["lease", "revoke", "0"], 2, /'0' is not a lease id: ids are positive integers/],
@@ -86,11 +86,11 @@ const OF_KVCLI: readonly Row[] = [
   [
     ["watch", "a", "--debounce", "1s", "--exec", "true", "--progress", ...NOBODY],
     2,
-    /--debounce and --progress exclude/,
+    /--debounce and --progress are mutually exclusive/,
   ],
   [["restore", "a", "--rev", "5m", ...NOBODY], 2, /'5m' is not a revision; name a time with --at/],
   [["diff", "--from", "soon", ...NOBODY], 2, /'soon' is neither a revision nor a time/],
-  [["kube", "restore", "ns/a", "--undo", "1", ...NOBODY], 2, /--undo takes back a whole restore/],
+  [["kube", "restore", "ns/a", "--undo", "1", ...NOBODY], 2, /--undo reverts a whole restore/],
   [["import", "-f", "/no/such"], 9, /ENOENT/],
 ];
 
@@ -106,20 +106,16 @@ const OF_KVADM: readonly Row[] = [
   [["dev", "up", "-n", "x"], 2, /'x'/],
   [["dev", "kill"], 2, /argument is missing/],
   [["dev", "ls", "--dir", "/no/such"], 9, /\/no\/such/],
-  [["key"], 2, /key: a verb is missing; see kvadm key --help/],
+  [["key"], 2, /key: a subcommand is missing; see kvadm key --help/],
   [["key", "creat"], 2, /unknown command 'creat'; did you mean create\?/],
   [["key", "promote"], 2, /unknown command 'promote'; the choices are create, /],
   [["promote"], 2, /did you mean kvadm member promote/],
   [["backup", "restore", "b", "--rev", "3"], 2, /unknown option --rev; see kvadm backup/],
   [["key", "update", "web", ...NOBODY], 2, /say what to change: --role/],
-  [
-    ["cert", "issue", "web", "--out", "/no/such/web.pem", ...NOBODY],
-    2,
-    /name the authority's directory with --ca/,
-  ],
+  [["cert", "issue", "web", "--out", "/no/such/web.pem", ...NOBODY], 2, /name the CA's directory with --ca/],
   [["group", "add", "n1,n2,n3", "--size", "3", ...NOBODY], 2, /either the nodes or --size/],
   [["group", "add", "--if-missing", ...NOBODY], 2, /--if-missing requires the nodes/],
-  [["group", "abandon", "1", "home", "--yes", ...NOBODY], 2, /home consists of all members/],
+  [["group", "abandon", "1", "home", "--yes", ...NOBODY], 2, /the root group consists of all members/],
   [["staus"], 2, /did you mean status\?/],
 ];
 

@@ -160,7 +160,7 @@ t.test("a renewal keeps the hosts, and the doctor and the metrics know its date"
 
 t.test("another authority takes over only by force, and without a restart", async (t) => {
   t.match(await kvadm("cert new-authority --ca @/next"), { status: 0 });
-  t.match(await kvadm("cert renew --ca @/next"), { status: 1, stderr: /n1: .*another authority.*--force/ });
+  t.match(await kvadm("cert renew --ca @/next"), { status: 1, stderr: /n1: .*another CA.*--force/ });
   t.match(await kvadm("cert renew --ca @/next --force"), { status: 0 });
   t.match(await kvadm("cert issue admin --ca @/next --out @/next.pem"), { status: 0 });
   await answer(404, "next.pem", "next/ca.crt");
@@ -203,5 +203,5 @@ t.test("a new member gets no certificate of a foreign authority without a word",
     stderr: /has not signed.*cert renew n3/,
   });
   t.equal(parseNodeFile(file("n3.node"), new SystemCrypto()).tls, undefined);
-  t.match(await add("n4", "--ca @/next"), { status: 0, stderr: /from another authority/ });
+  t.match(await add("n4", "--ca @/next"), { status: 0, stderr: /from another CA/ });
 });

@@ -44,14 +44,14 @@ t.test(
         t.match(await on("copy", "kvcli", "get a"), { status: 0 });
         t.match(await on("n3", "kvadm", "member remove n3"), { status: 2, stderr: /on another member/ });
         const replaced = await on("n3", "kvadm", "member replace n3 n4 127.0.0.1:1 --out -");
-        t.match(replaced, { status: 2, stderr: /rights on this machine end when n3 is removed/ });
+        t.match(replaced, { status: 2, stderr: /permissions on this machine end when n3 is removed/ });
         t.strictSame((await on("n3", "kvadm", "member ls")).stdout.match(/^n\d/gm), ["n1", "n2", "n3"]);
         const doctor = await on("n1", "kvadm", `doctor --key-file ${join(directory, "secrets/admin.key")}`);
-        t.match(doctor.stdout, /n1.*secrets, the directory of the admin's key and the authority/);
+        t.match(doctor.stdout, /n1.*secrets, the directory of the admin's key and the CA/);
         await cluster.kill("n3");
         t.match(await on("n3", "kvcli", "put a 2"), { status: 0 }, "the others serve while its node is down");
         const removal = await on("n1", "kvadm", "member remove n3");
-        t.match(removal, { status: 0, stderr: /admin's key and the authority/ });
+        t.match(removal, { status: 0, stderr: /admin's key and the CA/ });
         const commands = removal.stderr.match(/^ {2}kvadm .*\n/gm) ?? [];
         t.equal(commands.length, 4);
         t.match(

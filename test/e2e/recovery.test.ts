@@ -88,7 +88,7 @@ for (const prefix of ["app/", "users/"]) {
       if (isSharded) await admin.shards.spread(prefix, 2).then(() => admin.shards.settled());
       await fill(prefix);
       const [backUp = ""] = commandsUnder("Backup commands").map((line) => line.replace("/srv/kvd", BACKUP));
-      t.match(await type(backUp), { status: 0, stdout: /a full copy/ });
+      t.match(await type(backUp), { status: 0, stdout: /a full backup/ });
       await admin.putAll(
         Array.from({ length: 100 }, (_, index) => [`${prefix}3/${index}`, "after the copy"]),
       );
@@ -195,7 +195,7 @@ t.test("after all three disks are lost, the backup brings the keys back", PATIEN
   // The move has brought new groups, which takes a new full copy.
   t.match(await follow(run), {
     status: 0,
-    stdout: /^\S+ a full copy of 20002 keys.*\n\S+ 10003 changes saved/,
+    stdout: /^\S+ a full backup of 20002 keys.*\n\S+ 10003 changes saved/,
   });
   const keyFile = await replaceNodes(async () => {
     t.match(await follow(ls), { status: 0, stdout: /can restore/ });

@@ -97,7 +97,7 @@ t.test("member add and init can be repeated at each stage, and never shut the no
 
   rmSync(at("n2.node"));
   t.match(await add(), { ...SAME, file: null }, "a learner that is down keeps its key");
-  t.match(await add(""), { status: 8, output: /n2 has run already/ });
+  t.match(await add(""), { status: 8, output: /n2 has already run/ });
   t.match(await init("lost.node"), SAME);
   t.same([textOf("n2/keys"), existsSync(at("n2.node"))], [keys, false]);
   t.match(await kvadm(`member add n1 ${endpoint} --if-missing`), { ...SAME, role: "voter" });

@@ -127,7 +127,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
     );
     t.match(slots, /move-step/);
     t.notMatch(slots, /change-map/);
-    t.match(await kvadm("failover --group 2"), { status: 0, stderr: /hand this one back/ });
+    t.match(await kvadm("failover --group 2"), { status: 0, stderr: /reverse this transfer/ });
     t.match(await json("member remove n3 --dry-run"), { groups: [1, 2] });
     t.match(await json("compact --history 2 --group 1"), { compacted: 2 });
     t.equal(await admin.operator.compact(0), 0);

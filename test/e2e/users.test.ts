@@ -164,7 +164,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
   await t.test("kvadm names the access that a change leaves in force", async (t) => {
     t.match(await kvadm(["key", "update", "ada", "--role", "none"]), {
       status: 0,
-      stderr: /keeps the rights of its etcd roles \(app\)/,
+      stderr: /keeps the permissions of its etcd roles \(app\)/,
     });
     t.match(await kvadm(["key", "rotate", "ada"]), { status: 0, stderr: /password of ada stays valid/ });
   });

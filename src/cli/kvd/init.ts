@@ -53,14 +53,17 @@ export const initCommand: Command = {
     join: { type: "string", describe: "like FILE, for a node that joins a cluster" },
     "add-keys": {
       type: "boolean",
-      describe: "add the keys in FILE to the existing directory of a stopped plain node",
+      describe: "add the keys in FILE to the existing directory of a stopped unencrypted node",
     },
     ...ifMissingOption("the directory holds this node; a newer FILE replaces its key"),
   },
   examples: [
     ["$0 init n1.node --data-dir /var/lib/kvd/main", "a node of a new encrypted cluster"],
     ["$0 init n4.node --data-dir /var/lib/kvd/main", "a node that joins a running cluster"],
-    ["$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1", "a node of a plain cluster on one host"],
+    [
+      "$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1",
+      "a node of an unencrypted cluster on one host",
+    ],
     ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
     ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
   ],

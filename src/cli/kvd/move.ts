@@ -16,7 +16,8 @@ import { memberNamed } from "../shared/syntax/named-member.ts";
 /** `kvd move`: for a cluster whose members all changed address and cannot find each other. */
 export const moveCommand: Command = {
   usage: "move <members..>",
-  describe: "give a stopped node the members' new addresses; run it on each machine",
+  describe: "update member addresses on a stopped node",
+  details: "Run this on each machine.",
   positionals: {
     members: { type: "string", array: true, describe: "NAME=HOST:PORT of each member that moved" },
   },

@@ -18,7 +18,8 @@ export const nodeKeyCommand: Command = {
   commands: [
     {
       usage: "new <file>",
-      describe: "write the private key to a new file of mode 0600, and print the public key",
+      describe: "generate a key pair",
+      details: "Writes the private key to a new file with mode 0600, and prints the public key.",
       positionals: { file: { type: "string", describe: "for kvd init --node-key" } },
       options: ifMissingOption("the file holds a private key"),
       examples: [

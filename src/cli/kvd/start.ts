@@ -14,12 +14,12 @@ import { initMissing } from "./init.ts";
 /** `kvd start`: runs one node until a signal stops it. */
 export const startCommand: Command = {
   usage: "start",
-  describe: "run the node of a data directory until SIGTERM",
+  describe: "run a node until SIGTERM",
   options: {
     ...SETTING_OPTIONS,
     init: {
       type: "string",
-      describe: "if the data directory is missing or empty, first create it from this file, like kvd init",
+      describe: "if the data directory is missing or empty, first create it from this file, as kvd init does",
     },
   },
   examples: [

@@ -64,7 +64,7 @@ function failedText(report: BlameReport, failure: LabFailure): string {
 function conclusion({ outcome, samples, decisiveMs, isInterrupted }: BlameReport, replay: string): string {
   if (isInterrupted) return "Interrupted before the decisive moment was found.";
   if (outcome.events === 0)
-    return `The founding trial or the storage trial fails before the run begins, so there is no earlier time.\nSee the failure: ${replay}`;
+    return `The bootstrap trial or the storage trial fails before the run begins, so there is no earlier time.\nSee the failure: ${replay}`;
   if (decisiveMs === undefined)
     return `Every branch fails, even from 0 ms: no moment of the run is to blame.\nSee the failure: ${replay}`;
   const isDoomed = samples.some(

@@ -45,7 +45,7 @@ export class ChiCluster implements ChiWorld {
     this.#relay = relay;
   }
 
-  /** Creates and founds the cluster, then stops all nodes. A node that the scenario never starts counts as down. */
+  /** Creates and bootstraps the cluster, then stops all nodes. A node that the scenario never starts counts as down. */
   static async create(members: readonly string[], isTraced = false): Promise<ChiCluster> {
     const dir = await mkdtemp(join(tmpdir(), "kvd-chi-"));
     const relay = await UdpRelay.open(members);

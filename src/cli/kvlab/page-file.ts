@@ -16,7 +16,7 @@ import { formatOf } from "../shared/program/output.ts";
 /** scripts/bundle-page.mjs writes the script and the style sheet here. */
 const ASSETS = `${PACKAGE_ROOT}/build/programs/view`;
 
-/** The option `--html`, for a verb that can show `what` in the debugger. */
+/** The option `--html`, for a command that can show `what` in the debugger. */
 export function htmlOption(what: string): Readonly<Record<string, Options>> {
   return { html: { type: "string", describe: `write ${what} to this file, as a debugger for the browser` } };
 }

@@ -9,8 +9,8 @@ const WIDE = 40;
 
 /** The part of a run to show. */
 export const STRETCH_OPTIONS: Readonly<Record<string, Options>> = {
-  from: { type: "string", describe: "first moment to show, ms" },
-  to: { type: "string", describe: "last moment to show, ms" },
+  from: { type: "string", describe: "start time, in ms" },
+  to: { type: "string", describe: "end time, in ms" },
 };
 
 export const WHOLE_RUN = { fromMs: 0, toMs: Number.POSITIVE_INFINITY } as const;
@@ -18,7 +18,7 @@ export const WHOLE_RUN = { fromMs: 0, toMs: Number.POSITIVE_INFINITY } as const;
 /** The part of a run that a transcript shows, and its layout. */
 export const TRANSCRIPT_OPTIONS: Readonly<Record<string, Options>> = {
   ...STRETCH_OPTIONS,
-  width: { type: "string", describe: "characters in a row [the terminal's; 40 for each node when piped]" },
+  width: { type: "string", describe: "the output width [terminal width; 40 per node when piped]" },
 };
 
 const MS_MAX = 1e12;

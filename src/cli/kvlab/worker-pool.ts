@@ -52,7 +52,7 @@ export class WorkerPool<Task, Answer> {
     const idle = this.#idle.pop();
     const worker = idle ?? this.#open();
     const start = this.#do(worker, job);
-    // The time-out excludes the start of the thread, which is slow on a busy machine.
+    // The timeout excludes the start of the thread, which is slow on a busy machine.
     if (idle === undefined) worker.once("online", start);
     else start();
   }
@@ -63,7 +63,7 @@ export class WorkerPool<Task, Answer> {
     return worker;
   }
 
-  /** Sends the job to a thread. Returns a function that starts its time-out. */
+  /** Sends the job to a thread. Returns a function that starts its timeout. */
   #do(worker: Worker, job: Job<Task, Answer>): () => void {
     const { taskMsMax } = this.#options;
     let hung: Timer | undefined;

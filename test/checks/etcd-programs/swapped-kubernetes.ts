@@ -94,7 +94,7 @@ async function moveToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[
 async function replace(admin: KubeadmHost, old: KubeadmHost, { host }: KubeadmHost): Promise<void> {
   await old.host.run("systemctl disable --now kvd-backup kvd");
   const replacing = `${AS_ADMIN} kvadm member replace n3 n4 ${ADDRESSES.n4} --ca ${PKI}/etcd`;
-  assert.match((await admin.host.attempt(replacing)).stderr, /n4 gets the etcd door/);
+  assert.match((await admin.host.attempt(replacing)).stderr, /n4 gets the etcd listener/);
   cpSync(admin.host.path("home/n4.node"), host.path("etc/kvd/n4.node"));
   await host.run("systemctl enable --now kvd");
   await admin.host.run(`${replacing} --wait`);

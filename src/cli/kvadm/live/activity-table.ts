@@ -72,7 +72,7 @@ const COLUMNS: readonly Column[] = [
   {
     title: "CPU",
     width: 4,
-    describe: "processor use, as a share of one core",
+    describe: "CPU usage, as a share of one core",
     value: ({ rates }) => rates?.processor,
     show: (share) => `${Math.round(share * 100)}%`,
   },
@@ -155,7 +155,7 @@ export const COLUMN_HELP: string = COLUMNS.map(
 export interface ActivityLayout {
   /** The terminal's width. Columns beyond it are omitted. */
   readonly columns: number;
-  /** One of SORT_TITLES. Names sort ascending, figures descending with unknown values last. */
+  /** One of SORT_TITLES. Names sort ascending, numbers descending with unknown values last. */
   readonly sortedBy: string;
 }
 

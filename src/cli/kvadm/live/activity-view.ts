@@ -14,8 +14,8 @@ left       sort by the previous column
 + -        refresh less often, more often
 ?          show or hide this help
 
-Figures cover the time between two samples; - means unknown.
-A request counts at the node that its client asked.
+Metrics cover the time between two samples; - means unknown.
+A request is counted at the node that received it.
 
 ${COLUMN_HELP}`;
 
@@ -57,7 +57,7 @@ export class ActivityView implements LiveSubject {
     return this.#activity;
   }
 
-  /** The same for the groups. Undefined in a cluster that has only home. */
+  /** The same for the groups. Undefined in a cluster that has only the root group. */
   get groups(): GroupActivity | undefined {
     return this.#groups;
   }

@@ -45,7 +45,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     if (existing.role === "voter") return printResult(run, unchanged(before, existing, null));
   }
   const others = path === "-" ? [] : await otherNodesAt(run, path, step.name);
-  // An unusable authority must stop the command before the membership changes.
+  // An unusable CA must stop the command before the membership changes.
   const { note, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
   const view = await changeMembers(client.operator, {
@@ -67,7 +67,7 @@ export async function addAndWriteFile(run: Run, client: Client, step: AddStep): 
     return printResult(run, unchanged(view, member, path));
   const pair = earlier?.keys?.pairs[0] ?? fresh;
   const isLost = pair !== undefined && !hasKey(member, pair.publicKey);
-  if (isLost && isInUse) throw inUse(`${step.name} has run already`, "has_run");
+  if (isLost && isInUse) throw inUse(`${step.name} has already run`, "has_run");
   await setAside(run, others);
   if (!isLost)
     return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, note);
@@ -107,10 +107,10 @@ function refuseOther({ name, address, role }: Member, step: AddStep): void {
   if (step.vote && role === "learner")
     throw differs(`${name} is a learner: add --learner, or run kvadm member promote ${name}`);
   if (!step.vote && role !== "learner")
-    throw differs(`${name} is a member, but no learner: leave out --learner`);
+    throw differs(`${name} is a member, but not a learner: leave out --learner`);
 }
 
-/** The leader names the disk of a node that it has ever met, unless it is plain or older than 0.8.0. */
+/** The leader names the disk of a node that it has ever met, unless it is unencrypted or older than 0.8.0. */
 async function hasRun(run: Run, client: Client, { name, role, incarnation }: Member): Promise<boolean> {
   if (role === "voter" || incarnation.length > 0) return true;
   const polled = (await pollMembers(client, timeoutOf(run))).find((one) => one.name === name);

@@ -18,11 +18,11 @@ import { print } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 
 const CLUSTER_FILE = "cluster.yaml";
-/** A founder that is down must not delay its replacement. `kvadm doctor` asks it later. */
+/** An initial member that is down must not delay its replacement. `kvadm doctor` asks it later. */
 const STATUS_MS = 1_000;
 
 /**
- * Retires the files that bootstrapped the cluster, as far as this machine has them. For a founder that still starts from
+ * Retires the files that bootstrapped the cluster, as far as this machine has them. For an initial member that still starts from
  * another copy, it writes a replacement into `out`.
  */
 export async function retireFounderFiles(

@@ -16,7 +16,7 @@ import { typedAddress, unreachableReason } from "../../shared/syntax/member-addr
 import { certifiedHost } from "../secrets/certificate-options.ts";
 import { isPackaged } from "./packaged-node.ts";
 
-/** How a single plain node leaves loopback when it is encrypted, so that other machines can join it. */
+/** How a single unencrypted node leaves loopback when it is encrypted, so that other machines can join it. */
 export interface Growth {
   /** With its new address. */
   readonly member: Member;
@@ -54,7 +54,7 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
 /** Throws a ProgramError if an earlier run has left its node file for the package. */
 export function refuseWaiting(file: string | undefined): void {
   if (file !== undefined && existsSync(file)) {
-    const message = `${file} already waits for the next start: run systemctl restart kvd. To start over instead, delete that file and ${ADMIN_DIRECTORY}`;
+    const message = `${file} is already staged for the next start: run systemctl restart kvd. To start over instead, delete that file and ${ADMIN_DIRECTORY}`;
     throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
   }
 }

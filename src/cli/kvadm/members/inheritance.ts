@@ -25,7 +25,7 @@ export const PAIR_OPTIONS = {
   key: { type: "string", describe: "the private key of that certificate" },
 } as const;
 
-/** Without a door, a member inherits only these, and only if they were set. Most node files then keep their older format. */
+/** Without an etcd listener, a member inherits only these, and only if they were set. Most node files then keep their older format. */
 const DEFAULTS: Readonly<Record<string, string>> = {
   election_timeout: showDuration(ELECTION_TIMEOUT_MS),
   "history.age": showDuration(HISTORY_WINDOW.ageMs),
@@ -41,7 +41,7 @@ export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
 
 type Joiner = Pick<Member, "name" | "address">;
 
-/** Asks a member with an etcd door, or else the leader. Rejects with a ProgramError for an unusable authority or certificate. */
+/** Asks a member with an etcd listener, or else the leader. Rejects with a ProgramError for an unusable CA or certificate. */
 export async function inheritanceOf(
   run: Run,
   client: Client,
@@ -69,15 +69,15 @@ export async function inheritanceOf(
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
     ...(obstacle === undefined && doorOf(model, joiner.address)),
-    // Named like this, the file's authorities authenticate no clients.
+    // Named like this, the file's CAs authenticate no clients.
     ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
     ...(ca && { "tls.ca": TRUST_FILE }),
     ...(crl !== undefined && { "tls.crl": crl === "" ? LIST_FILE : TRUST_FILE }),
   };
   const note =
     obstacle === undefined
-      ? `${joiner.name} gets the etcd door and the trust of ${model.name}`
-      : `${joiner.name} gets no etcd door, unlike ${model.name}, because ${obstacle}`;
+      ? `${joiner.name} gets the etcd listener and trust settings of ${model.name}`
+      : `${joiner.name} gets no etcd listener, unlike ${model.name}, because ${obstacle}`;
   const lack =
     crl === ""
       ? `; the revocation list of ${model.name} is too long for this file, or unusable: ` +
@@ -103,7 +103,7 @@ function etcdApiObstacle(
   if (others.some((other) => other.address.host === address.host || isLoopback(other.address)))
     return "they share a machine: set its etcd.listen";
   return lacksCertificate
-    ? "it has no certificate from the same authority: repeat kvadm member add with --ca DIR, or with --cert and --key"
+    ? "it has no certificate from the same CA: repeat kvadm member add with --ca DIR, or with --cert and --key"
     : undefined;
 }
 
@@ -121,14 +121,14 @@ function doorOf({ status }: PolledMember, { host: own }: Address): Readonly<Reco
   );
 }
 
-/** There is no `tls` if the operator has no authority, or only one that the clients of `theirs` would refuse. */
+/** There is no `tls` if the operator has no CA, or only one that the clients of `theirs` would refuse. */
 async function certificateFor(
   run: Run,
   { name, address }: Joiner,
   theirs: X509Certificate | undefined,
 ): Promise<{ readonly tls?: string; readonly flaw?: string }> {
   const foreign = {
-    flaw: "its certificate is from another authority than those of the others, so their TLS clients may refuse it",
+    flaw: "its certificate is from another CA than those of the others, so their TLS clients may refuse it",
   };
   if (run.args.has("cert") || run.args.has("key")) {
     const tls = namedPair(run);
@@ -141,9 +141,9 @@ async function certificateFor(
     return { tls: await authority.forNode(name, hosts), ...(isForeign && foreign) };
   const why =
     authority === undefined
-      ? "no ca.key lies beside your key file"
-      : "the authority beside your key file has not signed those of the other members";
-  const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR where the cluster's authority is, and only then turn HTTPS on`;
+      ? "there is no ca.key next to your key file"
+      : "the CA beside your key file has not signed those of the other members";
+  const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR where the cluster's CA is, and only then turn HTTPS on`;
   return { flaw: `the file has no certificate, because ${why}; for TLS, ${remedy}` };
 }
 

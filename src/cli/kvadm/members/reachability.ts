@@ -8,7 +8,7 @@ type Placed = Pick<Member, "name" | "address">;
 const WAY_TO_GROW =
   "To grow beyond one machine, run kvadm cluster secure --address HOST with the address at which the other machines reach this one";
 
-/** Rejects with a ProgramError that names the remedy, if the addresses show that a new member could never connect. */
+/** Rejects with a ProgramError that names the fix, if the addresses show that a new member could never connect. */
 export async function refuseUnreachable(
   joiner: Placed,
   members: readonly Placed[],
@@ -27,7 +27,7 @@ export async function refuseUnreachable(
   }
 }
 
-/** Throws a ProgramError if a plain member would leave loopback, because it could not start again. */
+/** Throws a ProgramError if an unencrypted member would leave loopback, because it could not start again. */
 export function refusePlainMove(member: Placed, to: Placed["address"]): void {
   if (isLoopback(member.address) && !isLoopback(to))
     throw unreachable(`${member.name} is not encrypted, so it listens only on loopback. ${WAY_TO_GROW}`);

@@ -95,7 +95,7 @@ function acceptedText(chosen: number, end: number): string {
   return `${slotsText(chosen, end)}: not known to be chosen, but included because they may have been acknowledged`;
 }
 
-/** One line for each kind of possible loss. A sound majority has every acknowledged write. */
+/** One line for each kind of possible loss. An intact majority has every acknowledged write. */
 function lossesOf({ plan, path }: Recovery): readonly string[] {
   if (plan.majority !== undefined) return [];
   const names = plan.survivors.map(({ name }) => name).join(" and ");
@@ -129,7 +129,7 @@ function timeText(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-/** Describes the groups besides home as text. */
+/** Describes the groups besides the root group as text. */
 export function groupLines({ others, parts: { cover } }: RecoveredGroups): readonly TitledLine[] {
   const named = (scope: Scope): string => `${showScope(scope)} (${showShards(scope.shards)})`;
   return [

@@ -11,7 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 
-/** Runs `use` with the user's key, or with the key of the node in `--data-dir`, which has all rights at that node. */
+/** Runs `use` with the user's key, or with the key of the node in `--data-dir`, which has all permissions at that node. */
 export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
   const directory = run.args.optionalPath("data-dir");
   if (directory === undefined) return withClient(run, use);

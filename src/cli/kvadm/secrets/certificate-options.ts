@@ -14,28 +14,29 @@ const HOST_NAME = /^(?:\*\.)?[\w-]{1,63}(?:\.[\w-]{1,63})*$/;
 export const CA_OPTION = {
   ca: {
     type: "string",
-    describe: "the directory of ca.crt and ca.key [that of your key file, or /etc/kvd/admin]",
+    describe: "the directory with ca.crt and ca.key [your key file's directory, or /etc/kvd/admin]",
   },
 } as const;
 
 export const HOST_OPTION = {
   host: {
     type: "string",
-    describe: "further names or IP addresses for the certificates, such as a load balancer's: HOST[,HOST...]",
+    describe:
+      "additional names or IP addresses for the certificates, such as a load balancer's: HOST[,HOST...]",
   },
 } as const;
 
-/** Where the authority's files are, or will be. */
+/** Where the CA's files are, or will be. */
 export async function authorityDirectoryOf(run: Run): Promise<string> {
   const named = run.args.optionalPath("ca");
   if (named !== undefined) return named;
   const { keyFile, local } = await accessOf(run);
   if (keyFile !== undefined) return dirname(keyFile[1]);
   if (local !== undefined) return ADMIN_DIRECTORY;
-  throw usageError("name the authority's directory with --ca, or the admin's key beside it with --key-file");
+  throw usageError("name the CA's directory with --ca, or the admin's key beside it with --key-file");
 }
 
-/** Undefined if `--ca` is absent and no authority lies beside the key file. */
+/** Undefined if `--ca` is absent and no CA lies beside the key file. */
 export async function optionalAuthorityOf(run: Run): Promise<Authority | undefined> {
   const directory = await authorityDirectoryOf(run);
   const isThere = run.args.has("ca") || existsSync(join(directory, AUTHORITY_KEY_FILE));
@@ -46,7 +47,7 @@ export async function authorityOf(run: Run): Promise<Authority> {
   const authority = await optionalAuthorityOf(run);
   if (authority !== undefined) return authority;
   const message =
-    `there is no ${AUTHORITY_KEY_FILE} in '${await authorityDirectoryOf(run)}': name the authority's directory ` +
+    `there is no ${AUTHORITY_KEY_FILE} in '${await authorityDirectoryOf(run)}': name the CA's directory ` +
     "with --ca; if the cluster has none, run kvadm cert new-authority";
   throw localError("no_authority", message);
 }

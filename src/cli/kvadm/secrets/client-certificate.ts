@@ -20,6 +20,6 @@ export function earlierCertificate(
   // Node's `toLegacyObject` breaks `node:tls` if that is loaded later.
   if (found?.subject === `OU=${OU}\nCN=${CN}` && authority.vouchesFor(found)) return found;
   throw differs(
-    `'${path}' is not a valid certificate of this authority for the key of ${id}: replace it with kvadm cert issue ${id} --out ${path} --force`,
+    `'${path}' is not a valid certificate of this CA for the key of ${id}: replace it with kvadm cert issue ${id} --out ${path} --force`,
   );
 }

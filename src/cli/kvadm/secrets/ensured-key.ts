@@ -78,7 +78,7 @@ function refuseOtherRights({ args }: Run, wanted: WantedKey, found: PrincipalIte
   const { id, format, hasPassword } = wanted;
   if (rightsText(found) !== rightsText(wanted) || hasPassword !== Boolean(found.passwordTag))
     throw differs(
-      `${id} exists with other rights or another password: see kvadm key ls, and change it with kvadm key update`,
+      `${id} exists with other permissions or another password: see kvadm key ls, and change it with kvadm key update`,
     );
   if (args.has("format") && format !== found.format)
     throw differs(

@@ -24,7 +24,7 @@ interface Issue {
   readonly waiting?: Token | undefined;
   /** The output files that hold another secret. */
   readonly others?: readonly string[];
-  /** The command with the key that the cluster accepts. The authority is still found beside the named key. */
+  /** The command with the key that the cluster accepts. The CA is still found beside the named key. */
   readonly admitted?: Run;
   /** Whether a repetition finishes an interrupted run. The files then wait as `FILE.new` until the cluster has the key. */
   readonly isRepeatable: boolean;

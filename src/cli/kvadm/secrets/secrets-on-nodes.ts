@@ -11,7 +11,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { localNodeOf } from "../../shared/session/local-node.ts";
 
-// The admin's key and the authority outlast the membership of a machine on which they lie.
+// The admin's key and the CA outlast the membership of a machine on which they lie.
 
 /** Only advice, because a cluster that has grown from one node begins like this. */
 export async function secretsOnNodes(
@@ -34,11 +34,11 @@ export async function secretsOnNodes(
     subject: name,
     evidence: `its machine has ${directory}, the directory of the admin's key and the authority`,
     consequence: `they are lost with that machine, and whoever reads its disk is an admin, even after ${name} is removed`,
-    remedy: `copy the directory to a machine that is no node, and then delete it on ${name}`,
+    remedy: `copy the directory to a machine that is not a node, and then delete it on ${name}`,
   }));
 }
 
-/** The commands that end all that a removed machine may hold. The authority comes first, because it can certify an admin. */
+/** The commands that end all that a removed machine may hold. The CA comes first, because it can certify an admin. */
 export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "role">[]): readonly string[] {
   const founders = principals.filter(
     ({ id, role }) => role === "admin" && id.replace(/-\d+$/, "") === FOUNDER,
@@ -57,8 +57,8 @@ export function endingCommands(principals: readonly Pick<PrincipalItem, "id" | "
 export function removalAdvice(name: string, commands: readonly string[]): string {
   return (
     `kvadm: ${name} has lost its access. To keep whoever has its disk from deceiving a partitioned node, run: kvadm cluster rotate-key\n` +
-    `kvadm: if it ever held the admin's key and the authority, as a first machine does in ${ADMIN_DIRECTORY}, both still work. ` +
-    "These commands end them; clients of TLS then need fresh/ca.crt and new certificates:\n" +
+    `kvadm: if it ever held the admin's key and the CA, as a first machine does in ${ADMIN_DIRECTORY}, both still work. ` +
+    "These commands revoke them; TLS clients then need fresh/ca.crt and new certificates:\n" +
     commands.map((command) => `  ${command}\n`).join("")
   );
 }

@@ -8,7 +8,10 @@ import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 
 export const GROUP_OPTION = {
-  group: { type: "string", describe: "in a sharded cluster: the group's number [home]" },
+  group: {
+    type: "string",
+    describe: "in a sharded cluster: the group number [the root group, the root group]",
+  },
 } as const;
 
 export function groupOption({ args }: Run): GroupId {

@@ -21,13 +21,14 @@ import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
 import { awaitMoves, jsonMove } from "./moves.ts";
 
-/** The options of every verb that changes the map. */
+/** The options of every command that changes the map. */
 export const EDIT_OPTIONS = {
   "dry-run": { type: "boolean", describe: "only show what would change" },
   wait: {
     type: "boolean",
     default: true,
-    describe: "wait until the shards have moved; after --no-wait, --timeout or Ctrl-C they go on moving",
+    describe:
+      "wait until the shards have moved; after --no-wait, --timeout or Ctrl-C the move continues in the background",
   },
 } as const;
 
@@ -37,7 +38,7 @@ export const REPAIR_OPTIONS = {
 } as const;
 
 export const SIZE_OPTION = {
-  size: { type: "string", choices: ["3", "5"], describe: "the members of each new group [3]" },
+  size: { type: "string", choices: ["3", "5"], describe: "the size of each new group [3]" },
 } as const;
 
 /** Changes the map by a plan, says what follows from that, and waits for the moves. */

@@ -21,7 +21,7 @@ import { namedTimeoutOf } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
 const POLL_MS = 200;
-/** The time-out of each poll. */
+/** The timeout of each poll. */
 const ASK_MS = 5_000;
 
 /** A missing majority is reported only after this long: the group may be restarting, or the move may not need it. */
@@ -74,12 +74,12 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   } finally {
     progress.clear();
   }
-  const reason = obstacle?.text ?? "the shards are still moving; kvadm shard ls shows how far they are";
+  const reason = obstacle?.text ?? "the shards are still moving; kvadm shard ls shows the progress";
   const message = `the map is changed, but ${reason}`;
   throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }
 
-/** Undefined while home does not answer. */
+/** Undefined while the root group does not answer. */
 async function look(client: Client): Promise<GroupPoll | undefined> {
   try {
     const members = await pollMembers(client, ASK_MS);
@@ -91,7 +91,7 @@ async function look(client: Client): Promise<GroupPoll | undefined> {
 }
 
 function obstacleOf(poll: GroupPoll | undefined, start: ShardMap): string | undefined {
-  if (poll === undefined) return "the move waits for home, which does not answer";
+  if (poll === undefined) return "the move waits for the root group, which does not answer";
   const { move } = poll.map;
   const down = poll.groups.find(
     ({ id, hasMajority }) => !hasMajority && (id === move?.from || id === move?.to),

@@ -29,24 +29,25 @@ const SETS_PER_CLIENT_MIN = 4;
 /** `kvcli bench`: status 1 if a measured call has failed. */
 export const benchCommand: Command = {
   usage: "bench",
-  describe: "measure the rate and latency of sets and gets, with keys of its own",
+  describe: "benchmark throughput and latency",
+  details: "Runs sets and gets on temporary keys.",
   options: {
-    clients: { type: "string", describe: `the number of calls under way at once [${CLIENTS}]` },
+    clients: { type: "string", describe: `the number of concurrent requests [${CLIENTS}]` },
     size: { type: "string", describe: "the size of a value, such as 100 or 4KiB [256]" },
     duration: { type: "string", describe: "how long to measure, half for sets and half for gets [10s]" },
     rate: {
       type: "string",
-      describe: "calls a second; a latency then counts from when its call was due [as many as possible]",
+      describe: "requests per second; latency is measured from each scheduled start [unlimited]",
     },
     "max-sets": {
       type: "string",
-      describe: `end the sets after this many, since each stays in the history [${SETS}, or 64 MiB of values]`,
+      describe: `the maximum number of sets, since each stays in the history [${SETS}, or 64 MiB of values]`,
     },
-    prefix: { type: "string", describe: "make the folder kvcli-bench/ under this prefix [that of your key]" },
+    prefix: { type: "string", describe: "create kvcli-bench/ under this prefix [your access key's prefix]" },
   },
   examples: [
     ["$0 bench", "ten seconds of load; the keys are deleted afterwards"],
-    ["$0 bench --clients 1", "the latency of one call at a time"],
+    ["$0 bench --clients 1", "the latency of one request at a time"],
     ["$0 bench --rate 500 --size 4KiB", "the latency under the load that you expect"],
   ],
   run: bench,
@@ -126,7 +127,7 @@ async function removeKeys({ session: _, ...run }: Run, prefix: Uint8Array): Prom
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
     run.terminal.err(
-      `kvcli: the keys of the bench may remain: ${error.message}\nkvcli: delete them with: kvcli del --prefix '${Buffer.from(prefix)}'\n`,
+      `kvcli: the benchmark keys may remain: ${error.message}\nkvcli: delete them with: kvcli del --prefix '${Buffer.from(prefix)}'\n`,
     );
   }
 }

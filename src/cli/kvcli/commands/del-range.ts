@@ -91,7 +91,7 @@ function rangeOptionsOf(args: Arguments): DeleteRangeOptions {
   const expectedCount = args.integer("expect-count", 0, SLOT_KEYS_MAX);
   const limit = args.integer("limit", 1, LIMIT_MAX);
   if (expectedCount !== undefined && limit !== undefined)
-    throw usageError("--expect-count and --limit exclude each other");
+    throw usageError("--expect-count and --limit are mutually exclusive");
   return {
     ...fencedOptionsOf(args),
     ...intervalOf(args),
@@ -104,7 +104,7 @@ export function intervalOf(args: Arguments): IntervalOptions {
   const prefix = args.optionalText("prefix");
   const [start, end, ...others] = args.texts("range");
   if (prefix !== undefined && start !== undefined)
-    throw usageError("--prefix and --range exclude each other");
+    throw usageError("--prefix and --range are mutually exclusive");
   if (prefix !== undefined) return { prefix: keyBoundOf(args, prefix) };
   if (start === undefined || end === undefined || others.length > 0)
     throw usageError("--range takes two keys: the start and the exclusive end");

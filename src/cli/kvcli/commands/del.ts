@@ -17,13 +17,14 @@ import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-rang
 export const delCommand: Command = {
   usage: "del [keys..]",
   aliases: ["rm"],
-  describe: "delete keys, one after another, or a whole range",
+  describe: "delete keys or a range",
+  details: "Multiple keys are deleted one at a time.",
   positionals: {
     keys: { type: "string", array: true, describe: "the keys; two names are two keys, not a range" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...CONDITION_OPTIONS, ...RANGE_OPTIONS },
   examples: [
-    ["$0 del app/cfg", "status 1 when there was no such key"],
+    ["$0 del app/cfg", "exit code 1 when there was no such key"],
     ["$0 del a b", "two keys"],
     ["$0 del app/cfg --if-rev 41", "only if it is unchanged since revision 41"],
     ["$0 del --prefix app/ --dry-run", "what would be deleted"],

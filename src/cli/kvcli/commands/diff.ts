@@ -22,16 +22,16 @@ import { restoreCommandLine } from "../past/restore-command.ts";
 /** `kvcli diff [PREFIX] --from T`: the keys whose values differ, with who changed them last and when. */
 export const diffCommand: Command = {
   usage: "diff [prefix]",
-  describe: "show which keys have changed since a time, how, and by whom",
+  describe: "show what changed since a time, and who changed it",
   positionals: {
-    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+    prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },
   },
   options: {
     ...KEY_OPTIONS,
     from: { type: "string", describe: `the earlier state: a revision, or a time such as ${MOMENT_FORMS}` },
     to: { type: "string", describe: "the later state, in the same forms [now]" },
     summary: { type: "boolean", describe: "only count the keys, by author and kind of change" },
-    "keys-only": { type: "boolean", describe: "leave the values out" },
+    "keys-only": { type: "boolean", describe: "omit values" },
     full: { type: "boolean", describe: "also show long and binary values in full" },
     ...SECRETS_OPTION,
   },
@@ -135,7 +135,7 @@ function summaryResult(run: Run, found: Diff, tallies: readonly Tally[]): Result
 function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: readonly Tally[]): Text {
   if (largestFirst.length === 0)
     return {
-      note: "kvcli: a key that came and went makes no difference; kvcli watch --at lists every change\n",
+      note: "kvcli: keys that were created and then deleted are not shown; kvcli watch --at lists every change\n",
     };
   const deleted = largestFirst.find(
     ({ sample: { kind, author } }) =>
@@ -145,7 +145,7 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
   // Just before its first key went, a namespace was already terminating, so Kubernetes would delete it again.
   if (textOf(deleted.sample.key)?.startsWith("/registry/"))
     return {
-      note: "kvcli: to bring Kubernetes' objects back: kvcli kube restore KIND/NAME; kvcli kube changes names them\n",
+      note: "kvcli: to bring Kubernetes objects back: kvcli kube restore KIND/NAME; kvcli kube changes names them\n",
     };
   // The revisions of different groups do not compare.
   const before =

@@ -22,21 +22,25 @@ interface Line {
 /** `kvcli du [PREFIX]`. */
 export const duCommand: Command = {
   usage: "du [prefix]",
-  describe: "show the space of each folder, now and in the history",
+  describe: "show space usage by prefix, including history",
   positionals: {
-    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+    prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },
   },
   options: {
-    depth: { alias: "d", type: "string", describe: "levels of folders; 0 shows only the total [2]" },
-    separator: { type: "string", describe: "the character that ends a folder's name [/]" },
-    limit: { type: "string", describe: "how many of each folder's largest entries to show [10]" },
-    all: { alias: "a", type: "boolean", describe: "show single keys as well as folders" },
+    depth: {
+      alias: "d",
+      type: "string",
+      describe: "the number of prefix levels; 0 shows only the total [2]",
+    },
+    separator: { type: "string", describe: "the character that separates prefix levels [/]" },
+    limit: { type: "string", describe: "the number of largest entries to show per prefix [10]" },
+    all: { alias: "a", type: "boolean", describe: "show single keys as well as prefixes" },
     ...KEY_OPTIONS,
     ...READ_OPTIONS,
   },
   examples: [
-    ["$0 du", "the largest folders; OLD counts the replaced and deleted values that the history keeps"],
-    ["$0 du app/ -a -d 1", "the largest keys and folders directly in app/"],
+    ["$0 du", "the largest prefixes; OLD counts the replaced and deleted values that the history keeps"],
+    ["$0 du app/ -a -d 1", "the largest keys and prefixes directly in app/"],
     ["$0 du --separator : -o json", "for keys such as user:42:name, with exact bytes"],
   ],
   run: du,
@@ -85,7 +89,7 @@ function linesBelow(parent: UsageEntry, indent: string): readonly Line[] {
   return hasRemainder ? [...lines, { usage, name: `${indent}(the rest)` }] : lines;
 }
 
-/** The names come last, so that a long one moves no figure. */
+/** The names come last, so that a long one moves no number. */
 function tableOf(lines: readonly Line[]): string {
   const rows = lines.map(({ usage, name }) => ({
     figures: [

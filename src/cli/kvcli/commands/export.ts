@@ -13,9 +13,10 @@ import { pastOf, tellRevisionAt } from "../past/points.ts";
 /** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
 export const exportCommand: Command = {
   usage: "export [prefix]",
-  describe: "write keys, values and lifetimes as JSON lines, byte exact",
+  describe: "export keys, values and TTLs as JSON lines",
+  details: "Keys and values are preserved byte for byte.",
   positionals: {
-    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+    prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },
   },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...PAGE_OPTIONS },
   examples: [

@@ -27,7 +27,7 @@ export const getCommand: Command = {
     ["$0 get app/cfg --rev 41", "as it was after revision 41"],
     ["$0 get app/cfg --at 10m", "as it was ten minutes ago"],
     ["$0 get '\\x00id' -k escaped", "a key that is not text"],
-    ["$0 get /registry/deployments/shop/web --decode", "an object of Kubernetes, as YAML"],
+    ["$0 get /registry/deployments/shop/web --decode", "a Kubernetes object, as YAML"],
   ],
   run: get,
 };
@@ -78,7 +78,7 @@ export const mgetCommand: Command = {
   positionals: { keys: { type: "string", array: true, describe: "the keys; each is read separately" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
-    ["$0 mget app/a app/b", "a line each; status 1 when one is absent"],
+    ["$0 mget app/a app/b", "a line each; exit code 1 when one is absent"],
     ["$0 txn 'then get app/a; get app/b'", "read both atomically"],
   ],
   run: mget,

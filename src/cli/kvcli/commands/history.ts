@@ -22,7 +22,7 @@ const LIMIT_MAX = 1_000_000_000;
 /** `kvcli history KEY`: its changes, newest first; status 1 when none is known. */
 export const historyCommand: Command = {
   usage: "history <key>",
-  describe: "list a key's changes in the retained window, newest first",
+  describe: "list a key's retained changes, newest first",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,

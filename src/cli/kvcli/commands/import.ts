@@ -27,7 +27,8 @@ const MODE_OPTIONS: Readonly<Record<string, Options>> = {
 /** `kvcli import < FILE`. */
 export const importCommand: Command = {
   usage: "import",
-  describe: "import keys exported by kvd or another program; repeat the command to resume",
+  describe: "import keys from kvd or another store",
+  details: "Repeat the command to resume an interrupted import.",
   options: {
     ...MODE_OPTIONS,
     ...FENCE_OPTION,
@@ -90,7 +91,7 @@ function piecesOf({ args, terminal }: Run): AsyncIterable<Uint8Array> {
 
 function modeOf({ args }: Run): ImportMode {
   if (args.flag("if-absent") && args.flag("overwrite"))
-    throw usageError("--if-absent and --overwrite exclude each other; name one");
+    throw usageError("--if-absent and --overwrite are mutually exclusive");
   if (args.flag("if-absent")) return "if-absent";
   return args.flag("overwrite") ? "overwrite" : "same";
 }

@@ -7,11 +7,11 @@ import { SECRETS_OPTION } from "../kube/options.ts";
 
 const SELECTOR: Readonly<Record<string, PositionalOptions>> = {
   object: { type: "string", describe: "only this KIND or KIND/NAME" },
-  name: { type: "string", describe: "the name, if the first word is only a kind" },
+  name: { type: "string", describe: "the object name, if the first argument is only a kind" },
 };
 const SHARED_OPTIONS: Readonly<Record<string, Options>> = {
   ...SECRETS_OPTION,
-  "etcd-prefix": { type: "string", describe: "the API server's option of that name [/registry]" },
+  "etcd-prefix": { type: "string", describe: "the API server's --etcd-prefix [/registry]" },
 };
 const NAMESPACE_OPTIONS: Readonly<Record<string, Options>> = {
   namespace: { type: "string", alias: "n", describe: "only this namespace; by default all" },
@@ -21,21 +21,21 @@ const CHANGE_OPTIONS: Readonly<Record<string, Options>> = {
   ...NAMESPACE_OPTIONS,
   all: {
     type: "boolean",
-    describe: "also show the work of controllers, leases, events and changes of status",
+    describe: "include controller activity, leases, events and status changes",
   },
   full: { type: "boolean", describe: "show long values in full" },
   ...SHARED_OPTIONS,
 };
 const LABELS_OPTION: Readonly<Record<string, Options>> = {
-  selector: { type: "string", alias: "l", describe: "the objects with these labels, as in kubectl" },
+  selector: { type: "string", alias: "l", describe: "a label selector, as in kubectl" },
 };
 
 const changesCommand: Command = {
   usage: "changes [object] [name]",
-  describe: "list what people have done to Kubernetes' objects, oldest first",
+  describe: "list user changes to Kubernetes objects, oldest first",
   positionals: SELECTOR,
   options: {
-    since: { type: "string", describe: `from this time on: ${MOMENT_FORMS} [7d]` },
+    since: { type: "string", describe: `start time: ${MOMENT_FORMS} [7d]` },
     ...CHANGE_OPTIONS,
     from: { type: "string", describe: "the backup for older changes [$KVD_BACKUP_DIR, or this machine's]" },
     ...IDENTITY_OPTION,
@@ -49,7 +49,8 @@ const changesCommand: Command = {
 
 const restoreCommand: Command = {
   usage: "restore [object..]",
-  describe: "bring back objects with all that belongs to them, by default from just before their deletion",
+  describe: "restore objects and their dependents",
+  details: "By default, objects are restored to their state just before deletion.",
   positionals: { object: { type: "string", describe: "KIND/NAME... or KIND NAME..., as in kubectl" } },
   options: {
     namespace: { type: "string", alias: "n", describe: "the objects' namespace [default]" },
@@ -58,18 +59,18 @@ const restoreCommand: Command = {
     ...AT_OPTION,
     "if-absent": {
       type: "boolean",
-      describe: "with --at, only bring back deleted objects, and leave all that exist",
+      describe: "with --at: restore only deleted objects, and leave existing ones unchanged",
     },
     from: {
       type: "string",
-      describe: "take the objects from this backup, or this snapshot file of etcd or kvd",
+      describe: "restore from this backup, or from an etcd or kvd snapshot",
     },
     ...IDENTITY_OPTION,
     manifests: { type: "boolean", describe: "change nothing, and print YAML for kubectl apply" },
     force: { type: "boolean", describe: "also write the objects that the API server may not read or accept" },
     undo: {
       type: "string",
-      describe: "take back the restore with this number, even if the API server is down",
+      describe: "undo the restore with this number, even if the API server is down",
     },
     "dry-run": { type: "boolean", describe: "only show the plan, with every object" },
     yes: { type: "boolean", alias: "y", describe: "restore without asking" },
@@ -86,10 +87,11 @@ const restoreCommand: Command = {
 
 const getCommand: Command = {
   usage: "get [object] [name]",
-  describe: "list Kubernetes' objects in a snapshot file or in the cluster, or show one",
+  describe: "list or show Kubernetes objects",
+  details: "Reads from the cluster or from a snapshot file.",
   positionals: SELECTOR,
   options: {
-    from: { type: "string", describe: "a snapshot file of etcd or kvd, also zipped; - reads stdin" },
+    from: { type: "string", describe: "an etcd or kvd snapshot, optionally compressed; - reads stdin" },
     ...NAMESPACE_OPTIONS,
     ...LABELS_OPTION,
     yaml: { type: "boolean", describe: "show every object in full" },
@@ -104,10 +106,10 @@ const getCommand: Command = {
 
 const diffCommand: Command = {
   usage: "diff <old> <new> [object] [name]",
-  describe: "tell which of Kubernetes' objects differ between two snapshot files, field by field",
+  describe: "compare the Kubernetes objects in two snapshots",
   positionals: {
-    old: { type: "string", describe: "a snapshot file of etcd or kvd, also zipped" },
-    new: { type: "string", describe: "a later one" },
+    old: { type: "string", describe: "an etcd or kvd snapshot, optionally compressed" },
+    new: { type: "string", describe: "a later snapshot" },
     ...SELECTOR,
   },
   options: CHANGE_OPTIONS,
@@ -117,11 +119,11 @@ const diffCommand: Command = {
 
 export const kubeCommand: Command = {
   usage: "kube",
-  describe: "see what has changed in Kubernetes, and bring deleted objects back",
+  describe: "inspect and restore Kubernetes objects",
   commands: [changesCommand, restoreCommand, getCommand, diffCommand],
   examples: [
     ["$0 kube changes --since 1h", "what has happened, field by field"],
     ["$0 kube restore namespace/shop", "undo kubectl delete namespace shop"],
-    ["$0 kube get --from etcd.db", "the objects in a snapshot of etcd"],
+    ["$0 kube get --from etcd.db", "list the objects in an etcd snapshot"],
   ],
 };

@@ -28,11 +28,11 @@ export const latencyCommand: Command = {
       type: "boolean",
       describe: `also put ${VALUE_BYTES} bytes to a new key under kvcli-latency/, and delete it afterwards`,
     },
-    prefix: { type: "string", describe: "read and write under this prefix [that of your key]" },
+    prefix: { type: "string", describe: "read and write under this prefix [your access key's prefix]" },
   },
   examples: [
     ["$0 latency --count 1000", "minimum, median, 99th percentile and maximum, in milliseconds"],
-    ["$0 latency --writes", "also durable writes"],
+    ["$0 latency --writes", "also measure durable writes"],
     ["$0 latency --writes --prefix app/", "if you may write only there, or to measure a shard"],
   ],
   run: latency,

@@ -25,7 +25,8 @@ const ID = {
 /** `kvcli lease grant|keep-alive|revoke|ls|show`. */
 export const leaseCommand: Command = {
   usage: "lease",
-  describe: "manage leases: a lease's keys expire together unless it is kept alive",
+  describe: "manage leases",
+  details: "All keys attached to a lease expire together unless it is kept alive.",
   commands: [
     {
       usage: "grant <ttl>",
@@ -33,7 +34,7 @@ export const leaseCommand: Command = {
       positionals: { ttl: { type: "string", describe: "30s, 500ms, 1h" } },
       options: {
         ...REPEAT_OPTIONS,
-        id: { type: "string", describe: "use this id; status 1 if it is taken" },
+        id: { type: "string", describe: "use this id; exit code 1 if it is taken" },
       },
       examples: [["$0 lease grant 30s -o value", "only the id"]],
       run: grant,
@@ -41,14 +42,15 @@ export const leaseCommand: Command = {
     {
       usage: "keep-alive <id>",
       aliases: ["keepalive"],
-      describe: "renew a lease once for its full TTL; status 1 if it has expired",
+      describe: "renew a lease once for its full TTL",
+      details: "Exits with code 1 if the lease has expired.",
       positionals: ID,
       options: REPEAT_OPTIONS,
       run: keepAlive,
     },
     {
       usage: "revoke <id>",
-      describe: "end a lease, and delete its keys",
+      describe: "revoke a lease and delete its keys",
       positionals: ID,
       options: REPEAT_OPTIONS,
       run: revoke,
@@ -56,7 +58,8 @@ export const leaseCommand: Command = {
     { usage: "ls", describe: "list the leases", options: READ_OPTIONS, run: list },
     {
       usage: "show <id>",
-      describe: "show a lease and its first 1,000 keys; status 1 when there is none",
+      describe: "show a lease and its first 1,000 keys",
+      details: "Exits with code 1 if the lease does not exist.",
       positionals: ID,
       options: READ_OPTIONS,
       run: show,

@@ -18,10 +18,10 @@ import { holdDuring } from "./hold-during.ts";
 import { warnOfOutage } from "./watch.ts";
 
 const HOLD_OPTIONS: Readonly<Record<string, Options>> = {
-  ttl: { type: "string", describe: "release it after the holder has been silent for this long [15s]" },
+  ttl: { type: "string", describe: "release it if the holder is unresponsive for this long [15s]" },
   "until-signal": {
     type: "boolean",
-    describe: "without a command: hold it until a signal comes, even if the input ends",
+    describe: "without a command: hold it until a signal is received, even if stdin is closed",
   },
   "leave-running": {
     type: "boolean",
@@ -34,7 +34,8 @@ const YEAR_MS = 365 * 24 * 3_600_000;
 /** `kvcli lock NAME [-- CMD...]`: holds a lock while a command runs, or until the input ends. */
 export const lockCommand: Command = {
   usage: "lock <name> [command..]",
-  describe: "hold a lock while a command runs, or until the input ends",
+  describe: "hold a lock while a command runs",
+  details: "Without a command, the lock is held until standard input is closed.",
   positionals: {
     name: { type: "string", describe: "the lock; each contender has a key NAME/LEASE" },
     command: { type: "string", array: true, describe: "the command to run, after --" },
@@ -46,11 +47,11 @@ export const lockCommand: Command = {
       describe: "give up after this time, or at once with 0; by default wait indefinitely",
     },
     value: { type: "string", describe: "a value that describes the holder; - reads stdin, @FILE a file" },
-    show: { type: "boolean", describe: "only show the holder; status 1 if there is none" },
+    show: { type: "boolean", describe: "only show the holder; exit code 1 if there is none" },
   },
   examples: [
-    ["$0 lock backup -- ./backup.sh", "one backup at a time; its exit status is passed on"],
-    ["$0 lock backup --wait 0 -- ./backup.sh", "exit with status 1 at once if the lock is taken"],
+    ["$0 lock backup -- ./backup.sh", "one backup at a time; its exit code is passed on"],
+    ["$0 lock backup --wait 0 -- ./backup.sh", "exit with code 1 at once if the lock is taken"],
     [
       `$0 lock job -- sh -c 'kvcli put job/state done --fence "$KVD_LOCK:$KVD_FENCE"'`,
       "--fence makes the cluster refuse the write once the lock is lost",
@@ -132,7 +133,8 @@ async function showHolder(client: Client, name: string): Promise<Result> {
 /** `kvcli elect NAME VALUE [-- CMD...]`, `elect NAME`, `elect --observe NAME`. */
 export const electCommand: Command = {
   usage: "elect <name> [value] [command..]",
-  describe: "lead while a command runs, or until the input ends; or see who leads",
+  describe: "campaign in or observe a leader election",
+  details: "Leadership is held while the command runs, or until standard input is closed.",
   positionals: {
     name: { type: "string", describe: "the election" },
     value: { type: "string", describe: "the value to publish as leader; - reads stdin, @FILE a file" },
@@ -140,13 +142,13 @@ export const electCommand: Command = {
   },
   options: {
     ...HOLD_OPTIONS,
-    observe: { type: "boolean", describe: "print who leads, now and whenever it changes" },
+    observe: { type: "boolean", describe: "print the current leader and every change" },
   },
   examples: [
-    ["$0 elect service 10.0.0.7 -- ./serve.sh", "waits until it is next; serves as long as it leads"],
-    ["$0 elect service", "show the leader; status 1 if there is none"],
+    ["$0 elect service 10.0.0.7 -- ./serve.sh", "wait to be elected, then serve while leader"],
+    ["$0 elect service", "show the leader; exit code 1 if there is none"],
     ["$0 elect --observe service -o json", "a line for each leader, until Ctrl-C"],
-    ["$0 elect --observe service --timeout 1m", "observe for a minute, then exit with status 0"],
+    ["$0 elect --observe service --timeout 1m", "observe for a minute, then exit with code 0"],
   ],
   run: elect,
 };
@@ -238,7 +240,7 @@ function lockNameOf(args: Arguments): string {
 function heldWordsOf(args: Arguments): readonly string[] {
   const words = args.texts("command");
   if (words.length > 0 && args.flag("until-signal"))
-    throw usageError("--until-signal and a command exclude each other");
+    throw usageError("--until-signal and a command are mutually exclusive");
   for (const word of words) refuseReplaced(word, "such an argument cannot be passed on");
   return words;
 }

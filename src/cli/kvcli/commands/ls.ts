@@ -21,7 +21,7 @@ export const lsCommand: Command = {
   aliases: ["keys"],
   describe: "list keys in byte order",
   positionals: {
-    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+    prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },
   },
   options: {
     ...KEY_OPTIONS,
@@ -43,7 +43,7 @@ export const lsCommand: Command = {
 async function ls(run: Run): Promise<ExitCode> {
   const isLong = run.args.flag("long");
   const isTree = run.args.flag("tree");
-  if (isLong && isTree) throw usageError("--long and --tree exclude each other; name one");
+  if (isLong && isTree) throw usageError("--long and --tree are mutually exclusive");
   if (isTree && (namedFormat(run) ?? "table") !== "table")
     throw usageError("--tree requires the table format; omit -o");
   const args = withoutStar(run);

@@ -24,16 +24,16 @@ import { jsonPrevious, previousLine, valueText } from "../data/record-text.ts";
 /** `kvcli incr KEY [N]`: the new number. */
 export const incrCommand: Command = {
   usage: "incr <key> [by]",
-  describe: "add to a number, and print it",
+  describe: "increment a number and print the result",
   positionals: {
-    key: { type: "string", describe: "a key whose value is a whole number; absent counts as 0" },
+    key: { type: "string", describe: "a key with an integer value; a missing key counts as 0" },
     by: { type: "string", describe: "the signed 64-bit amount; - reads stdin, @FILE a file [1]" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
   examples: [
     ["$0 incr visits", "one more"],
     ["$0 incr stock -- -3", "three less"],
-    ["$0 incr calls/ada --ttl 1m", "counts for a minute from the first call, then starts over"],
+    ["$0 incr calls/ada --ttl 1m", "counts for a minute from the first request, then starts over"],
   ],
   run: async (run) =>
     runModify(
@@ -46,7 +46,7 @@ export const incrCommand: Command = {
 /** `kvcli append KEY VALUE|-|@FILE`. */
 export const appendCommand: Command = {
   usage: "append <key> <value>",
-  describe: "add to the end of a value",
+  describe: "append to a value",
   positionals: {
     key: { type: "string", describe: "the key; absent counts as empty" },
     value: { type: "string", describe: "the bytes to append; - reads stdin, @FILE a file" },
@@ -60,7 +60,7 @@ export const appendCommand: Command = {
 /** `kvcli cas KEY --from A --to B`: status 1 if the value differs. */
 export const casCommand: Command = {
   usage: "cas <key>",
-  describe: "compare and set: replace a value only if it is the expected one",
+  describe: "replace a value if it matches (compare-and-set)",
   positionals: { key: { type: "string", describe: "the key; an absent one has no value to compare" } },
   options: {
     ...KEY_OPTIONS,
@@ -72,7 +72,7 @@ export const casCommand: Command = {
     },
     to: { type: "string", demandOption: true, describe: "the value to store; - reads stdin, @FILE a file" },
   },
-  examples: [["$0 cas deploy/colour --from blue --to green", "status 1 when it is not blue"]],
+  examples: [["$0 cas deploy/color --from blue --to green", "exit code 1 when it is not blue"]],
   run: async (run) => {
     const expected = await readValue(run, run.args.text("from"));
     const argument = await readValue(run, run.args.text("to"));
@@ -85,7 +85,7 @@ const OPS = ["incr", "append", "prepend", "max", "min", "set-if-absent", "json-m
 /** `kvcli rmw KEY --op OP --arg X`: all of the server's read-modify-write operations. */
 export const rmwCommand: Command = {
   usage: "rmw <key>",
-  describe: "read, modify and write a value, at the server",
+  describe: "atomically read, modify and write a value",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
@@ -99,7 +99,7 @@ export const rmwCommand: Command = {
     ["$0 rmw highscore --op max --arg 4200", "keeps a higher value"],
     [`$0 rmw app/cfg --op json-merge --arg '{"debug":null,"level":3}'`, "a JSON merge patch, RFC 7386"],
     ["$0 rmw node/1 --op set-if-absent --arg up -o value", "print the resulting value"],
-    ["$0 rmw deploy/colour --op cas --expected blue --arg green", "the same as cas --from blue --to green"],
+    ["$0 rmw deploy/color --op cas --expected blue --arg green", "the same as cas --from blue --to green"],
   ],
   run: rmw,
 };

@@ -45,7 +45,7 @@ export const putCommand: Command = {
     ["$0 put app/cfg on", "a short value"],
     ["$0 put app/cfg @cfg.json", "a file's bytes"],
     ["date | $0 put app/date -", "stdin"],
-    ["$0 put app/cfg on --if-absent", "only a new key; status 1 when it exists"],
+    ["$0 put app/cfg on --if-absent", "only a new key; exit code 1 when it exists"],
     ["$0 put app/cfg off --if-rev 41", "only if it is unchanged since revision 41"],
     ["$0 put app/worker up --ttl 30s", "expires after 30 seconds unless it is touched or put again"],
     ["$0 put app/worker up --lease 7", "expires with lease 7"],
@@ -81,7 +81,7 @@ async function put(run: Run): Promise<Result> {
 /** `kvcli mput KEY=VALUE...` or `-f FILE`: all of them or none. */
 export const mputCommand: Command = {
   usage: "mput [entries..]",
-  describe: "store several keys at once, all or none, at one revision",
+  describe: "store several keys atomically, at one revision",
   positionals: {
     entries: {
       type: "string",
@@ -123,7 +123,7 @@ async function mput(run: Run): Promise<Result> {
 async function entriesOf(run: Run): Promise<readonly ImportEntry[]> {
   const typed = run.args.texts("entries");
   const file = run.args.optionalText("file");
-  if (file !== undefined && typed.length > 0) throw usageError("entries and --file exclude each other");
+  if (file !== undefined && typed.length > 0) throw usageError("entries and --file are mutually exclusive");
   const entries =
     file === undefined
       ? await Promise.all(typed.map((entry) => typedEntry(run, entry)))

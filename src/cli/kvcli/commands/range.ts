@@ -98,7 +98,7 @@ export const countCommand: Command = {
   usage: "count [prefix]",
   describe: "count keys",
   positionals: {
-    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+    prefix: { type: "string", describe: "only keys with this prefix; defaults to all readable keys" },
   },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION },
   examples: [

@@ -37,7 +37,8 @@ const REASONS: Readonly<Record<LeaveReason, string>> = {
 /** `kvcli restore KEY` or `--prefix P`: shows a plan, asks, and writes. Status 1 if a key has changed in between. */
 export const restoreCommand: Command = {
   usage: "restore [key]",
-  describe: "put keys back as they were at a time or revision, as new changes",
+  describe: "restore keys to an earlier time or revision",
+  details: "The restored values are written as new changes.",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
@@ -50,7 +51,7 @@ export const restoreCommand: Command = {
     },
     from: {
       type: "string",
-      describe: "take the keys from this directory of kvadm backup run; without --at, from its last moment",
+      describe: "restore from this backup directory; without --at, from its latest state",
     },
     ...FOLDER_OPTION,
     ...IDENTITY_OPTION,
@@ -58,8 +59,11 @@ export const restoreCommand: Command = {
       type: "boolean",
       describe: "keep the keys that were created since; by default they are deleted",
     },
-    "if-absent": { type: "boolean", describe: "only bring back deleted keys, and leave all that exist" },
-    ttl: { type: "string", describe: "the TTL of keys that are brought back; by default they never expire" },
+    "if-absent": {
+      type: "boolean",
+      describe: "restore only deleted keys, and leave existing ones unchanged",
+    },
+    ttl: { type: "string", describe: "the TTL of recreated keys; by default they never expire" },
     "dry-run": { type: "boolean", describe: "only show the plan, with every key" },
     yes: { type: "boolean", alias: "y", describe: "restore without asking" },
   },
@@ -90,7 +94,7 @@ async function restore(run: Run): Promise<ExitCode> {
     const from = pointOf(args);
     return withClient(run, (client) => restoreKeys(run, client, keys, { from }));
   }
-  if (args.has("rev")) throw usageError("--from and --rev exclude each other; name a time with --at");
+  if (args.has("rev")) throw usageError("--from and --rev are mutually exclusive; name a time with --at");
   // Loaded on demand, because it brings LMDB.
   const { withBackupRecords } = await import("../past/backup-records.ts");
   return withClient(run, (client) =>
@@ -136,7 +140,7 @@ function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void
   print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only)}\n` });
 }
 
-/** An age, or a backup's last moment, would mean a later time when the command is repeated. */
+/** An age, or a backup's latest state, would mean a later time when the command is repeated. */
 function repeatOption({ from, moment }: Wanted, job: Restore): string | undefined {
   if (moment !== undefined) return `--at ${moment.toISOString()}`;
   if (!(from instanceof Date) || job.from === undefined) return undefined;

@@ -14,7 +14,7 @@ import { runPrompt } from "../prompt/prompt.ts";
 /** Fits a command with the largest value, fully escaped. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Options that apply when no verb is given. */
+/** Options that apply when no command is given. */
 export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
   file: { alias: "f", type: "string", describe: "run the commands in this file, one per line; - is stdin" },
   "keep-going": { type: "boolean", describe: "continue a script after a command fails" },

@@ -21,7 +21,9 @@ export const ttlCommand: Command = {
   describe: "print a key's remaining time to live",
   positionals: { key: { type: "string", describe: "the key" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
-  examples: [["$0 ttl app/worker", "the time left, or 'stays' without a TTL; status 1 if the key is absent"]],
+  examples: [
+    ["$0 ttl app/worker", "the time left, or 'stays' without a TTL; exit code 1 if the key is absent"],
+  ],
   run: ttl,
 };
 
@@ -50,7 +52,7 @@ export const touchCommand: Command = {
     ttl: { type: "string", describe: "30s, 500ms, 1h" },
   },
   options: { ...KEY_OPTIONS, ...CHANGE_OPTIONS },
-  examples: [["$0 touch app/worker 30s", "expires 30 seconds from now; status 1 if it is absent"]],
+  examples: [["$0 touch app/worker 30s", "expires 30 seconds from now; exit code 1 if it is absent"]],
   run: touch,
 };
 

@@ -37,7 +37,10 @@ export const txnCommand: Command = {
     file: { alias: "f", type: "string", describe: "read the transaction from this file; - reads stdin" },
   },
   examples: [
-    ["$0 txn 'if rev(a)=5 && absent(b) then put a 1; del c else get a'", "status 1 if the else branch ran"],
+    [
+      "$0 txn 'if rev(a)=5 && absent(b) then put a 1; del c else get a'",
+      "exit code 1 if the else branch ran",
+    ],
     ["$0 txn 'then put a 1; put b 2'", "without a condition"],
     ["$0 txn 'if absent(--prefix jobs/) then put idle 1 else range --prefix jobs/ --limit 3'", "ranges"],
     ["$0 txn -f swap.txn", "a line for each operation; # begins a comment"],

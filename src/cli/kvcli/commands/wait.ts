@@ -34,7 +34,7 @@ export const waitCommand: Command = {
   },
   examples: [
     ["$0 wait deploy/done", "until the key exists, without a time limit"],
-    ["$0 wait lock --until absent --timeout 30s", "status 1 when it is still there after half a minute"],
+    ["$0 wait lock --until absent --timeout 30s", "exit code 1 when it is still there after half a minute"],
     ["$0 wait app/cfg --until 'rev>41'", "until it was changed after revision 41"],
   ],
   run: wait,
@@ -101,7 +101,8 @@ function resultOf(run: Run, key: Uint8Array, { record, revision }: GetReply): Re
 /** `kvcli assert COND [KEY]`: an assertion for scripts. */
 export const assertCommand: Command = {
   usage: "assert <condition> [key]",
-  describe: "check a condition on a key or on the store's revision; status 1 if it does not hold",
+  describe: "check a condition on a key or the store's revision",
+  details: "Exits with code 1 if the condition is false.",
   positionals: {
     condition: {
       type: "string",
@@ -111,7 +112,7 @@ export const assertCommand: Command = {
   },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
-    ["$0 assert exists app/cfg", "status 1 when it is absent"],
+    ["$0 assert exists app/cfg", "exit code 1 when it is absent"],
     ["$0 assert value=on app/cfg", "its exact value"],
     ["$0 assert 'rev>41'", "something was changed after revision 41"],
   ],

@@ -29,12 +29,12 @@ import { type CommandInput, endText, runForChange } from "./watch-command.ts";
 /** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
 export const watchCommand: Command = {
   usage: "watch [key]",
-  describe: "print the changes of a key or prefix as they happen",
+  describe: "stream changes to a key or prefix",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
     prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
-    from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
+    from: { type: "string", describe: "start at this revision [the next one]" },
     at: { type: "string", describe: `begin with the changes after this time: ${MOMENT_FORMS}` },
     cursor: {
       type: "string",
@@ -60,8 +60,8 @@ export const watchCommand: Command = {
     ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
     ["$0 watch --prefix app/ --at 10m", "every change of the last ten minutes, and then the new ones"],
     ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
-    ["$0 watch app/cfg --once --timeout 30s", "status 1 if nothing changes within 30 seconds"],
-    ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with status 0"],
+    ["$0 watch app/cfg --once --timeout 30s", "exit code 1 if nothing changes within 30 seconds"],
+    ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with code 0"],
     [
       "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
       "write a configuration file now and after each change",
@@ -104,11 +104,12 @@ function watchOptionsOf(run: Run): WatchOptions {
   const { args } = run;
   const key = args.optionalText("key");
   const prefix = args.optionalText("prefix");
-  if (key !== undefined && prefix !== undefined) throw usageError("a key and --prefix exclude each other");
+  if (key !== undefined && prefix !== undefined)
+    throw usageError("a key and --prefix are mutually exclusive");
   if (key === undefined && prefix === undefined)
     throw usageError("name a key, or --prefix P; --prefix '' is every key");
   const from = args.integer("from", 1, Number.MAX_SAFE_INTEGER);
-  if (from !== undefined && args.flag("now")) throw usageError("--now and --from exclude each other");
+  if (from !== undefined && args.flag("now")) throw usageError("--now and --from are mutually exclusive");
   const cursor = args.optionalText("cursor");
   if (cursor !== undefined && (from !== undefined || args.flag("now")))
     throw usageError("--cursor excludes --from and --now");
@@ -211,7 +212,7 @@ function debounceOf(args: Arguments): number | undefined {
   const text = args.optionalText("debounce");
   if (text === undefined) return undefined;
   if (!args.has("exec")) throw usageError("--debounce requires --exec");
-  if (args.flag("progress")) throw usageError("--debounce and --progress exclude each other");
+  if (args.flag("progress")) throw usageError("--debounce and --progress are mutually exclusive");
   return parseDuration(text, "--debounce");
 }
 

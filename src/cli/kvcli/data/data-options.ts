@@ -54,7 +54,7 @@ export const LIMIT_OPTION: Readonly<Record<string, Options>> = {
   limit: { type: "string", describe: "at most this many keys" },
 };
 
-/** For verbs that scan a prefix. */
+/** For commands that scan a prefix. */
 export const PAGE_OPTIONS: Readonly<Record<string, Options>> = {
   ...LIMIT_OPTION,
   after: { type: "string", describe: "only keys after this one, which need not exist" },
@@ -63,18 +63,18 @@ export const PAGE_OPTIONS: Readonly<Record<string, Options>> = {
 export const REPEAT_OPTIONS: Readonly<Record<string, Options>> = {
   "request-id": {
     type: "string",
-    describe: "CLIENT:SEQUENCE:DEADLINE of an earlier try whose outcome is unknown",
+    describe: "CLIENT:SEQUENCE:DEADLINE of an earlier attempt whose outcome is unknown",
   },
 };
 
 export const FENCE_OPTION: Readonly<Record<string, Options>> = {
   fence: {
     type: "string",
-    describe: "write only while the lock KEY:TOKEN is held; otherwise status 1",
+    describe: "write only while the lock KEY:TOKEN is held; otherwise exit code 1",
   },
 };
 
-/** For verbs that change keys. */
+/** For commands that change keys. */
 export const CHANGE_OPTIONS: Readonly<Record<string, Options>> = { ...REPEAT_OPTIONS, ...FENCE_OPTION };
 
 export const CONDITION_OPTIONS: Readonly<Record<string, Options>> = {
@@ -94,7 +94,7 @@ export const LIFETIME_OPTIONS: Readonly<Record<string, Options>> = {
   },
 };
 
-/** For read-modify-write verbs. */
+/** For read-modify-write commands. */
 export const NEW_TTL_OPTION: Readonly<Record<string, Options>> = {
   ttl: {
     type: "string",
@@ -104,7 +104,7 @@ export const NEW_TTL_OPTION: Readonly<Record<string, Options>> = {
 
 export const WRITE_OPTIONS: Readonly<Record<string, Options>> = {
   ...CHANGE_OPTIONS,
-  prev: { type: "boolean", describe: "also show the record that was replaced" },
+  prev: { type: "boolean", describe: "also show the previous record" },
 };
 
 /** Parses a key. Throws for an invalid one before anything is sent. */
@@ -182,10 +182,9 @@ export function lifetimeOptionsOf(args: Arguments): LifetimeOptions {
   const ttl = args.optionalText("ttl");
   const leaseId = args.has("lease") ? leaseIdsIn(args.text("lease")).leaseId : undefined;
   if (ttl !== undefined && leaseId !== undefined)
-    throw usageError("--ttl and --lease exclude each other; name one");
+    throw usageError("--ttl and --lease are mutually exclusive");
   const keepTtl = args.flag("keep-ttl");
-  if (keepTtl && leaseId !== undefined)
-    throw usageError("--keep-ttl and --lease exclude each other; name one");
+  if (keepTtl && leaseId !== undefined) throw usageError("--keep-ttl and --lease are mutually exclusive");
   if (ttl !== undefined || keepTtl) return { ...newTtlOf(args), ...(keepTtl ? { keepTtl } : {}) };
   return leaseId === undefined ? {} : { leaseId };
 }
@@ -206,7 +205,7 @@ export async function writeOptionsOf(run: Run): Promise<WriteOptions> {
   const ifRevision = args.integer("if-rev", 0, Number.MAX_SAFE_INTEGER);
   const ifValue = args.optionalText("if-value");
   const named = ["if-absent", "if-rev", "if-value"].filter((name) => args.has(name));
-  if (named.length > 1) throw usageError(`--${named.join(" and --")} exclude each other; name one`);
+  if (named.length > 1) throw usageError(`--${named.join(" and --")} are mutually exclusive; name one`);
   return {
     ...fencedOptionsOf(args),
     previous: args.flag("prev"),

@@ -36,9 +36,7 @@ function printObjects(run: KubeRun<KeyReader>): Promise<ExitCode> {
     for await (const { name, record } of objectsOf(registry, selector)) {
       if ((selector.folder === undefined && isTransient(name.folder)) || test?.(objectIn(record)) === false)
         continue;
-      const stored = isWhole
-        ? (readStored(record.value) ?? { flaw: "a value that is not Kubernetes'" })
-        : undefined;
+      const stored = isWhole ? (readStored(record.value) ?? { flaw: "a non-Kubernetes value" }) : undefined;
       const content = () =>
         stored?.object
           ? { content: shownObject(stored.object, showingOf(run)) }

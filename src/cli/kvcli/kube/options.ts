@@ -6,12 +6,12 @@ import type * as Decoded from "./decoded.ts";
 export const SECRETS_OPTION: Readonly<Record<string, Options>> = {
   "show-secrets": {
     type: "boolean",
-    describe: "show the data of Kubernetes' Secrets, which is masked by default",
+    describe: "show the data of Kubernetes Secrets, which is masked by default",
   },
 };
 
 export const DECODE_OPTIONS: Readonly<Record<string, Options>> = {
-  decode: { type: "boolean", describe: "show Kubernetes' objects as YAML, and their changes field by field" },
+  decode: { type: "boolean", describe: "show Kubernetes objects as YAML, and their changes field by field" },
   ...SECRETS_OPTION,
 };
 

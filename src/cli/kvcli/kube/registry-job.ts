@@ -22,7 +22,7 @@ export function rootOf({ args }: Run): string {
   return (args.optionalText("etcd-prefix") ?? REGISTRY).replace(/^\/*/, "/").replace(/\/*$/, "/");
 }
 
-/** The selector of a verb that takes `[object] [name]`. */
+/** The selector of a command that takes `[object] [name]`. */
 export function typedOf({ args }: Run): Typed {
   const object = ["object", "name"].flatMap((name) => args.optionalText(name) ?? []).join("/");
   const namespace = args.flag("all-namespaces") ? undefined : args.optionalText("namespace");

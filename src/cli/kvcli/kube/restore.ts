@@ -60,7 +60,7 @@ export function restore(run: Run): Promise<ExitCode> {
   const number = args.integer("undo", 0, Number.MAX_SAFE_INTEGER);
   if (number !== undefined) return undo(run, number);
   if (path === undefined) return withKubernetes(run, (kube) => restoreFromPast(kube, at));
-  if (at !== undefined) throw usageError("a snapshot file has only one moment, so leave out --at");
+  if (at !== undefined) throw usageError("a snapshot file holds a single point in time, so leave out --at");
   return withSnapshot(run, path, async (file) => {
     const scope = await scopeIn(file);
     if (args.flag("manifests")) return printManifests(file, (registry) => manifestsIn(registry, scope));
@@ -79,9 +79,7 @@ function undo(run: Run, number: number): Promise<ExitCode> {
     args.texts("object").length > 0 ||
     ["at", "from", "selector", "release", "manifests"].some((name) => args.has(name))
   )
-    throw usageError(
-      "--undo takes back a whole restore, so leave out the objects, their moment and --manifests",
-    );
+    throw usageError("--undo reverts a whole restore, so leave out the objects, their time and --manifests");
   return withKubernetes(run, (kube) =>
     carryOut(kube, (cluster) => planUndo(cluster, number, { isForced: args.flag("force") })),
   );

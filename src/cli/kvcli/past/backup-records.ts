@@ -8,7 +8,7 @@ import { runJob } from "../../shared/program/job.ts";
 import { print } from "../../shared/program/output.ts";
 import { type Restoring, restoredBackup } from "../../shared/syntax/backup-options.ts";
 
-/** Gives `use` the keys as the backup in `--from` has them at `--at`, and that moment. */
+/** Gives `use` the keys as the backup in `--from` has them at `--at`, and that point in time. */
 export async function withBackupRecords<Result>(
   run: Run,
   {

@@ -29,7 +29,7 @@ export interface InterpreterOptions {
 }
 
 /**
- * Runs the lines of a script or prompt: the program's verbs, which share one client, and the script commands.
+ * Runs the lines of a script or prompt: the program's commands, which share one client, and the script commands.
  * Errors are reported on stderr.
  */
 export class Interpreter {

@@ -231,7 +231,7 @@ class Prompt {
     }
   }
 
-  /** Returns false for a verb, whose help the program prints. */
+  /** Returns false for a command, whose help the program prints. */
   #help(word: string | undefined): boolean {
     const own = [...SCRIPT_WORDS, ...PROMPT_WORDS];
     const found = own.find(([usage]) => usage.split(" ")[0] === word);
@@ -245,7 +245,7 @@ class Prompt {
       helpRow(usage, describe, this.#terminal.outputColumns()),
     );
     this.#terminal.out(
-      `${rows.join("")}help COMMAND says more. Tab completes, Ctrl-C cancels, Ctrl-R searches history.\n`,
+      `${rows.join("")}help COMMAND shows details. Tab completes, Ctrl-C cancels, Ctrl-R searches history.\n`,
     );
     return true;
   }

@@ -29,15 +29,15 @@ const TRIALS_MAX = 1000;
 const WITHIN_MS = 2000;
 const WITHIN_MS_MAX = 1_000_000;
 
-/** `kvlab blame SEED`: the moment at which a failure became inevitable. */
+/** `kvlab blame SEED`: the point in time at which a failure became inevitable. */
 export const labBlameCommand: Command = {
   usage: "blame <seed>",
-  describe: "find the moment at which the failure of a seed became inevitable",
+  describe: "find when a seed's failure became inevitable",
   positionals: SEED_POSITIONAL,
   options: {
     trials: {
       type: "string",
-      describe: `the number of branches from each point in time, each with other random numbers [${TRIALS}]`,
+      describe: `the number of branches from each point in time, each with different random numbers [${TRIALS}]`,
     },
     within: {
       type: "string",
@@ -72,7 +72,7 @@ async function blameSeed(run: Run): Promise<Result> {
   return blameResult(report);
 }
 
-/** Runs branches of a failed seed on several threads, until the moment is found or Ctrl-C is pressed. */
+/** Runs branches of a failed seed on several threads, until the point in time is found or Ctrl-C is pressed. */
 async function investigate(
   run: Run,
   outcome: SeedOutcome,

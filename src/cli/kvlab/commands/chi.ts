@@ -27,11 +27,11 @@ const UNPRINTABLE = /[^\P{C}\n]/gu;
 /** `kvlab chi`: scenarios in files. */
 export const labChiCommand: Command = {
   usage: "chi <files..>",
-  describe: "run scenarios in which nodes start, fail, recover and answer requests",
+  describe: "run scripted failure scenarios",
   positionals: { files: { type: "string", array: true, describe: "scripts; - reads standard input" } },
   options: {
     real: { type: "boolean", describe: "with real processes on this host, in real time" },
-    seed: { type: "string", describe: "the seed of the simulation; equal seeds give equal runs [1]" },
+    seed: { type: "string", describe: "the simulation seed; the same seed gives the same run [1]" },
     "keep-going": { type: "boolean", describe: "continue after a failed expectation" },
     ...htmlOption("the run of one scenario"),
   },

@@ -21,7 +21,8 @@ const SLICES_PER_LINE = 8;
 /** `kvlab explore`: all orders of events of small instances. */
 export const labExploreCommand: Command = {
   usage: "explore",
-  describe: "try all orders of messages, time-outs, crashes and duplicates in small groups",
+  describe: "model-check small groups",
+  details: "Explores every ordering of messages, timeouts, crashes and duplicates.",
   options: {
     scenario: {
       alias: "S",

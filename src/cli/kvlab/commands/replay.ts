@@ -27,7 +27,8 @@ const LAST_STRETCH_MS = 1000;
 /** `kvlab replay SEED`: one seed again, as a transcript. */
 export const labReplayCommand: Command = {
   usage: "replay <seed>",
-  describe: "run one seed again and show what happened, a column for each node; or verify a capture",
+  describe: "replay a seed or verify a capture",
+  details: "Shows what happened, with a column for each node.",
   positionals: SEED_POSITIONAL,
   options: {
     ...TRANSCRIPT_OPTIONS,
@@ -56,7 +57,7 @@ export const labReplayCommand: Command = {
   run(run) {
     if (namesFile(run.args.text("seed"))) return replayCapture(run, run.args.text("seed"));
     if (run.args.has("group") && !run.args.flag("shards"))
-      throw usageError("--group needs --shards or a capture: other runs have only home");
+      throw usageError("--group needs --shards or a capture: other runs have only the root group");
     const lesson = lessonOf(run);
     return lesson === undefined ? replay(run) : replayLesson(run, lesson);
   },

@@ -20,7 +20,8 @@ const COLUMNS = 110;
 /** `kvlab run`: runs many seeds and reports their results. */
 export const labRunCommand: Command = {
   usage: "run",
-  describe: "run and check many seeds, each a cluster with its own clients and faults",
+  describe: "run and check randomized simulations",
+  details: "Each seed simulates a cluster with its own clients and faults.",
   options: {
     seeds: { alias: "s", type: "string", describe: `FIRST..LAST, or a single seed [${SEEDS}]` },
     minutes: { type: "string", describe: "run seeds from FIRST on for this long" },
@@ -35,10 +36,10 @@ export const labRunCommand: Command = {
     },
   },
   examples: [
-    ["$0 run --seeds 1..2000", "the report says what occurred how often, and what never did"],
+    ["$0 run --seeds 1..2000", "the report counts each kind of event, and lists those that never occurred"],
     ["$0 run --seeds 5000 --minutes 60", "for an hour, from seed 5000 on"],
     ["$0 run --seeds 17 --without damage,pause", "one seed, without two kinds of fault"],
-    ["$0 run --shards --seeds 1..20", "prefixes are spread, moved and merged meanwhile"],
+    ["$0 run --shards --seeds 1..20", "also shard, move and merge prefixes during the run"],
     ["$0 run --scenario ping-pong", "a small protocol to learn from"],
   ],
   run,

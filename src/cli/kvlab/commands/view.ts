@@ -12,7 +12,7 @@ const DEFAULT_PAGE = "kvlab-view.html";
 /** `kvlab view FILE...`: recorded traces in the debugger. */
 export const labViewCommand: Command = {
   usage: "view <files..>",
-  describe: "turn recorded traces into a debugger for the browser: one HTML file",
+  describe: "build a single-file HTML debugger from traces",
   positionals: TRACE_FILES,
   options: {
     html: { type: "string", describe: `the file to write [${DEFAULT_PAGE}]` },

@@ -81,19 +81,22 @@ export interface Run {
   readonly session?: Session;
 }
 
-/** A verb of a program, a group of verbs when it has `commands`, or both. */
+/** A command, a group of subcommands when it has `commands`, or both. */
 export interface Command {
   /** In yargs syntax: `get <key>`. */
   readonly usage: string;
   readonly aliases?: readonly string[];
+  /** One short phrase, shown in command lists. */
   readonly describe: string;
+  /** Full sentences for the command's own help, such as its exit codes. */
+  readonly details?: string;
   readonly positionals?: Readonly<Record<string, PositionalOptions>>;
   readonly options?: Readonly<Record<string, Options>>;
   readonly examples?: readonly (readonly [command: string, meaning: string])[];
   readonly commands?: readonly Command[];
-  /** Set if a shell runs the output. The shell does not see the exit status, so a failure prints a command that fails. */
+  /** Set if a shell runs the output. The shell does not see the exit code, so a failure prints a command that fails. */
   readonly isSourced?: boolean;
-  /** Returns the result to print, or only an exit status if the verb prints as it goes. */
+  /** Returns the result to print, or only an exit code if the command prints as it goes. */
   readonly run?: (run: Run) => Promise<Result | ExitCode>;
 }
 
@@ -101,13 +104,13 @@ export interface Command {
 export interface CommandTree {
   readonly name: string;
   readonly commands: readonly Command[];
-  /** Options of every verb. */
+  /** Options of every command. */
   readonly options: Readonly<Record<string, Options>>;
-  /** Options that apply only when no verb is given. */
+  /** Options that apply only when no command is given. */
   readonly bareOptions?: Readonly<Record<string, Options>>;
 }
 
-/** The verb without its arguments. */
+/** The command without its arguments. */
 export function nameOf(command: Command): string {
   return command.usage.split(" ", 1)[0] ?? command.usage;
 }
@@ -121,7 +124,7 @@ export function commandOf(commands: readonly Command[], word: string): Command |
   return commands.find((command) => nameOf(command) === word || command.aliases?.includes(word) === true);
 }
 
-/** The groups and the verb that a command line calls, outermost first, each with the index of its word. */
+/** The groups and the command that a command line calls, outermost first, each with the index of its word. */
 export function calledBy(
   program: CommandTree,
   words: readonly string[],
@@ -135,7 +138,7 @@ export function calledBy(
     if (takesValue(word)) at++;
     if (word.startsWith("-")) continue;
     const command = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
-    // The word may be the value of an option of a later verb.
+    // The word may be the value of an option of a later command.
     if (command === undefined && words[at - 1]?.startsWith("-")) continue;
     if (command === undefined) break;
     called.push({ command, at });

@@ -13,7 +13,7 @@ export type Known = "keys" | "nodes";
 export const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** A position in the command tree: the program itself, a group or a verb. */
+/** A position in the command tree: the program itself, a group or a command. */
 interface CommandNode {
   /** `dev up`; empty for the program itself. */
   readonly path: string;
@@ -24,7 +24,7 @@ interface CommandNode {
   readonly isAsked: boolean;
 }
 
-/** Returns a script that completes the program's verbs, options and choices in `shell`. It falls back to file names. */
+/** Returns a script that completes the program's commands, options and choices in `shell`. It falls back to file names. */
 export function completionScript(program: CommandTree, shell: Shell): string {
   const title = `# Completion of ${program.name} for ${shell}: source it at the start of a shell.`;
   return `${[title, ...partFor(program, shell)].join("\n")}\n`;
@@ -63,7 +63,7 @@ function candidates({ name, commands, options }: CommandTree): readonly string[]
     "  esac",
     '  case "$at $cursor" in',
     ...nodes.map(({ path, options }) => `    '${path} '-*) echo '${flagsOf(options).join(" ")}' ;;`),
-    // A pattern matches any further words, so a verb must come before its group.
+    // A pattern matches any further words, so a command must come before its group.
     ...nodes.toReversed().map((node) => `    '${node.path} '*) ${actOf(node)} ;;`),
     "  esac",
     "}",

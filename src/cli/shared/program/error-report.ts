@@ -23,7 +23,7 @@ interface Explained {
   readonly json: Readonly<Record<string, unknown>>;
 }
 
-/** A signal has ended the work, and gives the exit status. */
+/** A signal has ended the work, and gives the exit code. */
 export class Interrupted extends ProgramError {
   readonly status: ExitCode;
 
@@ -43,7 +43,7 @@ export class ConfirmedChangeError extends KvdError {
   }
 }
 
-/** Reports the error on stderr and returns its exit status. */
+/** Reports the error on stderr and returns its exit code. */
 export function reportError(program: CommandTree, error: unknown, { argv, terminal }: Reported): ExitCode {
   const explained = explainError(program, error, argv);
   // Without a priority, the journal takes a line for information, and `journalctl -p err` hides it.

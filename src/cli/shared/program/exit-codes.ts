@@ -1,7 +1,7 @@
 import type { Reason } from "../../../core/base/program-error.ts";
 import type { ShellStatus } from "../../../system/processes/signals.ts";
 
-/** The exit status for each reason, as `help exit-codes` explains them. */
+/** The exit code for each reason, as `help exit-codes` explains them. */
 export const EXIT_CODES = {
   done: 0,
   negative: 1,
@@ -21,7 +21,7 @@ export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES] | ShellStatu
 
 /** For `kvcli` and `kvadm`. */
 export const CLIENT_EXIT_TABLE = `CODE  MEANING                                                          RETRY
-0     done, yes
+0     success
 1     a negative answer: key or lease absent, a condition that does not
       hold, not the leader, no leader, a cluster that is not usable,
       states that differ                                                no
@@ -36,25 +36,25 @@ export const CLIENT_EXIT_TABLE = `CODE  MEANING                                 
       directory or file is damaged: inspect, recover, snapshot, backup
 8     unsafe: it may cost the cluster its majority, or writes           no
 9     a local file, directory, socket or command                        after a fix
-10    the lock or leadership was lost; its command was ended
+10    the lock or leadership was lost; its command was terminated
 130   interrupted (SIGINT)
 143   terminated (SIGTERM)
-      lock and elect pass on the status of the command that they ran
+      lock and elect return the exit code of the command that they ran
 `;
 
 /** For `kvlab`. */
 export const LAB_EXIT_TABLE = `CODE  MEANING
-0     done; nothing was broken
-1     a rule was broken: the report says by which seed, and how to see it again
+0     success; no violation was found
+1     a rule was broken: the report shows the seed and how to replay it
 2     usage error: the command line or an environment variable
 9     a local file or directory
-130   interrupted (SIGINT); what was done until then is reported
+130   interrupted (SIGINT); partial results are reported
 143   terminated (SIGTERM)
 `;
 
 /** For `kvd`. A service manager should not restart it on 2, 7, 8 and 11. */
 export const DAEMON_EXIT_TABLE = `CODE  MEANING                                                          RESTART
-0     stopped as asked
+0     clean shutdown
 2     configuration or usage error                                      no
 7     the data directory is damaged, or its promises are lost           no
 8     the data directory is another node's or cluster's, already in

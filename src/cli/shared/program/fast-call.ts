@@ -4,7 +4,7 @@ import { type Command, commandOf } from "./command.ts";
 type Declared = NonNullable<Command["options"]>;
 type Values = Record<string, unknown>;
 
-/** A verb with the values of its arguments and options. */
+/** A command with the values of its arguments and options. */
 export interface Call {
   readonly run: NonNullable<Command["run"]>;
   readonly values: Values;
@@ -15,7 +15,7 @@ const SIMPLE_PROPERTIES = ["type", "describe", "alias", "choices"];
 const SPECIAL_WORD = /^(?:[-"']|(?:help|)$)/;
 
 /**
- * Reads the commonest command lines: a verb, its arguments, and options as `--name value`, `--name=value` or `--flag`.
+ * Reads the commonest command lines: a command, its arguments, and options as `--name value`, `--name=value` or `--flag`.
  * These lines skip yargs, which takes longer for a line of a script than the cluster takes for its put. Returns undefined for every other line, valid or not.
  */
 export function fastCall(
@@ -47,7 +47,7 @@ export function fastCall(
     : { run: command.run, values };
 }
 
-/** Moves the verb before the global options with values that precede it. */
+/** Moves the command before the global options with values that precede it. */
 function withCommandFirst(global: Declared, words: readonly string[]): readonly string[] {
   for (let at = 0; ; ) {
     const [word = "", value] = splitOption(global, words[at] ?? "");

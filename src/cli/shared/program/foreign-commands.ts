@@ -84,7 +84,7 @@ export function meantBy(word: string, program: string): string | undefined {
   return Object.hasOwn(known, name) ? known[name] : undefined;
 }
 
-/** Arguments and options of other tools, after a verb that kvcli has too. */
+/** Arguments and options of other tools, after a command that kvcli has too. */
 const FOREIGN_SYNTAX: readonly (readonly [line: RegExp, advice: string])[] = [
   [
     /^kvcli (?:set|put) \S+ \S.* (?:[EP]X \d+|NX|KEEPTTL)$/i,

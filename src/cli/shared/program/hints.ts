@@ -16,7 +16,7 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   etcdLogin: ", with --user and --password",
   wrongLogin: "; check --user and --password",
   identity: " with --identity",
-  authority: ", or name another authority with --ca",
+  authority: ", or name another CA with --ca",
   replace: ", or replace it with --force",
   notJson: ", or use --format",
   escapes: ": use --format redis or --format csv",
@@ -32,7 +32,7 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   directory: ", or name a directory for the node with --dir",
   wait: ", or wait for that with --wait",
   loseWrites: "; --force gives them up",
-  looser: "\nto go back all the same, add --force",
+  looser: "\nto roll back anyway, add --force",
 };
 
 export function withHint(text: string, hint: Hint | undefined): string {

@@ -6,7 +6,7 @@ import type { Run } from "./command.ts";
 import type { Json, OutputFormat, Result, Text } from "./result.ts";
 import { OUTPUT_FORMATS } from "./result.ts";
 
-/** The flag overrides the environment, which overrides the verb's default. */
+/** The flag overrides the environment, which overrides the command's default. */
 export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
   const named = namedFormat(run);
   if (named === undefined) return byDefault;

@@ -35,12 +35,12 @@ export interface Program extends CommandTree {
   readonly tasks?: Readonly<Record<string, readonly Command[]>>;
   readonly examples: NonNullable<Command["examples"]>;
   readonly exitTable: string;
-  /** Runs when no verb is given. */
+  /** Runs when no command is given. */
   readonly bare?: NonNullable<Command["run"]>;
 }
 
 /**
- * Runs one command line, optionally within a session, and returns its exit status. Never throws: errors are
+ * Runs one command line, optionally within a session, and returns its exit code. Never throws: errors are
  * reported on stderr.
  */
 export async function runProgram(
@@ -65,7 +65,7 @@ export async function runProgram(
   }
 }
 
-/** Like `runProgram`, for a part of a program's verbs. Returns undefined if the line needs another verb, or the full parser. */
+/** Like `runProgram`, for a part of a program's commands. Returns undefined if the line needs another command, or the full parser. */
 export function runIfSimple(
   part: CommandTree,
   argv: readonly string[],
@@ -144,7 +144,7 @@ function withLowercaseCommands(program: CommandTree, words: readonly string[]): 
   return words.map((word, index) => (called.some(({ at }) => at === index) ? word.toLowerCase() : word));
 }
 
-/** yargs takes a last word `help` for a command. After a verb that has arguments, it is the user's data. */
+/** yargs takes a last word `help` for a command. After a command that has arguments, it is the user's data. */
 function helpAsData(program: Program, argv: readonly string[]): readonly number[] {
   const { command, at = 0 } = calledBy(program, argv).at(-1) ?? {};
   if (Object.values(command?.positionals ?? {}).every(({ choices }) => choices !== undefined)) return [];
@@ -249,8 +249,9 @@ function addCommand(parser: Argv, command: Command, program: Program): void {
       inner.option(name, option.alias === program.options[name]?.alias ? { ...option, alias: [] } : option);
     for (const nested of command.commands ?? []) addCommand(inner, nested, program);
     if (command.commands !== undefined && command.run === undefined)
-      inner.demandCommand(1, `${nameOf(command)}: a verb is missing`);
+      inner.demandCommand(1, `${nameOf(command)}: a subcommand is missing`);
     addExamples(inner, command.examples);
+    if (command.details !== undefined) inner.epilog(command.details);
     return inner;
   };
   parser.command(

@@ -8,7 +8,7 @@ export type Text = string | Uint8Array | { readonly note: string } | readonly Te
 /** A form that is costly to make, as of a large value, may be a function: it is called only if it is printed. */
 type Lazy<Form> = Form | (() => Form);
 
-/** A verb's answer in every output format. `printResult` picks the one that was asked for. */
+/** A command's answer in every output format. `printResult` picks the one that was asked for. */
 export interface Result {
   /** The `kind` field of the JSON object. If undefined, `json` is printed without `kind` and `v`. */
   readonly kind: string | undefined;
@@ -23,11 +23,11 @@ export interface Result {
   readonly byDefault?: OutputFormat;
   /** Set when stdout carries other data, such as a snapshot. */
   readonly toStderr?: boolean;
-  /** The exit status. Defaults to 0. */
+  /** The exit code. Defaults to 0. */
   readonly status?: ExitCode;
 }
 
 /** The formats a user can name. `jsonl` prints one item a line; `raw` prints exact bytes even on a terminal. */
 export const OUTPUT_FORMATS = ["table", "json", "jsonl", "value", "raw"] as const;
-/** The formats that most verbs distinguish. */
+/** The formats that most commands distinguish. */
 export type OutputFormat = "table" | "json" | "value";

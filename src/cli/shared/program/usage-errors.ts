@@ -84,7 +84,7 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
     const [name = "NAME", ...others] = argv.slice(path.length);
     return `put -- before the command: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
   }
-  // After a mistyped verb, yargs complains about that verb's options first.
+  // After a mistyped command, yargs complains about that command's options first.
   const mistyped = mistypedCommand(program, argv);
   if (mistyped !== undefined)
     return explainUnknownCommand(program, mistyped.path, { wanted: mistyped.word, help });
@@ -93,7 +93,7 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
   );
   if (isFlag) {
     if (flagNames(program, program.commands).includes(wanted))
-      return `the option ${dashed(wanted)} does not apply to this verb; ${help}`;
+      return `the option ${dashed(wanted)} does not apply to this command; ${help}`;
     const start = argv.findIndex((word) => commandOf(program.commands, word) !== undefined);
     const nearest = nearestName(
       wanted,
@@ -106,7 +106,7 @@ function explainUnknown(program: CommandTree, argv: readonly string[], { wanted,
   return explainUnknownCommand(program, path, { wanted, help });
 }
 
-/** The unknown word in the place of a verb, if any, and the groups before it. Global options may come first. */
+/** The unknown word in the place of a command, if any, and the groups before it. Global options may come first. */
 function mistypedCommand(
   { commands }: CommandTree,
   argv: readonly string[],
@@ -121,7 +121,7 @@ function mistypedCommand(
   return needsSubcommand && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
 }
 
-/** Suggests a verb of the group that `path` names, or else the nearest one of the whole program. */
+/** Suggests a command of the group that `path` names, or else the nearest one of the whole program. */
 function explainUnknownCommand(
   program: CommandTree,
   path: readonly Command[],
@@ -157,7 +157,7 @@ function explainMissing(program: CommandTree, argv: readonly string[], given: nu
   return `${usageOf(program, path)}: ${name === undefined ? "an" : `the ${name}`} argument is missing; ${help}`;
 }
 
-/** The groups and the verb that the words name, outermost first. */
+/** The groups and the command that the words name, outermost first. */
 function pathOf(commands: readonly Command[], words: readonly string[]): readonly Command[] {
   const [word = "", ...others] = words;
   const found = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
@@ -174,7 +174,7 @@ function dashed(option: string): string {
   return `${option.length === 1 ? "-" : "--"}${option}`;
 }
 
-/** The program's own options, and those of `verbs` and the verbs below them. */
+/** The program's own options, and those of `verbs` and the commands below them. */
 function flagNames(program: CommandTree, verbs: readonly Command[]): readonly string[] {
   const names = new Set(["help", "version", ...Object.keys({ ...program.options, ...program.bareOptions })]);
   const visit = (commands: readonly Command[]): void => {
@@ -196,6 +196,6 @@ function allPaths(
   const own = commands.flatMap((command) =>
     namesOf(command).map((name) => [name, [...above, command]] as const),
   );
-  // The verbs of this level come first among equally near names, and win over deeper verbs of the same name.
+  // The commands of this level come first among equally near names, and win over deeper commands of the same name.
   return new Map([...own, ...below, ...own]);
 }

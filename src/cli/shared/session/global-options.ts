@@ -1,7 +1,7 @@
 import type { Options } from "yargs";
 import { OUTPUT_FORMATS } from "../program/result.ts";
 
-/** Options of every verb that talks to a cluster. */
+/** Options of every command that talks to a cluster. */
 export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
   endpoints: {
     alias: "E",
@@ -22,6 +22,6 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
     choices: OUTPUT_FORMATS,
     describe: "output format; or KVD_OUTPUT",
   },
-  timeout: { type: "string", describe: "how long the whole command may take; or KVD_TIMEOUT [5s]" },
-  quiet: { alias: "q", type: "boolean", describe: "print no result, only set the exit status" },
+  timeout: { type: "string", describe: "timeout for the whole command; or KVD_TIMEOUT [5s]" },
+  quiet: { alias: "q", type: "boolean", describe: "print no result, only set the exit code" },
 };

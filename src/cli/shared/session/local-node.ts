@@ -12,7 +12,7 @@ export interface LocalNode {
   readonly name: string;
   /** Its own, and then those of the other members that it knows. */
   readonly endpoints: readonly string[];
-  /** The file with its secrets; undefined for a plain node. */
+  /** The file with its secrets; undefined for an unencrypted node. */
   readonly keysPath: string | undefined;
 }
 

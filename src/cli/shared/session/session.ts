@@ -116,7 +116,7 @@ export function timeoutOf(run: Run): number {
   return namedTimeoutOf(run) ?? TIMEOUT_MS;
 }
 
-/** The timeout in ms, only if the user set one. For verbs that otherwise run longer than the default. */
+/** The timeout in ms, only if the user set one. For commands that otherwise run longer than the default. */
 export function namedTimeoutOf(run: Run): number | undefined {
   const flag = run.args.optionalText("timeout");
   const text = flag ?? run.terminal.environment["KVD_TIMEOUT"];

@@ -7,7 +7,7 @@ export interface Context {
   readonly name: string;
   /** In the syntax of `--endpoints`. */
   readonly endpoints: string;
-  /** An absolute path; undefined for a plain cluster. */
+  /** An absolute path; undefined for an unencrypted cluster. */
   readonly keyFile: string | undefined;
 }
 

@@ -43,9 +43,9 @@ export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
     type: "string",
     describe: "the private key file, if this node made its own with kvd key new",
   },
-  cluster: { type: "string", describe: "the file that kvadm cluster new wrote for a plain cluster" },
+  cluster: { type: "string", describe: "the file that kvadm cluster new wrote for an unencrypted cluster" },
   node: { type: "string", describe: "this node's name in the cluster file" },
-  single: { type: "boolean", describe: "create a single-node cluster; needs no file" },
+  single: { type: "boolean", describe: "create a single-node cluster; no file is required" },
   listen: { type: "string", describe: "with --single: the node's IP:PORT [127.0.0.1:7400]" },
   "data-dir": { type: "string", describe: "the directory to create; or KVD_SERVER_DATA_DIR" },
   config: {
@@ -60,7 +60,7 @@ export interface NewNode {
   readonly directory: string;
   readonly name: string;
   readonly identity: InitialIdentity;
-  /** Undefined for a plain node. */
+  /** Undefined for an unencrypted node. */
   readonly keys: NodeKeys | undefined;
   /** As in `NodePlan`. */
   readonly tls?: string | undefined;
@@ -122,7 +122,7 @@ export function nodeOf(plan: NodePlan, directory: string): NewNode {
 
 const PLAN: InputKind = {
   name: "the file of a node or a cluster",
-  // It may hold the members' authorities and their revocation list.
+  // It may hold the members' CAs and their revocation list.
   bytesMax: 8 * HAND_WRITTEN_BYTES_MAX,
   advice: "make it with kvadm cluster new",
 };

@@ -14,14 +14,15 @@ import { checkAges, momentOption } from "./time-option.ts";
 export const IDENTITY_OPTION: Readonly<Record<string, Options>> = {
   identity: {
     type: "string",
-    describe: "the private key of an encrypted backup, as age-keygen wrote it; - reads stdin",
+    describe: "the age-keygen private key file for an encrypted backup; - reads stdin",
   },
 };
 
 export const FOLDER_OPTION: Readonly<Record<string, Options>> = {
   folder: {
     type: "string",
-    describe: "a folder of kvadm backup ls: its last moment, or --at by its clock if the clock was set back",
+    describe:
+      "a generation from kvadm backup ls; uses its latest state, or --at by its clock if the clock was set back",
   },
 };
 
@@ -42,7 +43,7 @@ export interface Restoring {
   /** The state is built beside this file, or else among the temporary files. */
   readonly beside?: string;
   readonly interval?: KeyInterval;
-  /** Chooses the moment if there is no `--at`. By default it is the last one. */
+  /** Chooses the point in time if there is no `--at`. By default it is the last one. */
   readonly defaultMs?: (reading: Reading) => Promise<number | undefined>;
 }
 
@@ -58,7 +59,7 @@ export async function restoredBackup(
   const identities = await identitiesOf(run);
   const directory = BackupDirectory.existing(path);
   const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
-  if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's last moment");
+  if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
   const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
   const plan = await planRestore(directory, { atMs, folder: run.args.optionalText("folder") }, replaying.job);
   const state = await withScratch(beside, (scratch) =>

@@ -7,7 +7,7 @@ export const KEY_OPTIONS: Readonly<Record<string, Options>> = {
     alias: "k",
     type: "string",
     choices: KEY_ENCODINGS,
-    describe: "how keys are typed: utf8 as they are, escaped with \\xHH, hex or base64 [utf8]",
+    describe: "key encoding: utf8, escaped (\\xHH), hex or base64 [utf8]",
   },
 };
 

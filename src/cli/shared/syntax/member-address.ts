@@ -21,7 +21,7 @@ export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:POR
 
 /**
  * The address to record for a member. A host name stays a name, which each machine resolves itself, unless the
- * cluster is plain and it resolves to loopback: then its IP address is recorded.
+ * cluster is unencrypted and it resolves to loopback: then its IP address is recorded.
  */
 export async function memberAddress(address: Address, isEncrypted = false): Promise<Address> {
   // Debian resolves a machine's own name to 127.0.1.1, which other machines cannot use.

@@ -33,7 +33,7 @@ export function snapshotProblem(error: unknown, file: string): unknown {
   return new ProgramError(message, { reason: REASONS[error.code], code: error.code });
 }
 
-/** What a verb does with a file of either format. */
+/** What a command does with a file of either format. */
 export interface SnapshotReading<Value> {
   /** `-` is standard input. */
   readonly path: string;

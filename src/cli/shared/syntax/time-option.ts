@@ -13,7 +13,7 @@ export const AT_OPTION: Readonly<Record<string, Options>> = {
 const APART_MS = { warned: 2_000, refused: 60_000 };
 const YEAR_MS = 366 * 24 * 3_600_000;
 
-/** The options of a run whose moment depends on this machine's clock, such as `--at 10m`. */
+/** The options of a run whose point in time depends on this machine's clock, such as `--at 10m`. */
 const AGES = new WeakMap<Arguments, Map<string, string>>();
 
 /** The text of an option that may name a time. Read any but `--at` before `withClient`, which compares the clocks. */
@@ -38,7 +38,7 @@ export function hasAges(args: Arguments): boolean {
   return AGES.has(args);
 }
 
-/** Throws if an age means quite another moment when `clockMs` is now. `whose` names that clock. */
+/** Throws if an age means a very different time when `clockMs` is now. `whose` names that clock. */
 export function checkAges(run: Run, clockMs: number, whose: string): void {
   for (const [name, text] of AGES.get(run.args) ?? []) {
     const ms = apartMs(text, clockMs);

@@ -21,7 +21,7 @@ export interface WordSource {
   nodes(): Promise<readonly string[]>;
 }
 
-/** Completes the last word of a line: a verb, an option, a choice, an existing key or a node. */
+/** Completes the last word of a line: a command, an option, a choice, an existing key or a node. */
 export async function complete(program: CommandTree, line: string, source: WordSource): Promise<Completion> {
   const cursor = cursorOf(program, line);
   const { current } = cursor ?? {};

@@ -16,7 +16,7 @@ export function completionCommand(program: CommandTree): Command {
     usage: "completion <shell> [words..]",
     describe: "print a shell completion script",
     positionals: {
-      shell: { type: "string", choices: [...SHELLS, "words"], describe: "the shell to complete in" },
+      shell: { type: "string", choices: [...SHELLS, "words"], describe: "the target shell" },
       words: {
         type: "string",
         array: true,

@@ -59,7 +59,10 @@ t.test("a put or del whose condition does not hold is status 1 and says what sta
   t.match(await kvcli("put", "cond", "3", "--if-value", "1"), { status: 1, stderr: /another value/ });
   t.match(await kvcli("del", "cond", "--if-rev", "1"), { status: 1, stderr: /not 1/ });
   t.match(await kvcli("del", "cond", "--if-value", "2", "--prev"), { status: 0, stdout: /previous: 2/ });
-  t.match(await kvcli("put", "cond", "1", "--if-absent", "--if-rev", "1"), { status: 2, stderr: /exclude/ });
+  t.match(await kvcli("put", "cond", "1", "--if-absent", "--if-rev", "1"), {
+    status: 2,
+    stderr: /are mutually exclusive/,
+  });
   t.match(await kvcli("put", "cond", "1", "--if-rev", "-1"), { status: 2 });
   t.match(await kvcli("del", "a", "b", "--if-rev", "1"), { status: 2, stderr: /one key/ });
 });

@@ -43,7 +43,10 @@ t.test("every read takes --at, and says which revision that is", async (t) => {
     t.match(await kvcli(...line.split(" "), "--at", at), { status: 0, stdout, stderr }, line);
   }
   t.match(await kvcli("get", "at/k", "--at", "noon"), { status: 2, stderr: /'noon' is not a time/ });
-  t.match(await kvcli("get", "at/k", "--at", at, "--rev", "1"), { status: 2, stderr: /exclude each other/ });
+  t.match(await kvcli("get", "at/k", "--at", at, "--rev", "1"), {
+    status: 2,
+    stderr: /are mutually exclusive/,
+  });
 });
 
 t.test("a diff names a change of the final newline", async (t) => {

@@ -91,5 +91,5 @@ t.test("any other word is refused with those that are taken", async (t) => {
 t.test("help that is asked for by a word is help, and runs nothing", async (t) => {
   const terminal = new FakeTerminal();
   t.equal(await runProgram(KVCLI, ["del", "--prefix", "a/", "--yes", "--help=yes"], terminal), 0);
-  t.match(terminal.stdout, /delete keys, one after another/);
+  t.match(terminal.stdout, /delete keys or a range/);
 });

@@ -44,7 +44,7 @@ t.test("an unknown option is a usage error that names the nearest one", async (t
 t.test("an option of another verb is not said to be unknown, nor suggested", async (t) => {
   const { status, stderr } = await run(KVCLI, "mget", "a", "b", "--rev", "2");
   t.equal(status, 2);
-  t.equal(stderr, "kvcli: the option --rev does not apply to this verb; see kvcli mget --help\n");
+  t.equal(stderr, "kvcli: the option --rev does not apply to this command; see kvcli mget --help\n");
 });
 
 t.test("an unknown command names the nearest one, in groups too", async (t) => {
@@ -107,7 +107,7 @@ t.test("missing and superfluous arguments are usage errors on one line", async (
 t.test("a command line without a command names the help once", async (t) => {
   t.equal((await run(KVADM)).stderr, "kvadm: a command is missing; see kvadm --help\n");
   t.equal((await run(KVCLI)).status, 0, "an empty script on stdin");
-  t.equal((await run(KVADM, "dev")).stderr, "kvadm: dev: a verb is missing; see kvadm dev --help\n");
+  t.equal((await run(KVADM, "dev")).stderr, "kvadm: dev: a subcommand is missing; see kvadm dev --help\n");
 });
 
 t.test("a group and each of its verbs have examples", async (t) => {
@@ -322,7 +322,7 @@ t.test("the help of kvadm and kvcli lists every verb under a task", async (t) =>
     t.ok(verbs.every(({ length }) => length <= 8));
     t.notMatch(stdout, "Commands:");
   }
-  t.match((await run(KVADM, "--help")).stdout, /\n\nRepair it:\n {2}kvadm refetch /);
+  t.match((await run(KVADM, "--help")).stdout, /\n\nRepair:\n {2}kvadm refetch /);
   t.match((await run(KVADM, "dev", "--help")).stdout, /\n\nCommands:\n {2}kvadm dev /);
 });
 
@@ -352,4 +352,10 @@ t.test("an unknown option that swallows an argument is named", async (t) => {
 t.test("the help shows an alias once, even if both the program and the command declare it", async (t) => {
   for (const verb of ["start", "init"])
     t.match((await run(KVD, verb, "--help")).stdout, /\n {2}-c, --config/);
+});
+
+t.test("details appear only in a command's own help, which aliases also reach", async (t) => {
+  t.match((await run(KVADM, "is-leader", "--help")).stdout, /Exits with code 0/);
+  t.notMatch((await run(KVADM, "--help")).stdout, /Exits with/);
+  t.match((await run(KVADM, "migrate", "rollback", "--help")).stdout, /Run this on every machine/);
 });

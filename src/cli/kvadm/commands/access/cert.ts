@@ -39,29 +39,31 @@ import { earlierCertificate } from "../../secrets/client-certificate.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 
 const valid = (byDefault: string) =>
-  ({ valid: { type: "string", describe: `how long it is valid: 90d, 12h [${byDefault}]` } }) as const;
+  ({ valid: { type: "string", describe: `validity period: 90d, 12h [${byDefault}]` } }) as const;
 
 /** `kvadm cert`. */
 export const certCommand: Command = {
   usage: "cert",
-  describe: "manage the certificates for TLS: those of nodes, of clients, and of their authority",
+  describe: "manage the CA and TLS certificates",
   commands: [
     {
       usage: "ls",
-      describe: "list the nodes' certificates; status 1 if a node does not answer",
-      examples: [["$0 cert ls", "the hosts that each is valid for, and when it expires"]],
+      describe: "list node certificates",
+      details: "Exits with code 1 if a node does not respond.",
+      examples: [["$0 cert ls", "show each certificate's hosts and expiration date"]],
       run: list,
     },
     {
       usage: "renew [nodes..]",
-      describe: "send new certificates to the running nodes, which use them within five seconds",
+      describe: "renew node certificates",
+      details: "Running nodes start using the new certificates within five seconds.",
       positionals: { nodes: { type: "string", array: true, describe: "the members' names [all]" } },
       options: {
         ...CA_OPTION,
         ...HOST_OPTION,
         ...valid("730d"),
-        force: { type: "boolean", describe: "also replace a certificate of another authority" },
-        ...ifMissingOption("a node has a valid certificate of this authority for these hosts"),
+        force: { type: "boolean", describe: "also replace certificates issued by another CA" },
+        ...ifMissingOption("a node has a valid certificate from this CA for these hosts"),
       },
       examples: [
         ["$0 cert renew", "all nodes; each certificate keeps its hosts"],
@@ -71,12 +73,16 @@ export const certCommand: Command = {
     },
     {
       usage: "issue <id>",
-      describe: "write a client certificate that stands for a principal until its key is rotated or revoked",
+      describe: "issue a client certificate",
+      details: "The certificate authenticates a principal until its key is rotated or revoked.",
       positionals: { id: { type: "string", describe: "the principal's id" } },
       options: {
         ...CA_OPTION,
-        ...valid("as long as the authority"),
-        out: { type: "string", describe: "the file for the certificate and its key, of mode 0600 [ID.pem]" },
+        ...valid("until the CA expires"),
+        out: {
+          type: "string",
+          describe: "the output file for the certificate and key, with mode 0600 [ID.pem]",
+        },
         force: { type: "boolean", describe: "replace that file if it exists" },
         ...ifMissingOption("the file holds a valid certificate for the principal's key"),
       },
@@ -85,14 +91,15 @@ export const certCommand: Command = {
     },
     {
       usage: "new-authority",
-      describe: "create a certificate authority, for a cluster that has none",
-      options: { ...CA_OPTION, ...valid("3650d"), ...ifMissingOption("the directory has an authority") },
-      examples: [["$0 cert new-authority", "beside the admin's key; then: kvadm cert renew"]],
+      describe: "create a CA for a cluster that has none",
+      options: { ...CA_OPTION, ...valid("3650d"), ...ifMissingOption("the directory has a CA") },
+      examples: [["$0 cert new-authority", "create it next to the admin key; then run kvadm cert renew"]],
       run: createAuthority,
     },
     {
       usage: "renew-authority",
-      describe: "extend the authority's certificate; its key and the certificates that it issued stay valid",
+      describe: "renew the CA certificate",
+      details: "The CA key and all issued certificates remain valid.",
       options: { ...CA_OPTION, ...valid("3650d") },
       examples: [["$0 cert renew-authority", "then: kvadm cert renew, and give the clients the new ca.crt"]],
       run: renewAuthority,
@@ -100,7 +107,7 @@ export const certCommand: Command = {
   ],
 };
 
-/** A node's own certificate and then its authority's, or why the node does not tell them. */
+/** A node's own certificate and then its CA's, or why the node does not tell them. */
 type CertificateChain = readonly X509Certificate[] | string;
 
 type Target = Pick<Member, "name" | "address">;
@@ -122,7 +129,7 @@ async function renew(run: Run): Promise<Result> {
     const isForeign = old !== undefined && !authority.trusted.some((one) => isSignedBy(old, one));
     if (isForeign && !run.args.flag("force")) {
       isRefused = true;
-      return "its certificate is from another authority, and its clients would refuse the new one: name that authority with --ca, or add --force";
+      return "its certificate is from another CA, and its clients would refuse the new one: name that CA with --ca, or add --force";
     }
     const hosts = [address.host, ...(further ?? (old === undefined ? [] : hostsOf(old)))];
     if (run.args.flag("if-missing") && old !== undefined && serves(old, authority, hosts)) return held;
@@ -249,7 +256,7 @@ async function createAuthority(run: Run): Promise<Result> {
   const authority = await Authority.create(validMsOf(run));
   const taken = [certFile, keyFile].find(existsSync);
   if (taken !== undefined) {
-    const message = `'${taken}' exists already, and is never overwritten: extend that authority with kvadm cert renew-authority, or name another directory with --ca`;
+    const message = `'${taken}' exists already, and is never overwritten: extend that CA with kvadm cert renew-authority, or name another directory with --ca`;
     throw localError("exists", message);
   }
   if (!existsSync(directory)) await writeSecretDirectory(directory, authority.files);

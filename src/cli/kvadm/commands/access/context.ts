@@ -14,7 +14,7 @@ const NAME = { name: { type: "string", describe: "the context's name" } } as con
 /** `kvadm context`: clusters by name, for kvcli and kvadm. */
 export const contextCommand: Command = {
   usage: "context",
-  describe: "save a cluster's endpoints and key under a name",
+  describe: "manage named connection settings",
   commands: [
     {
       usage: "add <name>",
@@ -28,7 +28,8 @@ export const contextCommand: Command = {
     },
     {
       usage: "use [name]",
-      describe: "make this context the default for kvcli and kvadm; without a name, clear the default",
+      describe: "set the default context",
+      details: "Applies to kvcli and kvadm. Omit the name to clear the default.",
       positionals: NAME,
       examples: [["$0 context use prod", "and then kvcli get a"]],
       run: use,

@@ -37,11 +37,12 @@ const VERSION_TIMEOUT_MS = 1_000;
 /** `kvadm key create|ls|update|rotate|revoke`. */
 export const keyCommand: Command = {
   usage: "key",
-  describe: "manage access to the cluster: ids, roles, key prefixes and secrets",
+  describe: "manage principals and their access keys",
   commands: [
     {
       usage: "create",
-      describe: "create a principal and print its token ID.SECRET, which is shown only once",
+      describe: "create a principal and print its token",
+      details: "The token has the form ID.SECRET and is shown only once.",
       options: {
         ...KEY_OPTIONS,
         ...DATA_DIR,
@@ -50,36 +51,38 @@ export const keyCommand: Command = {
         format: {
           type: "string",
           choices: FORMATS,
-          describe: "1 for clients older than 0.3.0; anyone with a backup can use such a key [2]",
+          describe:
+            "the key format; 1 supports clients before 0.3.0, but anyone with a backup can use such a key [2]",
         },
         out: {
           type: "string",
-          describe: "write the token to this new file of mode 0600, instead of printing it",
+          describe: "write the token to this new file with mode 0600, instead of printing it",
         },
         cert: { type: "string", describe: "also write a client certificate with its key to this new file" },
         ...CA_OPTION,
-        ...ifMissingOption("--id exists with these rights, and the files hold its key"),
+        ...ifMissingOption("--id exists with these permissions, and the files hold its key"),
       },
       examples: [
         ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
         ["$0 key create --id shop --prefix cart/ --prefix stock/ --read conf/", "allow several prefixes"],
-        ["$0 key create --id nightly --role backup --out nightly.key", "for a job that makes backups"],
+        ["$0 key create --id nightly --role backup --out nightly.key", "for a backup job"],
         ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
-        ["$0 key create --id k8s --cert k8s.pem", "for a program that logs in with a certificate"],
-        ["$0 key create --id legacy --format 1", "for a program that uses the client of 0.2.0"],
+        ["$0 key create --id k8s --cert k8s.pem", "for an application that authenticates with a certificate"],
+        ["$0 key create --id legacy --format 1", "for an application that uses the 0.2.0 client"],
       ],
       run: create,
     },
     { usage: "ls", describe: "list the principals, without their secrets", options: DATA_DIR, run: list },
     {
       usage: "update <id>",
-      describe: "change a principal's rights or password; its token and certificates stay valid",
+      describe: "change a principal's permissions or password",
+      details: "Its token and certificates remain valid.",
       positionals: ID,
       options: {
         ...KEY_OPTIONS,
         ...DATA_DIR,
         ...RIGHTS_OPTIONS,
-        role: { ...RIGHTS_OPTIONS.role, describe: "the principal's role [as before]" },
+        role: { ...RIGHTS_OPTIONS.role, describe: "the principal's role [unchanged]" },
         prefix: {
           ...RIGHTS_OPTIONS.prefix,
           describe: "replace its prefixes; may be repeated; '' means all keys",
@@ -89,28 +92,29 @@ export const keyCommand: Command = {
       examples: [
         ["$0 key update web --role read-write", "change the role, and keep the prefixes"],
         ["$0 key update web --prefix app/ --read conf/", "replace all of its prefixes with these two"],
-        ["$0 key update web --password-file web.password", "choose its password for etcd's clients"],
+        ["$0 key update web --password-file web.password", "set its password for etcd clients"],
       ],
       run: update,
     },
     {
       usage: "rotate <id>",
-      describe: "replace a principal's secret, which ends its certificates too, and print the new token once",
+      describe: "replace a principal's secret",
+      details: "Also invalidates its certificates. The new token is shown only once.",
       positionals: ID,
       options: {
         ...DATA_DIR,
         grace: {
           type: "string",
-          describe: "how long the old secret stays valid: 10m, 24h [not at all]",
+          describe: "how long the old secret stays valid: 10m, 24h [none]",
         },
         format: {
           type: "string",
           choices: FORMATS,
-          describe: "2 is safe in backups, and needs clients of 0.3.0 or later [as before]",
+          describe: "the key format; 2 is safe in backups and requires clients 0.3.0 or later [unchanged]",
         },
         out: {
           type: "string",
-          describe: "write the token to this file of mode 0600, replacing the old one",
+          describe: "write the token to this file with mode 0600, replacing the old one",
         },
         cert: {
           type: "string",
@@ -130,7 +134,8 @@ export const keyCommand: Command = {
     },
     {
       usage: "revoke <id>",
-      describe: "revoke a principal's access; status 1 if it does not exist",
+      describe: "revoke a principal's access",
+      details: "Exits with code 1 if the principal does not exist.",
       positionals: ID,
       run: revoke,
     },
@@ -168,7 +173,7 @@ async function update(run: Run): Promise<Result> {
   const updated = await withAdmin(run, async (client) => {
     const present = await principalOf(client, id);
     const rights = namesRights(run) ? wantedRights(run, present) : undefined;
-    // The rights come last, because an admin may give up its own.
+    // The permissions come last, because an admin may give up its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
     return {
@@ -182,7 +187,7 @@ async function update(run: Run): Promise<Result> {
   });
   if (namesRights(run) && updated.roles !== undefined)
     print(run, {
-      note: `kvadm: ${id} keeps the rights of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role takes one away\n`,
+      note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); etcdctl user revoke-role takes one away\n`,
     });
   return {
     kind: "key",

@@ -25,7 +25,7 @@ export const RIGHTS_OPTIONS = {
   },
   "password-file": {
     type: "string",
-    describe: "let etcd's clients log in with the password in this file; spaces around it are dropped",
+    describe: "a file with the password for etcd clients; surrounding spaces are ignored",
   },
 } as const;
 
@@ -35,7 +35,7 @@ export function namesRights({ args }: Run): boolean {
   return ["role", ...PREFIX_OPTIONS].some((name) => args.has(name));
 }
 
-/** The rights that the options describe. Any prefix among them replaces all that the `present` principal has. */
+/** The permissions that the options describe. Any prefix among them replaces all that the `present` principal has. */
 export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   const named = run.args.optionalText("role") as Role | undefined;
   if (present && !PREFIX_OPTIONS.some((name) => run.args.has(name)))

@@ -12,17 +12,18 @@ import { momentOption } from "../../../shared/syntax/time-option.ts";
 
 export const backupChanges: Command = {
   usage: "changes <directory>",
-  describe: "show who has put and deleted how many keys, and when; it tells which moment to restore",
-  positionals: { directory: { type: "string", describe: "the directory of kvadm backup run --to" } },
+  describe: "summarize changes by author and time",
+  details: "Use the counts of written and deleted keys to choose a point in time to restore.",
+  positionals: { directory: { type: "string", describe: "the backup directory" } },
   options: {
     prefix: { type: "string", describe: "only keys with this prefix" },
-    since: { type: "string", describe: "only from this time on: 10m (ago), 14:05 (local) or an ISO time" },
-    until: { type: "string", describe: "only up to this time" },
+    since: { type: "string", describe: "start time: 10m (ago), 14:05 (local) or an ISO time" },
+    until: { type: "string", describe: "end time" },
     ...KEY_OPTIONS,
     ...IDENTITY_OPTION,
   },
   examples: [
-    ["$0 backup changes /srv/kvd-backup --prefix app/ --since 2d", "who has deleted app/, and when"],
+    ["$0 backup changes /srv/kvd-backup --prefix app/ --since 2d", "find out who deleted app/, and when"],
   ],
   run: changes,
 };

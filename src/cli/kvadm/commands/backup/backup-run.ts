@@ -35,11 +35,11 @@ import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { withSource } from "./snapshot-save.ts";
 
 const TEN_YEARS = { msMax: 3650 * 24 * 3_600_000 };
-/** Between two rounds, a run looks this often at the free space. */
+/** How often free space is checked between incremental backups. */
 const WATCH_MS = 1_000;
 const NO_KEEP_RULE =
-  "the directory does not say what it keeps, so nothing is removed now; the next full copy applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
-/** A stopped run has this long for its last round, which is well within the time that systemd allows. */
+  "the directory has no retention policy, so nothing is removed now; the next full backup applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
+/** A stopped run has this long for its last incremental backup, which is well within the time that systemd allows. */
 const LAST_ROUND_MS = 30_000;
 /** Before a shorter pause, it is not worth the time to return memory. */
 const LONG_PAUSE_MS = 10_000;
@@ -47,32 +47,32 @@ const PERIODS_MAX = 10_000;
 
 export const runBackup: Command = {
   usage: "run",
-  describe: "save the changes since the last run; the first run, and one a day, saves a full copy",
+  describe: "back up the cluster",
+  details: "Saves the changes since the last run. Takes a full backup on the first run, and then once a day.",
   options: {
-    to: { type: "string", describe: "the backup's directory; it is made if its parent exists" },
+    to: { type: "string", describe: "the backup directory; created if its parent exists" },
     name: {
       type: "string",
-      describe: "the name under which the cluster watches this backup [HOST:DIRECTORY]",
+      describe: "the name under which the cluster monitors this backup [HOST:DIRECTORY]",
     },
     follow: { type: "boolean", describe: "keep running, and save the changes every few seconds" },
-    every: { type: "string", describe: "with --follow: the pause between two rounds [3s]" },
-    "encrypt-to": { type: "string", describe: "encrypt the files to these public keys of age: KEY[,KEY...]" },
-    "full-every": { type: "string", describe: "make a new full copy after this time [1d]" },
+    every: { type: "string", describe: "with --follow: the interval between incremental backups [3s]" },
+    "encrypt-to": { type: "string", describe: "encrypt the files to these age public keys: KEY[,KEY...]" },
+    "full-every": { type: "string", describe: "the interval between full backups [1d]" },
     keep: {
       type: "string",
-      describe: "keep every moment for this long; the directory remembers each --keep option [3d]",
+      describe: "the point-in-time recovery window; --keep options are saved in the directory [3d]",
     },
-    "keep-daily": { type: "string", describe: "keep a full copy of each of the last so many days [7]" },
+    "keep-daily": { type: "string", describe: "the number of daily full backups to keep [7]" },
     "keep-size": {
       type: "string",
-      describe:
-        "remove the oldest folders while the backup is larger: a size, or a share of its disk such as 20%",
+      describe: "remove the oldest generations above this limit: a size, or a share of the disk such as 20%",
     },
-    "keep-weekly": { type: "string", describe: "keep a full copy of each of the last so many weeks [4]" },
+    "keep-weekly": { type: "string", describe: "the number of weekly full backups to keep [4]" },
   },
   examples: [
-    ["$0 backup run --to /srv/kvd-backup", "run it every few minutes, before the cluster's history ends"],
-    ["$0 backup run --to /srv/kvd-backup --follow", "stay seconds behind"],
+    ["$0 backup run --to /srv/kvd-backup", "run every few minutes, before the cluster discards its history"],
+    ["$0 backup run --to /srv/kvd-backup --follow", "back up continuously"],
     ["$0 backup run --to /srv/kvd-backup --encrypt-to age1...", "the private key is needed only to restore"],
   ],
   run: backUp,
@@ -96,7 +96,7 @@ async function backUp(run: Run): Promise<Result> {
   const writer = await inDirectory((reachable) => BackupWriter.open(path, confinedDisk(path, reachable)));
   try {
     rememberDirectory(run.terminal.environment, path);
-    return await runJob(run, "what was saved before is whole", (job) =>
+    return await runJob(run, "earlier backups are intact", (job) =>
       withSource(run, (source) =>
         inDirectory((reachable) => {
           // A line of progress would stay between the results of a run that follows.
@@ -162,7 +162,7 @@ async function saveLastRound(run: Run, rounds: Rounds, { job, writer }: BackupCo
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     const why = signal.aborted ? "it took too long" : hintedMessage(error);
-    job.onNote(`the changes since the last round are not saved: ${why}`);
+    job.onNote(`the changes since the last incremental backup are not saved: ${why}`);
   } finally {
     timer.cancel();
   }
@@ -172,7 +172,7 @@ function explained(error: unknown): unknown {
   if (error instanceof RecipientsNeeded)
     return usageError(`${error.message}: pass --encrypt-to, or name another directory`);
   if (!(error instanceof HistoryGap)) return error;
-  const message = `a full copy is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
+  const message = `a full backup is saved, but no later change, because ${error.message}: see the alert KvdBackupTooOld in TROUBLESHOOTING.md`;
   return new ProgramError(message, { reason: "refused", code: "compacted" });
 }
 
@@ -201,12 +201,12 @@ function sizeLimitOf({ args }: Run): RoomGauge["limit"] {
   throw usageError(`--keep-size: '${text}' is neither a size such as 10GiB, nor a share from 1% to 100%`);
 }
 
-/** The next round that has room. The backup pauses until then. */
+/** The next incremental backup, which waits until there is enough disk space. */
 async function nextWithRoom(rounds: Rounds, everyMs: number, context: BackupContext): Promise<Round> {
   for (let isPaused = false; ; isPaused = true) {
     try {
       const round = await rounds.next();
-      if (isPaused) context.job.onNote("the backup has room again, and goes on");
+      if (isPaused) context.job.onNote("disk space is available again; resuming the backup");
       return round;
     } catch (error) {
       if (!(error instanceof NoRoom)) throw error;
@@ -225,7 +225,7 @@ async function rest(ms: number, { job, room }: BackupContext): Promise<void> {
   await pause(leftMs, job.signal);
 }
 
-/** Outlasts any outage of the cluster. It prints only full copies and outages, because rounds are many. */
+/** Outlasts any outage of the cluster. It prints only full backups and outages, because incremental backups are frequent. */
 async function follow(run: Run, rounds: Rounds, everyMs: number, context: BackupContext): Promise<never> {
   const { job, writer } = context;
   const memory = new IdleMemory();
@@ -239,7 +239,7 @@ async function follow(run: Run, rounds: Rounds, everyMs: number, context: Backup
     } catch (error) {
       if (job.signal.aborted || !isOutage(error)) throw error;
       if (!isFailing)
-        print(run, { note: `kvadm: the backup waits for the cluster: ${hintedMessage(error)}\n` });
+        print(run, { note: `kvadm: the backup is waiting for the cluster: ${hintedMessage(error)}\n` });
       isFailing = true;
     }
   }
@@ -255,7 +255,7 @@ function resultOf(directory: string, { full, last, changes, removed, thinned }: 
   const copy = full && { keys: full.keys, bytes: full.bytes, reason: full.reason };
   const copied =
     full &&
-    `${directory}: a full copy of ${full.keys} keys, ${formatBytes(full.bytes)}, because ${full.reason}\n`;
+    `${directory}: a full backup of ${full.keys} keys, ${formatBytes(full.bytes)}, because ${full.reason}\n`;
   return {
     kind: "backup_run",
     json: { directory, folder: last.folder, full_copy: copy ?? null, changes, until, removed, thinned },
@@ -263,7 +263,7 @@ function resultOf(directory: string, { full, last, changes, removed, thinned }: 
       copied ?? "",
       ...removed.map((name) => `${directory}: removed ${name}, which is older than --keep\n`),
       ...thinned.map(
-        (name) => `${directory}: kept only the full copy of ${name}, which is older than --keep\n`,
+        (name) => `${directory}: kept only the full backup of ${name}, which is older than --keep\n`,
       ),
       `${directory}: ${changes} ${changes === 1 ? "change" : "changes"} saved; the backup reaches ${until}\n`,
     ],

@@ -10,20 +10,22 @@ import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
 const NONE =
-  "no backup is watched: none has run yet, all are retired, or the upgrade to 0.8.0 is not finished\n";
+  "no backup is monitored: none has run yet, all are retired, or the upgrade to 0.8.0 is not finished\n";
 
 export const backupStatus: Command = {
   usage: "status",
-  describe: "show how old each backup of the cluster is; status 7 if one is late, or if there is none",
+  describe: "show the age of each backup",
+  details: "Exits with code 7 if a backup is overdue or there is none.",
   examples: [["$0 backup status", "a backup is late after 30 minutes"]],
   run: status,
 };
 
 export const retireBackup: Command = {
   usage: "retire <name>",
-  describe: "stop the warnings about a backup that has ended on purpose; its files stay",
-  positionals: { name: { type: "string", describe: "as kvadm backup status shows it" } },
-  examples: [["$0 backup retire vault:/srv/kvd", "if it runs again, it is watched again"]],
+  describe: "stop monitoring a discontinued backup",
+  details: "The backup's files are kept.",
+  positionals: { name: { type: "string", describe: "the name shown by kvadm backup status" } },
+  examples: [["$0 backup retire vault:/srv/kvd", "monitoring resumes if it runs again"]],
   run: retire,
 };
 
@@ -51,5 +53,5 @@ async function status(run: Run): Promise<Result> {
 async function retire(run: Run): Promise<Result> {
   const name = run.args.text("name");
   await withClient(run, (client) => client.operator.retireBackup(name));
-  return { kind: "backup_retired", json: { name }, text: `${printable(name)} is no longer watched\n` };
+  return { kind: "backup_retired", json: { name }, text: `${printable(name)} is no longer monitored\n` };
 }

@@ -25,38 +25,40 @@ import { runBackup } from "./backup-run.ts";
 import { backupStatus, retireBackup } from "./backup-status.ts";
 
 const DIRECTORY = {
-  directory: { type: "string", describe: "the directory of kvadm backup run --to" },
+  directory: { type: "string", describe: "the backup directory" },
 } as const;
 
 const listBackup: Command = {
   usage: "ls <directory>",
   aliases: ["list"],
-  describe: "show the full copies, and the moments that can be restored; needs no key",
+  describe: "list full backups and restorable time ranges",
+  details: "No decryption key is needed.",
   positionals: DIRECTORY,
-  examples: [["$0 backup ls /srv/kvd-backup", "status 7 if a file is missing or cut short"]],
+  examples: [["$0 backup ls /srv/kvd-backup", "exit code 7 if a file is missing or truncated"]],
   run: list,
 };
 
 const verifyBackup: Command = {
   usage: "verify <directory>",
-  describe:
-    "check every file, restore in TMPDIR, and compare what the changes lead to with the next full copy",
+  describe: "verify the integrity of a backup",
+  details:
+    "Checks every file, restores into TMPDIR, and compares the replayed changes with the next full backup.",
   positionals: DIRECTORY,
   options: {
     ...IDENTITY_OPTION,
     "hashes-only": {
       type: "boolean",
-      describe: "only check that each file is there and has its hash; needs no key",
+      describe: "only check that files exist and match their hashes; needs no key",
     },
   },
-  examples: [["$0 backup verify /srv/kvd-backup", "status 7 if a file is damaged or missing"]],
+  examples: [["$0 backup verify /srv/kvd-backup", "exit code 7 if a file is damaged or missing"]],
   run: verify,
 };
 
 const restoreBackup: Command = {
   usage: "restore <directory>",
-  describe:
-    "write the cluster's state at a moment as a snapshot, from which snapshot restore makes the nodes",
+  describe: "restore a point in time to a snapshot file",
+  details: "Create the nodes from that file with kvadm snapshot restore.",
   positionals: DIRECTORY,
   options: {
     ...AT_OPTION,
@@ -64,14 +66,13 @@ const restoreBackup: Command = {
     ...IDENTITY_OPTION,
     "without-revoked": {
       type: "boolean",
-      describe:
-        "leave out the principals that were revoked later, or got another key, password, role or prefix",
+      describe: "omit principals that were later revoked, or whose key, password, role or prefix changed",
     },
     out: { type: "string", describe: "the snapshot file to write" },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 backup restore /srv/kvd-backup --out kvd.snap", "the last moment that the backup has"],
+    ["$0 backup restore /srv/kvd-backup --out kvd.snap", "restore the latest state"],
     ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "as it was at that time"],
   ],
   run: restore,
@@ -80,7 +81,7 @@ const restoreBackup: Command = {
 /** `kvadm backup run|status|ls|changes|verify|restore|retire`. */
 export const backupCommand: Command = {
   usage: "backup",
-  describe: "keep a backup from which any moment can be restored",
+  describe: "manage continuous backups and point-in-time recovery",
   commands: [runBackup, backupStatus, listBackup, backupChanges, verifyBackup, restoreBackup, retireBackup],
 };
 
@@ -138,8 +139,8 @@ async function verify(run: Run): Promise<Result> {
   const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
   const restored =
     restoredKeys === undefined
-      ? "the last moment was not restored"
-      : `the last moment was restored with ${restoredKeys} keys`;
+      ? "the latest state was not restored"
+      : `the latest state was restored with ${restoredKeys} keys`;
   return {
     kind: "backup_verify",
     json: {
@@ -152,7 +153,7 @@ async function verify(run: Run): Promise<Result> {
     },
     text: [
       ...damages.map((damage) => damageLine(damage, reachedMs.get(damage))),
-      `${files} files are sound, ${comparisons} states were compared, and ${restored}\n`,
+      `${files} files are intact, ${comparisons} states were compared, and ${restored}\n`,
       ...directory.removed.map(removedLine),
       ...spans.map(spanLine),
     ],
@@ -222,7 +223,7 @@ function spanLine(span: Span): string {
 }
 
 function removedLine(folder: string): string {
-  return `the old folder ${folder} was removed; later moments do not need it\n`;
+  return `the old generation ${folder} was removed; later restore points do not need it\n`;
 }
 
 function damageJson({ file, flaw }: BackupDamage) {

@@ -147,7 +147,7 @@ class Progress {
     if (totalBytes === 0)
       this.#line.show(
         undefined,
-        `${shown.name} deletes old rows, ${formatBytes(shown.logBytes + shown.stateBytes)} in use; ${done}`,
+        `${shown.name} is deleting old rows, ${formatBytes(shown.logBytes + shown.stateBytes)} in use; ${done}`,
       );
     else
       this.#line.show(
@@ -181,7 +181,7 @@ function* notesOf(all: readonly Compacted[]): Generator<string> {
     if (kept > 0)
       yield `${node} still keeps ${kept} slots more: its state is not on disk yet, or a snapshot transfer still needs them`;
     if (logs[0] !== undefined && diskUseOf(logs[0].after) === undefined)
-      yield `${node} runs ${logs[0].after.version}, whose files never shrink; it reuses their space`;
+      yield `${node} runs ${logs[0].after.version}, which cannot defragment its files; it reuses their space`;
   }
 }
 
@@ -213,7 +213,7 @@ function nodeRow({ node, logs, history }: Compacted, isDry: boolean) {
 function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const rows = all.map((one) => nodeRow(one, isDry));
   const freed = isDry ? "WOULD FREE" : "FREED";
-  // Scripts may read the piped header, in which the first figure counts slots.
+  // Scripts may read the piped header, in which the first number counts slots.
   const counts = run.terminal.isOutputTty ? ["SLOTS DROPPED", freed, "SLOTS KEPT"] : [freed, "BYTES", "KEPT"];
   const header = ["NODE", ...counts, "LOG", "DISK"];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));

@@ -37,7 +37,7 @@ function pastOf(text: string, groups: readonly AskedGroup[]): Past {
 
 function unfitPast(text: string): Error {
   return usageError(
-    `--history: '${text}' is neither 'now', nor a revision, nor a time from 24 hours to a moment ago, by this machine's clock and the leader's; write a time as ${MOMENT_FORMS}`,
+    `--history: '${text}' is neither 'now', nor a revision, nor a time in the last 24 hours, by this machine's clock and the leader's; write a time as ${MOMENT_FORMS}`,
   );
 }
 
@@ -108,9 +108,9 @@ export async function savedRevision(group: AskedGroup): Promise<number> {
 function unsavedNote({ args }: Run, count: number): string {
   const revisions = count === 1 ? "1 revision" : `${count} revisions`;
   if (args.flag("force"))
-    return `warning: --force discards ${revisions} that a backup may not have saved. That backup then has a gap, and makes a new full copy\n`;
+    return `warning: --force discards ${revisions} that a backup may not have saved. That backup then has a gap, and makes a new full backup\n`;
   return (
-    `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history after the backup's next round, ` +
+    `kvadm: the cluster keeps ${revisions} that a backup may not have saved yet. It discards this history after the next incremental backup, ` +
     `or within ${HOLD_MS / 60_000} minutes. To discard it now, and leave a gap in the backup, add --force\n`
   );
 }

@@ -45,6 +45,6 @@ interface Asked {
 function endOf({ agedInMs, waitsForEtcd }: NodeSpace["history"]): string {
   const within = `within ${showDuration(Math.max(1, Math.ceil(agedInMs / MINUTE_MS)) * MINUTE_MS)}`;
   return waitsForEtcd
-    ? `This history goes ${within} if a client of etcd compacts it, and otherwise\nwhen space is short.`
-    : `This history goes by itself ${within}.`;
+    ? `This history is discarded ${within} if an etcd client compacts it, and otherwise\nwhen space is short.`
+    : `This history expires automatically ${within}.`;
 }

@@ -19,7 +19,7 @@ const KEEP_MAX = 1_000_000_000;
 /** `kvadm compact`: returns unused disk space, with the log retained for lagging members, or discards old key history. */
 export const compactCommand: Command = {
   usage: "compact",
-  describe: "return unused disk space now, or discard old key history",
+  describe: "reclaim disk space or discard key history",
   options: {
     keep: {
       type: "string",
@@ -35,13 +35,16 @@ export const compactCommand: Command = {
     },
     "reset-time": {
       type: "boolean",
-      describe: "after a clock that was far ahead: set the time of changes back, and discard all history",
+      describe: "recover from a clock that was far ahead: reset change timestamps and discard all history",
     },
-    group: { type: "string", describe: "in a sharded cluster: only this group [all; home for a revision]" },
+    group: {
+      type: "string",
+      describe: "in a sharded cluster: only this group [all; the root group for a revision]",
+    },
     "dry-run": { type: "boolean", describe: "only show what would be discarded" },
   },
   examples: [
-    ["$0 compact", "truncate each log, and shrink the files, node by node"],
+    ["$0 compact", "truncate the log and defragment the files, one node at a time"],
     ["$0 compact --history now", "also discard all history, so that deleted values take no space"],
     ["$0 compact --keep 1000 --dry-run", "count the slots that would be discarded"],
     ["$0 compact --history 10m", "keep ten minutes of history; the log is unchanged"],
@@ -68,7 +71,7 @@ async function compact(run: Run): Promise<ExitCode> {
   });
 }
 
-/** The group that is named, or else home and all groups with shards. */
+/** The group that is named, or else the root group and all groups with shards. */
 async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]> {
   const first = await askNamedGroup(run, client, () => false);
   const poll = run.args.has("group") ? undefined : await pollGroups(client, first.members);

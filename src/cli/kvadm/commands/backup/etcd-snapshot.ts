@@ -44,8 +44,8 @@ export function etcdStoreResult(kind: string, store: EtcdStore): Result {
     [
       "format",
       hasHash
-        ? "a snapshot of etcd"
-        : "the database of a member of etcd, or a snapshot without its end: it has no hash to check",
+        ? "an etcd snapshot"
+        : "an etcd member's database or a truncated snapshot: it has no hash to check",
     ],
     ["raft index", `${raftIndex}`],
     ["revision", `${json.revision}, changes known above ${json.compacted}`],

@@ -19,7 +19,8 @@ import { snapshotProblem } from "../../../shared/syntax/snapshot-input.ts";
 
 export const saveSnapshot: Command = {
   usage: "save <file>",
-  describe: "save all keys, leases and principals of a running cluster, each group at one revision",
+  describe: "save a snapshot of a running cluster",
+  details: "The snapshot contains all keys, leases and principals. Each group is saved at a single revision.",
   positionals: { file: { type: "string", describe: "the file to write; - writes to stdout" } },
   options: {
     "max-age": {
@@ -29,7 +30,7 @@ export const saveSnapshot: Command = {
     format: {
       type: "string",
       choices: ["kvd", "etcd"],
-      describe: "etcd: a file that etcd's tools restore, too [kvd]",
+      describe: "the file format; etcd's tools can also restore the etcd format [kvd]",
     },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
@@ -37,7 +38,7 @@ export const saveSnapshot: Command = {
     ["$0 snapshot save kvd.snap", "save all acknowledged writes, from a follower"],
     ["$0 snapshot save -E 127.0.0.1:7402 kvd.snap", "from that node"],
     ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "accept a snapshot up to an hour old"],
-    ["$0 snapshot save etcd.db --format etcd", "to move back to etcd"],
+    ["$0 snapshot save etcd.db --format etcd", "for migrating back to etcd"],
   ],
   run: save,
 };

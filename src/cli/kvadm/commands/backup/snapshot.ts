@@ -36,19 +36,20 @@ import { saveSnapshot } from "./snapshot-save.ts";
 
 const NO_HASH =
   "kvadm: warning: the file has no hash, so a changed value in it would go unnoticed. That is normal for a member's own file; " +
-  "if etcdctl snapshot save wrote this one, it has lost its end, so prefer another copy\n";
+  "if etcdctl snapshot save wrote this one, it is truncated, so prefer another copy\n";
 
 const FILE = {
   file: {
     type: "string",
     describe:
-      "a snapshot of kvd or etcd, or a stopped etcd's member/snap/db, also in gzip or zip; - reads stdin",
+      "a kvd or etcd snapshot, or a stopped etcd's member/snap/db, optionally gzip or zip; - reads stdin",
   },
 } as const;
 
 const inspectSnapshot: Command = {
   usage: "inspect <file>",
-  describe: "show what a snapshot holds; of kvd's own, it reads only the manifest",
+  describe: "show a summary of a snapshot",
+  details: "For a kvd snapshot, only the manifest is read.",
   positionals: FILE,
   examples: [["$0 snapshot inspect kvd.snap", "cluster, revision, keys, members"]],
   run: (run) =>
@@ -61,25 +62,27 @@ const inspectSnapshot: Command = {
 
 const verifySnapshot: Command = {
   usage: "verify <file>",
-  describe: "read a whole snapshot and check every chunk, every record and the overall hash",
+  describe: "verify the integrity of a snapshot",
+  details: "Checks every chunk, every record and the overall hash.",
   positionals: FILE,
   examples: [
-    ["$0 snapshot verify kvd.snap", "status 7 if it is damaged"],
-    ["$0 snapshot verify etcd.db", "also name what is beyond kvd's limits, with status 5"],
+    ["$0 snapshot verify kvd.snap", "exit code 7 if it is damaged"],
+    ["$0 snapshot verify etcd.db", "also report data that exceeds kvd's limits, with exit code 5"],
   ],
   run: verify,
 };
 
 const restoreSnapshot: Command = {
   usage: "restore <file>",
-  describe: "create a node's data directory from a snapshot; do so for each node to form a new cluster",
+  describe: "create a data directory from a snapshot",
+  details: "Run this for each node to form a new cluster.",
   positionals: FILE,
   options: {
     ...NODE_OPTIONS,
     ...ifMissingOption("the directory holds this node, restored from this snapshot"),
     "after-loss": {
       type: "boolean",
-      describe: "skip the revisions that were used after etcd's file was saved; kvd's own files always do",
+      describe: "skip revisions used after the etcd snapshot was saved; always done for kvd snapshots",
     },
   },
   examples: [
@@ -90,7 +93,7 @@ const restoreSnapshot: Command = {
     ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd/main", "the same, encrypted"],
     [
       "$0 snapshot restore etcd.db --node-file n1.node --data-dir /var/lib/kvd/main",
-      "continue an etcd, with its revisions, leases and users",
+      "restore etcd's data, including revisions, leases and users",
     ],
     [
       "$0 snapshot restore kvd.snap --single --listen 127.0.0.1:7410 --data-dir /tmp/kvd",
@@ -124,7 +127,7 @@ function verify(run: Run): Promise<Result> {
 }
 
 const TRUST_NOTE =
-  "kvadm: etcd's authentication was off, so it served every certificate of its authority, such as kubeadm's server.crt; " +
+  "kvadm: etcd's authentication was off, so it served every certificate of its CA, such as kubeadm's server.crt; " +
   "kvd does that only with the settings etcd.client_cert: required and etcd.trust_authority: on\n";
 
 async function restore(run: Run): Promise<Result> {
@@ -178,9 +181,10 @@ async function createNode(
     else await ownLog({ ...node, directory: path, identity: restored });
   });
   const { keyCount, revision, mustSkip } = founding.mark.machine;
-  const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(
-    "\n  ",
-  );
+  const advice = [
+    "all keys are in the root group; once the cluster runs, spread them again:",
+    ...commands,
+  ].join("\n  ");
   const json = {
     data_dir: directory,
     node: name,
@@ -200,7 +204,7 @@ async function createNode(
   return { kind: "snapshot_restore", json, text: changed ? text : `${directory}: left as it is\n` };
 }
 
-/** What a verb does with a file of either format. */
+/** What a command does with a file of either format. */
 interface Reading {
   readonly doing: string;
   /** For temporary files. */

@@ -17,15 +17,16 @@ const LIMIT = 50;
 /** `kvadm audit`: the audit trail. */
 export const auditCommand: Command = {
   usage: "audit",
-  describe:
-    "list who changed members, keys, settings and shards, deleted a range, compacted or took a snapshot",
+  describe: "show the audit trail",
+  details:
+    "Lists who changed members, keys, settings or shards, deleted a range, compacted, or took a snapshot.",
   options: {
-    since: { type: "string", describe: "only from this time on: 10m (ago), 14:05 (local) or an ISO time" },
-    until: { type: "string", describe: "only up to this time" },
-    who: { type: "string", describe: "only what this principal did" },
+    since: { type: "string", describe: "start time: 10m (ago), 14:05 (local) or an ISO time" },
+    until: { type: "string", describe: "end time" },
+    who: { type: "string", describe: "only entries by this principal" },
     what: { type: "string", choices: AUDIT_KINDS, describe: "only entries of this kind" },
-    prefix: { type: "string", describe: "only range deletes that reach keys with this prefix" },
-    limit: { alias: "n", type: "string", describe: `list this many of the newest entries [${LIMIT}]` },
+    prefix: { type: "string", describe: "only range deletes that affect keys with this prefix" },
+    limit: { alias: "n", type: "string", describe: `the number of recent entries to list [${LIMIT}]` },
     ...KEY_OPTIONS,
   },
   examples: [

@@ -12,8 +12,9 @@ import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 /** `kvadm bundle [FILE]`: collects diagnostics for a support request. */
 export const bundleCommand: Command = {
   usage: "bundle [file]",
-  describe:
-    "collect status, metrics, findings, settings and logs in an archive for support; no keys, values or secrets",
+  describe: "create a support bundle",
+  details:
+    "Collects status, metrics, problems, settings and logs. Keys, values and secrets are not included.",
   positionals: {
     file: { type: "string", describe: "a .tar.gz; - writes to stdout; by default kvd-bundle-TIME.tar.gz" },
   },
@@ -87,8 +88,8 @@ function filesOf(root: string, gathered: Bundle, now: Date): readonly TarFile[] 
 const CONTENTS: readonly (readonly [prefix: string, what: string])[] = [
   ["status", "every member's status, as a table and in full"],
   ["groups", "the groups that serve shards: members, leaders, sizes"],
-  ["doctor", "problems, their consequences and remedies"],
-  ["metrics/", "the same figures in the format of /metrics"],
+  ["doctor", "problems, their impact and suggested fixes"],
+  ["metrics/", "the same metrics in the format of /metrics"],
   ["slots/", "the last slots of each log: ballot, size, kinds of operations"],
   ["cluster", "the last minutes of all members, step by step, for kvlab view; keys are hashed"],
   ["faults/", "the same for nodes on this host that stopped because of a fault"],

@@ -6,10 +6,10 @@ import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
-/** The options of a verb that fetches recordings. `last` is the default of `--last`. */
+/** The options of a command that fetches recordings. `last` is the default of `--last`. */
 export function captureOptions(last: string): Readonly<Record<string, Options>> {
   return {
-    last: { type: "string", describe: `how far to go back [${last}]` },
+    last: { type: "string", describe: `how much recent history to include [${last}]` },
     reveal: {
       type: "string",
       array: true,

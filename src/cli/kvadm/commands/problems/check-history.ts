@@ -25,15 +25,15 @@ const DRAWINGS_MAX = 3;
 /** `kvadm check history`: looks for answers to real requests that no order explains. */
 export const checkHistoryCommand: Command = {
   usage: "history [file]",
-  describe:
-    "check a sample of recent requests for linearizability, key by key; exit status 1 for a contradiction",
+  describe: "check recent requests for linearizability",
+  details: "Checks a sample of requests, key by key. Exits with code 1 if it finds a violation.",
   positionals: { file: { type: "string", describe: "a capture to check instead of the running cluster" } },
   options: {
     ...captureOptions(LAST),
-    drift: { type: "string", describe: `the largest error of a node's clock rate, in ppm [${DRIFT_PPM}]` },
+    drift: { type: "string", describe: `the maximum clock drift of a node, in ppm [${DRIFT_PPM}]` },
   },
   examples: [
-    ["$0 check history --last 5m", "what the members' recorders have sampled"],
+    ["$0 check history --last 5m", "check the samples recorded by the running members"],
     ["$0 check history incident.capture", "a file from kvadm trace capture"],
   ],
   run: check,

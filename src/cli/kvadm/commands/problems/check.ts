@@ -34,8 +34,10 @@ const SCRUB_PART = 3 / 4;
 /** `kvadm check`: verifies that all members derived the same state from the log. */
 export const checkCommand: Command = {
   usage: "check",
-  describe:
-    "have the members verify their rows and pages in turn, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
+  describe: "verify data integrity and consistency",
+  details:
+    "Members verify their rows and pages one at a time. Their state hashes are then compared at the same " +
+    "slot in each group. Exits with code 1 if they differ.",
   examples: [
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
@@ -76,7 +78,7 @@ function check(run: Run): Promise<Result> {
       others.push(await compare(run, await askGroup(client, group, members, timeoutOf(run)), turns));
     if (poll !== undefined || !isSharded(members)) return resultOf(home, others);
     print(run, {
-      note: "kvadm: only home was checked, because the other groups do not answer while it has no leader\n",
+      note: "kvadm: only the root group was checked, because the other groups do not answer while it has no leader\n",
     });
     return resultOf({ ...home, isComplete: false }, []);
   });

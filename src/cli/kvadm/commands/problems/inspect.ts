@@ -55,10 +55,11 @@ const SLOTS_SHOWN = 20;
 /** `kvadm inspect DATA-DIR`: reads a node's files directly. */
 export const inspectCommand: Command = {
   usage: "inspect <data-dir>",
-  describe: "show a data directory's identity, log and state, verifying every log record",
+  describe: "inspect a data directory",
+  details: "Shows its identity, log and state, and verifies every log record.",
   positionals: { "data-dir": { type: "string", describe: "a data directory, or a copy of one" } },
   options: {
-    log: { type: "boolean", describe: "list slots of the log, the last ones unless --from says otherwise" },
+    log: { type: "boolean", describe: "list log slots; the latest unless --from is given" },
     from: { type: "string", describe: "with --log: the first slot to list" },
     limit: { type: "string", describe: `with --log: how many slots [${SLOTS_SHOWN}]` },
     ...GROUP_OPTION,
@@ -116,7 +117,7 @@ function isWell({ log, state }: Directory): boolean {
   return isLogWell && state.kind === "state" && state.pages.kind === "sound";
 }
 
-/** A group besides home stores only the ids of its members. */
+/** A group besides the root group stores only the ids of its members. */
 function membershipOf({ recovered }: GroupLog, home: GroupLog): Membership {
   const { membership } = recovered.membership;
   const members = membership.members.map((member) => ({

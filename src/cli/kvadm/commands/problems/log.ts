@@ -14,8 +14,8 @@ const SLOTS_MAX = 100_000;
 
 const listLog: Command = {
   usage: "ls [node]",
-  describe:
-    "list slots of a running node's log, the last ones unless --from says otherwise; no keys, no values",
+  describe: "list a running node's log slots",
+  details: "Lists the latest slots unless --from is given. Keys and values are not shown.",
   positionals: { node: { type: "string", describe: "the node's name; by default the leader" } },
   options: {
     from: { type: "string", describe: "the first slot to list" },

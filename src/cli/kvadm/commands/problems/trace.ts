@@ -15,7 +15,8 @@ const LAST = "60s";
 
 const captureCommand: Command = {
   usage: "capture <file>",
-  describe: "save what all members have recorded recently, with their clocks aligned; no values, keys hashed",
+  describe: "save a trace of recent activity on all members",
+  details: "Clocks are aligned, keys are hashed, and values are omitted.",
   positionals: { file: { type: "string", describe: "the file to write, for kvlab view, trace and replay" } },
   options: {
     ...captureOptions(LAST),
@@ -32,7 +33,7 @@ const captureCommand: Command = {
 /** `kvadm trace`: the recorders of the members. */
 export const traceCommand: Command = {
   usage: "trace",
-  describe: "save the last minutes of the cluster, step by step, for the debugger",
+  describe: "capture traces for the debugger",
   examples: [["$0 trace capture incident.capture", "right after an incident"]],
   commands: [captureCommand],
 };

@@ -36,8 +36,8 @@ import { groupFields, groupLines, recoveryFields, recoveryLines } from "../../re
 /** `kvadm recover`: salvages a snapshot from a cluster that has permanently lost its majority. */
 export const recoverCommand: Command = {
   usage: "recover <data-dirs..>",
-  describe:
-    "after the permanent loss of a majority: build a snapshot from the data directories of stopped nodes, and report what may be lost",
+  describe: "recover from permanent loss of quorum",
+  details: "Builds a snapshot from the data directories of stopped nodes, and reports what may be lost.",
   positionals: {
     "data-dirs": { type: "string", describe: "the data directories of all surviving members" },
   },
@@ -148,7 +148,7 @@ function resultOf(
 function refuseMajority({ majority }: RecoveryPlan): void {
   if (majority === undefined) return;
   const message =
-    `${majority.join(" and ")} are a majority of the voters, and their directories are sound: start these nodes, ` +
+    `${majority.join(" and ")} are a majority of the voters, and their directories are intact: start these nodes, ` +
     "and nothing is lost";
   throw new ProgramError(message, { reason: "unsafe", code: "majority" });
 }

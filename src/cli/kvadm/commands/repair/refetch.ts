@@ -15,7 +15,7 @@ const POLL_MS = 200;
 /** `kvadm refetch NODE`: repairs a member that was quarantined because its state diverged. */
 export const refetchCommand: Command = {
   usage: "refetch <node>",
-  describe: "replace a quarantined node's wrong state with that of the other members",
+  describe: "resynchronize a quarantined node from its peers",
   positionals: { node: { type: "string", describe: "the node's name" } },
   options: GROUP_OPTION,
   examples: [["$0 refetch n3", "first save a copy of its data directory for investigation"]],

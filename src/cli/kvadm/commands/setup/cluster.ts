@@ -60,33 +60,33 @@ const CERTIFICATE_OPTIONS = {
   ...HOST_OPTION,
   ca: {
     type: "string",
-    describe: "copy the authority (ca.crt, ca.key) from this directory [make a new one]",
+    describe: "copy the CA (ca.crt, ca.key) from this directory [generate a new one]",
   },
 } as const;
 
 const newCommand: Command = {
   usage: "new <members..>",
-  describe:
-    "create the files for a new cluster: with --out a secret file for each node, otherwise one plain cluster file",
+  describe: "generate the files for a new cluster",
+  details:
+    "With --out, writes a secret file for each node. Otherwise, writes one file for an unencrypted cluster.",
   positionals: { members: { type: "string", array: true, describe: "NAME=HOST[:PORT] of each member" } },
   options: {
     out: {
       type: "string",
       describe:
-        "encrypt the cluster, and write the node files, the first admin's key and a certificate authority to this new directory",
+        "encrypt the cluster, and write the node files, the first admin's key and a CA to this new directory",
     },
     file: {
       alias: "f",
       type: "string",
-      describe: "where to write the file of a plain cluster [cluster.yaml]",
+      describe: "where to write the file of an unencrypted cluster [cluster.yaml]",
     },
     replaces: {
       type: "string",
-      describe:
-        "for a restore: keep the authority and the admin's key of the lost cluster, from this directory",
+      describe: "for a restore: keep the CA and the admin's key of the lost cluster, from this directory",
     },
     ...CERTIFICATE_OPTIONS,
-    ...ifMissingOption("the directory or file was made for these members"),
+    ...ifMissingOption("the directory or file was created for these members"),
   },
   examples: [
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
@@ -95,14 +95,18 @@ const newCommand: Command = {
       "$0 cluster new n1=10.0.0.1 ... --replaces prod --out restored",
       "clients keep their keys and certificates",
     ],
-    ["$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403", "three plain nodes on one host"],
+    [
+      "$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403",
+      "three unencrypted nodes on one host",
+    ],
   ],
   run: (run) => (run.args.has("out") ? createEncrypted(run) : createPlain(run)),
 };
 
 const secureCommand: Command = {
   usage: "secure",
-  describe: "encrypt a running plain cluster, so that it can grow; its nodes take their keys at a restart",
+  describe: "enable encryption on a running cluster",
+  details: "Required before the cluster can grow to other machines. Nodes load their keys when they restart.",
   options: {
     address: {
       type: "string",
@@ -110,7 +114,7 @@ const secureCommand: Command = {
     },
     out: {
       type: "string",
-      describe: `a new directory for the node files, the first admin's key and a certificate authority [${ADMIN_DIRECTORY}, for the package's node with --address]`,
+      describe: `a new directory for the node files, the first admin's key and a CA [${ADMIN_DIRECTORY}, for the package's node with --address]`,
     },
     ...CERTIFICATE_OPTIONS,
     ...ifMissingOption("the cluster is encrypted, or has its keys; finishes an interrupted run"),
@@ -124,7 +128,8 @@ const secureCommand: Command = {
 
 const rotateKeyCommand: Command = {
   usage: "rotate-key",
-  describe: "replace the cluster key on all running members; the old key stops working",
+  describe: "rotate the cluster key",
+  details: "Replaces the key on all running members. The old key stops working.",
   examples: [["$0 cluster rotate-key", "after removing a machine whose disk others may read"]],
   run: rotateKey,
 };
@@ -132,7 +137,7 @@ const rotateKeyCommand: Command = {
 /** `kvadm cluster`. */
 export const clusterCommand: Command = {
   usage: "cluster",
-  describe: "prepare a cluster, encrypt a plain one, and rotate the key that members share",
+  describe: "bootstrap and secure a cluster",
   commands: [newCommand, secureCommand, rotateKeyCommand],
 };
 
@@ -265,7 +270,7 @@ async function earlierFounders(
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const keyIn = (path: string) => Authority.read(path).certificate.publicKey;
   if (source !== undefined && !keyIn(source).equals(keyIn(directory)))
-    throw differs(`'${directory}' has another authority than '${source}': name another directory`);
+    throw differs(`'${directory}' has another CA than '${source}': name another directory`);
   return found;
 }
 
@@ -278,7 +283,7 @@ function adminIn(directory: string): Token {
   );
 }
 
-/** The directory with the authority of the cluster that is replaced. The plan of a move from etcd has none itself. */
+/** The directory with the CA of the cluster that is replaced. The plan of a migration from etcd has none itself. */
 async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   const lost = run.args.optionalPath("replaces");
   if (lost === undefined || existsSync(join(lost, AUTHORITY_CERT_FILE))) return lost;
@@ -287,7 +292,7 @@ async function lostAuthorityOf(run: Run): Promise<string | undefined> {
   return existsSync(join(lost, PLAN_FILE)) ? etcdCaOf(await readPlan(lost)) : lost;
 }
 
-/** The same files with an authority, and with certificates for the first admin and the nodes. */
+/** The same files with a CA, and with certificates for the first admin and the nodes. */
 async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
   const further = furtherHostsOf(run) ?? [];
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
@@ -360,7 +365,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   const directory = run.args.optionalPath("out") ?? (packaged && ADMIN_DIRECTORY);
   if (directory === undefined)
     throw usageError(
-      "--out is missing: name a new directory for the keys. If the package runs this node, run the command as root with --address instead",
+      "--out is missing: specify a new directory for the keys. If the package runs this node, run the command as root with --address instead",
     );
   const members = growth === undefined ? membership.members : [growth.member];
   const earlier = await earlierFounders(
@@ -401,7 +406,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       ? restartAdvice(growth, directory)
       : [
           `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-          "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then:\n",
+          "next: stop all of them, because encrypted and unencrypted nodes cannot talk to each other; then:\n",
           told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
           "take 'security: plain' out of their settings, start them, and use --key-file\n",
         ],
@@ -412,7 +417,7 @@ function restartAdvice({ member }: Growth, directory: string): readonly string[]
   return [
     `${member.name} will be encrypted, at ${formatEndpoint(member.address)}, after: systemctl restart kvd\n`,
     "then every client but root needs an access key: see kvadm key create --help\n",
-    `${directory} has the admin's key and the authority: move it off this machine once the cluster has grown\n`,
+    `${directory} has the admin's key and the CA: move it off this machine once the cluster has grown\n`,
   ];
 }
 

@@ -30,9 +30,11 @@ export const configCommand: Command = {
     { usage: "show", describe: "show all settings, as the leader reports them", run: show },
     {
       usage: "set <setting> <value>",
-      describe:
-        "change a setting on all nodes; lease is the leader's lease: 150ms to 300ms, or off; audit is how many entries the audit trail keeps; " +
-        "leaders are the members that lead whenever they are sound, or any; speed-moves is whether the lead moves to a much faster member: on or off",
+      describe: "change a cluster-wide setting",
+      details:
+        "lease is the leader lease duration: 150ms to 300ms, or off. audit is the number of audit entries to " +
+        "keep. leaders lists the members preferred as leader while healthy, or any. speed-moves controls " +
+        "automatic leadership transfer to a much faster member: on or off.",
       positionals: {
         setting: { type: "string", choices: SETTINGS, describe: "the setting's name" },
         value: { type: "string", describe: "its value" },
@@ -40,9 +42,9 @@ export const configCommand: Command = {
       examples: [
         ["$0 config set lease 250ms", "the leader serves linearizable reads without a quorum round trip"],
         ["$0 config set lease off", "the default"],
-        ["$0 config set audit 50000", "keep five times as many entries as by default"],
+        ["$0 config set audit 50000", "keep five times the default number of entries"],
         ["$0 config set leaders n1,n2", "prefer the members near the application"],
-        ["$0 config set speed-moves off", "a slow leader stays"],
+        ["$0 config set speed-moves off", "do not transfer leadership to a faster member"],
       ],
       run: set,
     },

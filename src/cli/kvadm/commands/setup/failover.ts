@@ -21,19 +21,19 @@ import { print, printResult } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 
-/** `kvadm failover [--to NODE]`: the leader hands over, without an election's pause. */
+/** `kvadm failover [--to NODE]`: transfers leadership without waiting for an election. */
 export const failoverCommand: Command = {
   usage: "failover",
-  describe: "make the leader hand over to another node",
+  describe: "transfer leadership to another node",
   options: {
-    to: { type: "string", describe: "the new leader; by default the most advanced node" },
-    force: { type: "boolean", describe: "when no leader answers: ask a node to stand for election" },
+    to: { type: "string", describe: "the new leader; defaults to the most up-to-date node" },
+    force: { type: "boolean", describe: "start an election if no leader responds" },
     "dry-run": { type: "boolean", describe: "only show what would happen" },
     ...GROUP_OPTION,
   },
   examples: [
-    ["$0 failover --to n2", "n2 leads from now on"],
-    ["$0 failover --force", "the most advanced node that answers stands for election"],
+    ["$0 failover --to n2", "make n2 the leader"],
+    ["$0 failover --force", "start an election on the most up-to-date reachable node"],
     ["$0 failover --force --to n3 --dry-run", "preview it"],
   ],
   run: failover,
@@ -63,7 +63,7 @@ async function failover(run: Run): Promise<ExitCode> {
   printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
   if (id !== ROOT_GROUP)
     print(run, {
-      note: "kvadm: the cluster spreads the leaders of groups evenly, and may hand this one back\n",
+      note: "kvadm: the cluster balances group leaders automatically, and may reverse this transfer\n",
     });
   if (to === "" || leads === to) return EXIT_CODES.done;
   const message = `${to} does not lead: it was behind or did not answer in time; try again`;
@@ -78,7 +78,7 @@ async function withOutage(run: Run, client: Client, error: unknown): Promise<nev
     () => undefined,
   );
   if (outage === undefined) throw error;
-  throw new KvdError({ ...error.failure, message: `${outage}; kvadm doctor names the way out` });
+  throw new KvdError({ ...error.failure, message: `${outage}; run kvadm doctor for recovery steps` });
 }
 
 /** Waits for the member that is to lead, but not for others: a stalled member is often the reason for a failover. */
@@ -97,7 +97,7 @@ async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> 
   }
 }
 
-/** Returns the reason a hand-over may fail, if any. Throws if it is certain to fail. */
+/** Returns the reason a leadership transfer may fail, if any. Throws if it is certain to fail. */
 async function doubtOf(
   run: Run,
   operator: Operator,
@@ -129,12 +129,12 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
   if (outage === undefined) {
     const message =
       `${leaderOf(members)?.name ?? "a node"} leads and answers, there is nothing to force: ` +
-      "kvadm failover without --force hands over and fails no request";
+      "kvadm failover without --force transfers leadership without failing requests";
     throw new ProgramError(message, { reason: "negative", code: "leader_answers" });
   }
   const candidate = to === "" ? mostAdvanced(votersOf(members)) : members.find(({ name }) => name === to);
   if (candidate?.status === undefined) {
-    const message = `${to} does not answer, and cannot be asked to stand`;
+    const message = `${to} does not answer, and cannot start an election`;
     throw new ProgramError(message, { reason: "notApplied", code: "no_answer" });
   }
   if (!run.args.flag("dry-run")) {
@@ -157,11 +157,11 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
   const leader = leaderOf(members);
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {
-    const message = `${outage ?? "no leader"}; kvadm failover --force asks a node to stand`;
+    const message = `${outage ?? "no leader"}; kvadm failover --force starts an election`;
     throw new ProgramError(message, { reason: "negative", code: "no_leader" });
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
-  const target = to === "" ? `the most advanced of ${others.join(", ")}` : to;
+  const target = to === "" ? `the most up-to-date of ${others.join(", ")}` : to;
   const doubt = await doubtOf(run, operator, { members, leader, to });
   const told = { dry_run: true, from: leader.name, node: to === "" ? null : to, doubt: doubt ?? null };
   printResult(run, {
@@ -170,7 +170,7 @@ async function describeHandOver(run: Run, client: Client, to: string): Promise<u
     text:
       to === leader.name || others.length === 0
         ? `${leader.name} would remain the leader\n`
-        : `${leader.name} would hand over to ${target}${doubt === undefined ? "" : `; but ${doubt}`}\n`,
+        : `${leader.name} would transfer leadership to ${target}${doubt === undefined ? "" : `; but ${doubt}`}\n`,
   });
   return undefined;
 }
@@ -181,7 +181,7 @@ function mostAdvanced(members: readonly PolledMember[]): PolledMember | undefine
   return members.toSorted((left, right) => chosenOf(right) - chosenOf(left))[0];
 }
 
-/** Whether the target of a hand-over is reachable. */
+/** Whether the target of a leadership transfer is reachable. */
 type Reach =
   | { readonly kind: "reached" }
   /** Only one of the leader and this client reaches it. It may be starting or stopping. */
@@ -189,7 +189,7 @@ type Reach =
   /** Neither reaches it, so it cannot take over. */
   | { readonly kind: "away"; readonly why: string };
 
-/** The two sides of a hand-over, and the timeout of the poll that found them. */
+/** The two sides of a leadership transfer, and the timeout of the poll that found them. */
 interface HandOverSides {
   readonly leader: PolledMember;
   /** The name of a member, which is not the leader. */

@@ -15,17 +15,18 @@ import { EDIT_OPTIONS, editMap, REPAIR_OPTIONS, SIZE_OPTION, withGroupSize } fro
 const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
 const GROUPS = { groups: { type: "string", array: true, describe: "the numbers of the groups" } } as const;
 const NODES = {
-  nodes: { type: "string", array: true, describe: "three or five nodes; the group then stays on them" },
+  nodes: { type: "string", array: true, describe: "three or five nodes to pin the group to" },
 } as const;
 
 /** `kvadm group`. */
 export const groupCommand: Command = {
   usage: "group",
-  describe: "add, remove and recover the groups that serve shards, and choose their members",
+  describe: "manage the groups that serve shards",
   commands: [
     {
       usage: "add [nodes..]",
-      describe: "add an empty group; kvadm shard create, rebalance or move gives it shards",
+      describe: "add an empty group",
+      details: "Assign shards to it with kvadm shard create, rebalance or move.",
       positionals: NODES,
       options: { ...SIZE_OPTION, ...EDIT_OPTIONS, ...ifMissingOption("a group was added on these nodes") },
       examples: [
@@ -36,7 +37,8 @@ export const groupCommand: Command = {
     },
     {
       usage: "remove <group>",
-      describe: "give a group's shards to the other groups of their prefix, or else to home, and remove it",
+      describe: "remove a group",
+      details: "Its shards move to the other groups of their prefix, or to the root group if there are none.",
       positionals: GROUP,
       options: EDIT_OPTIONS,
       examples: [["$0 group remove 2 --dry-run", "show where its shards would go"]],
@@ -47,31 +49,32 @@ export const groupCommand: Command = {
     },
     {
       usage: "members <group> [nodes..]",
-      describe: "show a group's members, or move its shards to a new group on other nodes",
+      describe: "show or change a group's members",
+      details: "Changing the members moves the shards to a new group on the given nodes.",
       positionals: { ...GROUP, ...NODES },
       options: EDIT_OPTIONS,
       examples: [
         ["$0 group members 2", "one name on each line"],
-        ["$0 group members 2 n1 n4 n5", "a group with a new number takes the place of group 2"],
+        ["$0 group members 2 n1 n4 n5", "replace group 2 with a new group"],
       ],
       run: (run) => (run.args.texts("nodes").length === 0 ? showMembers(run) : replace(run)),
     },
     {
       usage: "recover <groups..>",
-      describe:
-        "after a group has lost its majority for good: copy its shards from a surviving member to a new group",
+      describe: "recover a group that has permanently lost quorum",
+      details: "Copies its shards from a surviving member to a new group.",
       positionals: GROUPS,
       options: REPAIR_OPTIONS,
       examples: [
         ["$0 group recover 2 --dry-run", "show what may be lost"],
-        ["$0 group recover 2 5", "two groups; all others go on serving"],
+        ["$0 group recover 2 5", "recover two groups while the others keep serving"],
       ],
       run: (run) => lose(run, "recover"),
     },
     {
       usage: "abandon <groups..>",
-      describe:
-        "after a group has lost all members for good: give up its keys, and serve its shards again, empty",
+      describe: "abandon a group that has lost all its members",
+      details: "Its keys are permanently lost. Its shards become available again, empty.",
       positionals: GROUPS,
       options: REPAIR_OPTIONS,
       examples: [["$0 group abandon 2 --dry-run", "show the shards whose keys would be lost"]],
@@ -134,7 +137,8 @@ function groupIn({ args }: Run): GroupId {
 
 function besidesHome(text: string): GroupId {
   const id = parseGroup(text);
-  if (id === ROOT_GROUP) throw usageError("home consists of all members of the cluster: see kvadm member");
+  if (id === ROOT_GROUP)
+    throw usageError("the root group consists of all members of the cluster: see kvadm member");
   return id;
 }
 

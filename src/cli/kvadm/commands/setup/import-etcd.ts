@@ -10,23 +10,24 @@ import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/s
 const TIMEOUT_MS = 30_000;
 
 export const ETCD_LOGIN_OPTIONS = {
-  cacert: { type: "string", describe: "the authority of etcd's certificate; or ETCDCTL_CACERT" },
+  cacert: { type: "string", describe: "the CA certificate for verifying etcd; or ETCDCTL_CACERT" },
   cert: { type: "string", describe: "your client certificate for etcd; or ETCDCTL_CERT" },
   key: { type: "string", describe: "the private key of that certificate; or ETCDCTL_KEY" },
-  user: { type: "string", describe: "your user in etcd, NAME[:PASSWORD]; or ETCDCTL_USER" },
+  user: { type: "string", describe: "the etcd user, NAME[:PASSWORD]; or ETCDCTL_USER" },
   password: { type: "string", describe: "that user's password; or ETCDCTL_PASSWORD" },
 } as const;
 
 export const importEtcdCommand: Command = {
   usage: "import-etcd <etcd>",
-  describe: "copy all keys and leases of a running etcd into an empty cluster, and verify them",
+  describe: "import keys and leases from a running etcd",
+  details: "The kvd cluster must be empty. The data is verified after it is copied.",
   positionals: { etcd: { type: "string", describe: "etcd's endpoints, [https://]HOST[:PORT],..." } },
   options: {
     ...ETCD_LOGIN_OPTIONS,
-    "dry-run": { type: "boolean", describe: "only check that everything fits" },
+    "dry-run": { type: "boolean", describe: "only check that the data is within kvd's limits" },
   },
   examples: [
-    ["$0 import-etcd etcd1:2379 --dry-run", "count the keys, and name those that kvd cannot store"],
+    ["$0 import-etcd etcd1:2379 --dry-run", "count the keys, and list those that kvd cannot store"],
     ["$0 import-etcd etcd1:2379", "stop etcd's clients first; repeat the command if it is interrupted"],
     ["$0 import-etcd etcd1:2379 --cacert ca.crt --cert client.crt --key client.key", "with TLS"],
   ],
@@ -37,7 +38,7 @@ async function importEtcd(given: Run): Promise<Result> {
   const timeoutMs = namedTimeoutOf(given) ?? TIMEOUT_MS;
   const run = { ...given, args: given.args.with("timeout", `${timeoutMs}ms`) };
   const isDryRun = run.args.flag("dry-run");
-  // Other verbs should not pay for loading HTTP/2 and TLS.
+  // Other commands should not pay for loading HTTP/2 and TLS.
   const { etcdAccessOf } = await import("./etcd-options.ts");
   const { EtcdSource } = await import("../../../../tools/migration/import/source.ts");
   const { importAll } = await import("../../../../tools/migration/import/import.ts");

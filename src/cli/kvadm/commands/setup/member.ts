@@ -36,22 +36,22 @@ import { endingCommands, removalAdvice } from "../../secrets/secrets-on-nodes.ts
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
 const WAIT = {
   type: "boolean",
-  describe: "wait until the new node votes; Ctrl-C cancels only the wait",
+  describe: "wait until the new node is a voter; Ctrl-C cancels only the wait",
 } as const;
 const FILE_OPTIONS = {
   out: {
     type: "string",
     describe:
-      "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
+      "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in an unencrypted cluster]",
   },
-  file: { alias: "f", type: "string", describe: "the same as --out" },
+  file: { alias: "f", type: "string", describe: "alias for --out" },
 } as const;
 
 const lsCommand: Command = {
   usage: "ls",
   describe: "list the members with their roles and lag",
   examples: [
-    ["$0 member ls", "without a majority, shows one member's view and exits with status 1"],
+    ["$0 member ls", "without a majority, shows one member's view and exits with code 1"],
     ["$0 member ls -o json", "for scripts"],
   ],
   run: list,
@@ -59,13 +59,14 @@ const lsCommand: Command = {
 
 const addCommand: Command = {
   usage: "add <name> <address>",
-  describe: "add a node; it votes as soon as it has caught up",
+  describe: "add a node to the cluster",
+  details: "The node becomes a voter as soon as it has caught up.",
   positionals: {
     name: { type: "string", describe: "the new node's name" },
-    address: { type: "string", describe: "HOST:PORT at which the others reach it" },
+    address: { type: "string", describe: "the HOST:PORT that other members connect to" },
   },
   options: {
-    learner: { type: "boolean", describe: "add it without a vote, until kvadm member promote" },
+    learner: { type: "boolean", describe: "add it as a non-voting member, until kvadm member promote" },
     ...FILE_OPTIONS,
     ...CA_OPTION,
     ...HOST_OPTION,
@@ -83,15 +84,15 @@ const addCommand: Command = {
       "$0 member add n4 127.0.0.1:7404",
       "writes n4.join; then, on n4: kvd init --join n4.join --data-dir DIR",
     ],
-    ["$0 member add n4 127.0.0.1:7404 --wait", "and waits until n4 votes"],
-    ["$0 member add n4 10.0.0.4 --if-missing", "for scripts: it can be repeated at any time"],
+    ["$0 member add n4 127.0.0.1:7404 --wait", "also wait until n4 is a voter"],
+    ["$0 member add n4 10.0.0.4 --if-missing", "idempotent, for use in scripts"],
   ],
   run: add,
 };
 
 const promoteCommand: Command = {
   usage: "promote <name>",
-  describe: "make a learner that has caught up a voter",
+  describe: "promote a caught-up learner to voter",
   positionals: { name: { type: "string", describe: "the learner" } },
   options: { "dry-run": DRY_RUN },
   examples: [["$0 member promote n4", "for a node added with --learner"]],
@@ -100,30 +101,32 @@ const promoteCommand: Command = {
 
 const removeCommand: Command = {
   usage: "remove <name>",
-  describe: "remove a node permanently; it exits and keeps its data directory",
+  describe: "remove a node permanently",
+  details: "The node exits and keeps its data directory.",
   positionals: { name: { type: "string", describe: "the member" } },
   options: { "dry-run": DRY_RUN },
   examples: [
-    ["$0 member remove n3", "a leader hands over first"],
-    ["$0 member remove n3 --dry-run", "check that the remaining members suffice"],
+    ["$0 member remove n3", "a leader transfers leadership first"],
+    ["$0 member remove n3 --dry-run", "check that the remaining members can form a quorum"],
   ],
   run: (run) => step(run, { kind: "remove", name: run.args.text("name") }),
 };
 
 const replaceCommand: Command = {
   usage: "replace <old> <new> [address]",
-  describe: "replace a member with a new node; repeat the command to resume",
+  describe: "replace a member with a new node",
+  details: "Repeat the command to resume an interrupted replacement.",
   positionals: {
     old: { type: "string", describe: "the member to remove" },
     new: { type: "string", describe: "the new node, which needs a different name" },
-    address: { type: "string", describe: "HOST:PORT of the new one" },
+    address: { type: "string", describe: "the new node's HOST:PORT" },
   },
   options: {
     ...FILE_OPTIONS,
     ...CA_OPTION,
     ...HOST_OPTION,
     ...PAIR_OPTIONS,
-    ...ifMissingOption("it is done; also writes the file of NEW again, if that is lost"),
+    ...ifMissingOption("the replacement is complete; recreates NEW's file if it is missing"),
     wait: WAIT,
     yes: {
       type: "boolean",
@@ -144,7 +147,7 @@ const updateCommand: Command = {
   describe: "change a member's address",
   positionals: {
     name: { type: "string", describe: "the member" },
-    address: { type: "string", describe: "HOST:PORT at which the others reach it" },
+    address: { type: "string", describe: "the HOST:PORT that other members connect to" },
   },
   options: { "dry-run": DRY_RUN },
   examples: [["$0 member update n1 db1.example:7400", "before or after the machine has its new address"]],
@@ -156,16 +159,16 @@ const updateCommand: Command = {
 
 const rotateKeyCommand: Command = {
   usage: "rotate-key <name>",
-  describe: "make a running member generate a new key pair and publish its public key",
+  describe: "rotate a running member's key pair",
   positionals: { name: { type: "string", describe: "the member" } },
-  examples: [["$0 member rotate-key n1", "when its files may have been read by others"]],
+  examples: [["$0 member rotate-key n1", "if its key may be compromised"]],
   run: rotateKey,
 };
 
 /** `kvadm member`. */
 export const memberCommand: Command = {
   usage: "member",
-  describe: "add, remove, replace and move members",
+  describe: "manage cluster membership",
   commands: [
     lsCommand,
     addCommand,
@@ -308,11 +311,11 @@ async function removing(
   };
 }
 
-/** The rights of a member's root end in the middle of that member's removal, so it could not finish the command. */
+/** The permissions of a member's root end in the middle of that member's removal, so it could not finish the command. */
 async function refuseOwnRoot(run: Run, name: string): Promise<void> {
   if ((await keyOptionsOf(run)).root?.name !== name) return;
   throw usageError(
-    `root's rights on this machine end when ${name} is removed: run this on another member, or with an admin's --key-file`,
+    `root's permissions on this machine end when ${name} is removed: run this on another member, or with an admin's --key-file`,
   );
 }
 

@@ -18,7 +18,7 @@ import { namedTimeoutOf } from "../../../shared/session/session.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { ETCD_LOGIN_OPTIONS } from "./import-etcd.ts";
 
-// The engine is loaded late, because other verbs should not pay for HTTP/2 and TLS.
+// The engine is loaded late, because other commands should not pay for HTTP/2 and TLS.
 
 /** Enough to type the command on every machine. */
 const PATIENCE_MS = 120_000;
@@ -35,18 +35,19 @@ const DIR = {
 } as const;
 const MACHINE_OPTIONS = {
   ...DIR,
-  node: { type: "string", describe: "this machine's member [the one with its address]" },
+  node: { type: "string", describe: "the local member [detected by address]" },
   "etcd-config": {
     type: "string",
-    describe: "this machine's configuration of etcd, in place of what the plan says",
+    describe: "the local etcd configuration, overriding the plan",
   },
-  "dry-run": { type: "boolean", describe: "only rehearse on this machine, without an outage" },
+  "dry-run": { type: "boolean", describe: "do a dry run on this machine, without downtime" },
   ...ETCD_LOGIN_OPTIONS,
 } as const;
 
 const planCommand: Command = {
   usage: "plan [configurations..]",
-  describe: "read a running etcd and its configuration, judge every flag, and write each node's files",
+  describe: "plan a migration from a running etcd",
+  details: "Reads etcd's configuration, checks every flag for compatibility, and writes each node's files.",
   positionals: {
     configurations: {
       type: "string",
@@ -57,34 +58,39 @@ const planCommand: Command = {
   },
   options: {
     out: { type: "string", describe: "a new directory for the plan; without it, nothing is written" },
-    ignore: { type: "string", describe: "move although these flags are blocking: FLAG[,FLAG...]" },
+    ignore: { type: "string", describe: "migrate despite these blocking flags: FLAG[,FLAG...]" },
     "plain-http": {
       type: "boolean",
-      describe: "let the door serve without TLS beyond loopback, if etcd does",
+      describe: "allow the etcd listener to serve remote clients without TLS, if etcd does",
     },
     port: { type: "string", describe: `kvd's UDP port [${DEFAULT_PORT}]` },
     ...ETCD_LOGIN_OPTIONS,
   },
   examples: [
-    ["$0 move plan", "on a machine of etcd: see whether anything blocks the move"],
+    ["$0 move plan", "on an etcd host: check whether anything blocks the migration"],
     ["$0 move plan --out prod", "then copy prod to the other machines"],
-    ["$0 move plan --user root:PASSWORD --out prod", "an etcd with authentication"],
-    ["$0 move plan etcd-events.service --port 7401 --out events", "one of several on this machine"],
+    ["$0 move plan --user root:PASSWORD --out prod", "when etcd has authentication enabled"],
+    [
+      "$0 move plan etcd-events.service --port 7401 --out events",
+      "one of several etcd instances on this machine",
+    ],
   ],
   run: plan,
 };
 
 const runCommand: Command = {
   usage: "run <plan>",
-  describe:
-    "on every machine, once etcd has stopped there: start kvd with etcd's newest data, and verify them",
+  describe: "migrate this machine to kvd",
+  details:
+    "Run this on every machine once etcd has stopped there. It starts kvd with etcd's latest data and " +
+    "verifies the data.",
   positionals: PLAN,
   options: {
     ...MACHINE_OPTIONS,
-    wait: { type: "boolean", describe: "rehearse while etcd runs, say when to stop it, and wait for that" },
+    wait: { type: "boolean", describe: "do a dry run while etcd is up, then wait for you to stop it" },
     ignore: {
       type: "string",
-      describe: "move although these flags or differences are blocking: NAME[,NAME...]",
+      describe: "migrate despite these blocking flags or differences: NAME[,NAME...]",
     },
   },
   examples: [
@@ -100,21 +106,26 @@ const runCommand: Command = {
 
 const abortCommand: Command = {
   usage: "abort <plan>",
-  describe: "on every machine: give up a half-done move, unless that would lose writes",
+  describe: "abort an incomplete migration",
+  details: "Run this on every machine. It refuses to abort if writes would be lost.",
   positionals: PLAN,
-  options: { ...DIR, force: { type: "boolean", describe: "give it up even then" } },
-  examples: [["$0 move abort prod", "then start etcd, whose directory is as it was"]],
+  options: { ...DIR, force: { type: "boolean", describe: "abort even if writes would be lost" } },
+  examples: [["$0 move abort prod", "then start etcd; its data directory is unchanged"]],
   run: abort,
 };
 
 const backCommand: Command = {
   usage: "back <plan>",
-  describe: "on every machine: stop kvd, and give etcd a data directory with all of kvd's writes",
+  aliases: ["rollback"],
+  describe: "roll back a migration",
+  details:
+    "Run this on every machine. It stops kvd and creates an etcd data directory that includes all writes " +
+    "made to kvd.",
   positionals: PLAN,
   options: {
     ...MACHINE_OPTIONS,
-    etcdutl: { type: "string", describe: "etcd's program etcdutl [that of the PATH]" },
-    force: { type: "boolean", describe: "go back even if etcd would treat a client differently" },
+    etcdutl: { type: "string", describe: "the path to etcdutl [found in PATH]" },
+    force: { type: "boolean", describe: "roll back even if etcd would treat a client differently" },
   },
   examples: [["$0 move back prod", "then start etcd on every machine"]],
   run: toEtcd,
@@ -123,7 +134,8 @@ const backCommand: Command = {
 /** `kvadm move`. */
 export const moveCommand: Command = {
   usage: "move",
-  describe: "move etcd's machines to kvd, and back",
+  aliases: ["migrate"],
+  describe: "migrate an etcd cluster to kvd, or roll back",
   commands: [planCommand, runCommand, abortCommand, backCommand],
 };
 
@@ -228,10 +240,10 @@ function nextSteps({ configurations, problems, files }: SiteReport, directory: s
     return [...new Set(final), ...ofFlags, ...problems.map(problemText)].map((line) => ({
       note: `kvadm: ${line}\n`,
     }));
-  if (directory === undefined) return "nothing blocks the move; write its plan with --out DIR\n";
+  if (directory === undefined) return "nothing blocks the migration; write its plan with --out DIR\n";
   return [
     `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,
-    `then run kvadm move run ${directory} --wait on each machine: it rehearses, and says when to stop etcd\n`,
+    `then run kvadm move run ${directory} --wait on each machine: it does a dry run, and tells you when to stop etcd\n`,
   ];
 }
 
@@ -281,7 +293,10 @@ async function toKvd(run: Run): Promise<Result> {
     return {
       kind: "move_run",
       json: { ...json, pause_ms: rehearsed ? Math.round(rehearsed.pauseMs) : null },
-      text: [rehearsed ? `${dryRunText(member, rehearsed)}\n` : "", `${member.name} is ready for the move\n`],
+      text: [
+        rehearsed ? `${dryRunText(member, rehearsed)}\n` : "",
+        `${member.name} is ready for the migration\n`,
+      ],
     };
   const { from, keys, revision, hash, clusterId } = origin;
   const key = plan.is_encrypted ? ` --key-file ${join(plan.directory, "admin.key")}` : "";
@@ -291,7 +306,7 @@ async function toKvd(run: Run): Promise<Result> {
     text: [
       `${member.name} serves etcd's clients at ${member.settings["etcd.listen"]}\n`,
       `all nodes started from the newest file, that of ${from} (${hash.slice(0, 16)}); its ${keys} keys at revision ${revision} are verified\n`,
-      `${backup} keeps every moment of a week, in at most a fifth of its disk\n`,
+      `${backup} provides a week of point-in-time recovery, using at most a fifth of its disk\n`,
       `next: kvadm doctor -E ${member.endpoint}${key}\n`,
     ],
   };
@@ -308,11 +323,13 @@ function abortText(aborted: Aborted): Text {
   if (aborted.outcome !== "given_up")
     return aborted.outcome === "door_open"
       ? "kvd serves etcd's clients here again\n"
-      : ["no move is under way here\n", next];
+      : ["no migration is in progress here\n", next];
   const { lost, kept } = aborted;
   return [
-    lost === undefined ? "the move is given up here, and no write is lost\n" : { note: `warning: ${lost}\n` },
-    kept === undefined ? "" : `kvd's data are set aside in ${kept}\n`,
+    lost === undefined
+      ? "the migration was aborted here, and no write is lost\n"
+      : { note: `warning: ${lost}\n` },
+    kept === undefined ? "" : `kvd's data is set aside in ${kept}\n`,
     next,
   ];
 }
@@ -331,14 +348,14 @@ async function toEtcd(run: Run): Promise<Result> {
     return {
       kind: "move_back",
       json: { ...json, pause_ms: Math.round(pauseMs) },
-      text: `${name} is ready to go back, into ${data_dir}; making that directory takes about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}\n`,
+      text: `${name} is ready to roll back, into ${data_dir}; making that directory takes about ${showDuration(Math.ceil(pauseMs / 1000) * 1000)}\n`,
     };
   return {
     kind: "move_back",
     json,
     text: [
       `${data_dir} has kvd's data, as etcd's member ${etcd_name} at ${peer_url}\n`,
-      kept === undefined ? "" : `kvd has stopped, and its own data are set aside in ${kept}\n`,
+      kept === undefined ? "" : `kvd has stopped, and its own data is set aside in ${kept}\n`,
       "once this has succeeded on all machines, start etcd\n",
     ],
   };

@@ -33,15 +33,15 @@ const SAMPLE_MS = 500;
 const PREFIX = { prefix: { type: "string", describe: "the prefix, such as users/" } } as const;
 const OPTIONS = { ...EDIT_OPTIONS, ...KEY_OPTIONS };
 
-/** `kvadm shard`. Its verbs only say where shards belong; the cluster moves them. */
+/** `kvadm shard`. Its commands only say where shards belong; the cluster moves them. */
 export const shardCommand: Command = {
   usage: "shard",
-  describe: "spread a large prefix over several groups of nodes",
+  describe: "manage sharded prefixes",
   commands: [
     {
       usage: "create <prefix>",
-      describe:
-        "spread a prefix over groups; its keys can then have no leases, and no transactions across tags",
+      describe: "shard a prefix across groups",
+      details: "Sharded keys do not support leases, or transactions across tags.",
       positionals: PREFIX,
       options: {
         groups: { type: "string", describe: "the number of groups" },
@@ -57,15 +57,18 @@ export const shardCommand: Command = {
     },
     {
       usage: "ls",
-      describe:
-        "list the sharded prefixes, the groups with their leaders, sizes and load, and the move under way",
+      describe: "list sharded prefixes and groups",
+      details: "Shows each group's leader, size and load, and any shard move in progress.",
       examples: [["$0 shard ls -o json", "with the shards of each group"]],
       run: list,
     },
     {
       usage: "move <prefix> <group>",
       describe: "move some shards to a group",
-      positionals: { ...PREFIX, group: { type: "string", describe: "the group that takes them, or home" } },
+      positionals: {
+        ...PREFIX,
+        group: { type: "string", describe: "the target group; home is the root group" },
+      },
       options: {
         shards: { type: "string", describe: "these shards, such as 0-99,512" },
         key: { type: "string", describe: "the shard of this key" },
@@ -80,11 +83,12 @@ export const shardCommand: Command = {
     },
     {
       usage: "rebalance <prefix>",
-      describe: "spread a sharded prefix evenly, moving as few shards as possible",
+      describe: "rebalance a sharded prefix",
+      details: "Distributes the shards evenly, moving as few as possible.",
       positionals: PREFIX,
       options: {
-        groups: { type: "string", describe: "the number of groups [its present groups and all empty ones]" },
-        size: { ...SIZE_OPTION.size, describe: "the members of each new group [as many as its groups have]" },
+        groups: { type: "string", describe: "the number of groups [its current groups and all empty ones]" },
+        size: { ...SIZE_OPTION.size, describe: "the size of each new group [same as its current groups]" },
         ...OPTIONS,
       },
       examples: [
@@ -95,7 +99,8 @@ export const shardCommand: Command = {
     },
     {
       usage: "merge <prefix>",
-      describe: "move a prefix back into home, and remove the groups that this leaves empty",
+      describe: "merge a prefix back into the root group",
+      details: "Groups that become empty are removed.",
       positionals: PREFIX,
       options: OPTIONS,
       examples: [["$0 shard merge users/", "its keys are ordinary keys again"]],
@@ -104,11 +109,11 @@ export const shardCommand: Command = {
     },
     {
       usage: "cancel",
-      describe:
-        "cancel the move under way and those that wait; the shards stay where they are, and no key is lost",
+      describe: "cancel active and pending shard moves",
+      details: "Shards stay where they are, and no keys are lost.",
       options: REPAIR_OPTIONS,
       examples: [
-        ["$0 shard cancel --dry-run", "show the moves that would be cancelled"],
+        ["$0 shard cancel --dry-run", "show the moves that would be canceled"],
         ["$0 shard cancel --yes", "also works while the target group has no majority"],
       ],
       run: (run) => editMap(run, cancelMoves),

@@ -32,7 +32,7 @@ const ENABLED = [
 ];
 const ENABLED_TEXT = ENABLED.map((gain) => `  - ${gain}\n`).join("");
 const PLAN = `All members run ${RELEASE} or later. Finishing the upgrade enables:
-${ENABLED_TEXT}It cannot be undone. No node can go back to a release before ${RELEASE} afterwards,
+${ENABLED_TEXT}It cannot be undone. No node can be downgraded to a release before ${RELEASE} afterwards,
 and such a kvadm can no longer save or restore the cluster's snapshots. Save a snapshot first.
 `;
 const CONFIRM_MS = 10_000;
@@ -40,29 +40,30 @@ const POLL_MS = 50;
 
 const upgradeStatus: Command = {
   usage: "status",
-  describe: "show which releases the members run, and to which release a node can go back",
+  describe: "show member versions and downgrade options",
   examples: [
-    ["$0 upgrade status", "with the next step"],
-    ["$0 upgrade status -o value", "only the release whose rules the cluster follows"],
+    ["$0 upgrade status", "also shows the next step"],
+    ["$0 upgrade status -o value", "print only the cluster version"],
   ],
   run: (run) => withClient(run, async (client) => statusResult(await pollMembers(client, timeoutOf(run)))),
 };
 
 const upgradeFinish: Command = {
   usage: "finish",
-  describe: `let the cluster follow the rules of ${RELEASE}; no node can go back afterwards`,
+  describe: `finalize the upgrade to ${RELEASE}`,
+  details: "Nodes cannot be downgraded afterward.",
   options: {
     "dry-run": { type: "boolean", describe: "only check the members, and show what would change" },
     yes: { type: "boolean", alias: "y", describe: "do not ask for confirmation" },
   },
-  examples: [["$0 upgrade finish", "once all members have run the new release for long enough to trust it"]],
+  examples: [["$0 upgrade finish", "once the new release has proven stable on all members"]],
   run: (run) => withClient(run, (client) => finish(run, client)),
 };
 
 /** `kvadm upgrade status|finish`. */
 export const upgradeCommand: Command = {
   usage: "upgrade",
-  describe: "show how far an upgrade is, and finish it",
+  describe: "check or finish a rolling upgrade",
   commands: [upgradeStatus, upgradeFinish],
 };
 
@@ -143,7 +144,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
 
 function explainDoubt(error: unknown): never {
   if (!(error instanceof KvdError) || error.failure.outcome === "not_applied") throw error;
-  const message = `outcome unknown: ${error.message}; let no node go back, and repeat this command when all members run`;
+  const message = `outcome unknown: ${error.message}; do not downgrade any node, and repeat this command when all members run`;
   throw new ProgramError(message, { reason: "unknown", code: error.failure.code, cause: error });
 }
 

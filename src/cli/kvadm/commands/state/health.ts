@@ -21,10 +21,11 @@ import { secretsOnNodes } from "../../secrets/secrets-on-nodes.ts";
 /** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {
   usage: "health",
-  describe: "check the health of every member; exit status 7 if one is unhealthy",
+  describe: "check the health of every member",
+  details: "Exits with code 7 if a member is unhealthy.",
   examples: [
     ["$0 health", "a line for each member"],
-    ["$0 health -q || mail -s 'kvd is not well' root </dev/null", "from a timer"],
+    ["$0 health -q || mail -s 'kvd is unhealthy' root </dev/null", "from a timer"],
   ],
   run: health,
 };
@@ -42,7 +43,7 @@ async function health(run: Run): Promise<ExitCode> {
     value: findings.length === 0 ? "healthy\n" : "unhealthy\n",
   });
   if (findings.length === 0) return EXIT_CODES.done;
-  const message = `${findings.length === 1 ? "1 finding" : `${findings.length} findings`}: kvadm doctor says what to do`;
+  const message = `${findings.length === 1 ? "1 finding" : `${findings.length} findings`}: run kvadm doctor for details`;
   throw new ProgramError(message, { reason: "unhealthy", code: "unhealthy" });
 }
 
@@ -64,14 +65,15 @@ function healthTable(members: readonly PolledMember[], findings: readonly Findin
   return formatTable(["SUBJECT", "HEALTH", "DETAIL"], rows);
 }
 
-/** `kvadm doctor`: prints each finding with its evidence, consequence and remedy. */
+/** `kvadm doctor`: prints each finding with its evidence, consequence and fix. */
 export const doctorCommand: Command = {
   usage: "doctor",
-  describe: "diagnose problems and suggest remedies; exit status 7 for a warning or a critical finding",
+  describe: "diagnose problems and suggest fixes",
+  details: "Exits with code 7 if there is a warning or a critical problem.",
   options: {
     "data-dir": {
       type: "string",
-      describe: "also measure how long this host's disk takes to sync, in this directory",
+      describe: "also measure disk sync latency in this directory",
     },
   },
   examples: [
@@ -129,10 +131,11 @@ async function examined(run: Run): Promise<readonly Finding[]> {
 
 const jsonFinding = (finding: Finding): Json => ({ ...finding });
 
-/** `kvadm is-healthy [NODE]`: the answer is the exit status, 0 or 7. */
+/** `kvadm is-healthy [NODE]`: the answer is the exit code, 0 or 7. */
 export const isHealthyCommand: Command = {
   usage: "is-healthy [node]",
-  describe: "check whether a node or the whole cluster is healthy: exit status 0 or 7",
+  describe: "check whether a node or the cluster is healthy",
+  details: "Exits with code 0 if it is healthy, and 7 otherwise.",
   positionals: { node: { type: "string", describe: "the node's name; by default the whole cluster" } },
   examples: [["$0 is-healthy n2 -q && echo yes", "in a script"]],
   run: isHealthy,
@@ -151,10 +154,11 @@ async function isHealthy(run: Run): Promise<Result> {
   });
 }
 
-/** `kvadm is-ready [NODE]`: the answer is the exit status, 0 or 1. */
+/** `kvadm is-ready [NODE]`: the answer is the exit code, 0 or 1. */
 export const isReadyCommand: Command = {
   usage: "is-ready [node]",
-  describe: "check whether a node or the cluster answers linearizable reads: exit status 0 or 1",
+  describe: "check whether a node or the cluster is ready",
+  details: "Exits with code 0 if it serves linearizable reads, and 1 otherwise.",
   positionals: { node: { type: "string", describe: "the node's name; by default any node" } },
   examples: [["until kvadm is-ready n2 -q; do sleep 1; done", "wait for it after a restart"]],
   run: isReady,

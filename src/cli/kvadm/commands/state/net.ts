@@ -39,11 +39,12 @@ const decodeCommand: Command = {
 /** `kvadm net`: shows the paths between members and the datagrams that each dropped. */
 export const netCommand: Command = {
   usage: "net",
-  describe:
-    "show each path between members (round trip, loss, window, datagram size, key age) and dropped datagrams",
+  describe: "show network statistics between members",
+  details:
+    "Shows each path's round-trip time, loss, window, datagram size and key age, and dropped datagrams.",
   options: { watch: { alias: "w", type: "boolean", describe: "refresh every second" } },
   examples: [
-    ["$0 net", "kvadm doctor interprets these figures"],
+    ["$0 net", "kvadm doctor interprets these metrics"],
     ["$0 net -o json", "for scripts"],
   ],
   commands: [decodeCommand],

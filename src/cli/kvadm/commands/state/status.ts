@@ -45,7 +45,8 @@ const WATCH_MS = 1_000;
 /** `kvadm status [-w]`: status 1 if the cluster is unavailable, or its members disagree. */
 export const statusCommand: Command = {
   usage: "status",
-  describe: "show the members and their alarms; exit status 1 if the cluster is unavailable or has diverged",
+  describe: "show the members and their alarms",
+  details: "Exits with code 1 if the cluster is unavailable or has diverged.",
   options: {
     watch: {
       alias: "w",
@@ -61,7 +62,7 @@ export const statusCommand: Command = {
   examples: [
     ["$0 status", "a table"],
     ["$0 status --wide", "all its columns"],
-    ["$0 status -o json", "every figure of every node"],
+    ["$0 status -o json", "all metrics for every node"],
     ["$0 status -w", "live"],
     ["$0 status -q || echo down", "check that the cluster is available"],
   ],
@@ -86,7 +87,7 @@ async function status(run: Run): Promise<ExitCode> {
   });
 }
 
-/** The members of the group that was asked for. For home, also the other groups if there are any. */
+/** The members of the group that was asked for. For the root group, also the other groups if there are any. */
 interface Seen {
   readonly members: readonly PolledMember[];
   readonly groups: GroupPoll | undefined;
@@ -120,7 +121,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
   return [...tables, wrapped(lines.join("\n"), columns)].join("\n");
 }
 
-/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data, is sick or has an alarm. */
+/** The cluster's overall state. It is degraded if it still serves, but a member does not answer, lacks data, is unhealthy or has an alarm. */
 function verdictOn({ members, groups }: Seen): {
   readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
   readonly reason: string;
@@ -229,10 +230,11 @@ async function leader(run: Run): Promise<Result> {
   };
 }
 
-/** `kvadm is-leader [NODE]`: the answer is the exit status, 0 or 1. */
+/** `kvadm is-leader [NODE]`: the answer is the exit code, 0 or 1. */
 export const isLeaderCommand: Command = {
   usage: "is-leader [node]",
-  describe: "check whether a node is the leader: exit status 0 or 1",
+  describe: "check whether a node is the leader",
+  details: "Exits with code 0 if it is the leader, and 1 otherwise.",
   positionals: { node: { type: "string", describe: "the node's name; by default the one that answers" } },
   examples: [["$0 is-leader n2 -q && echo yes", "in a script"]],
   run: isLeader,

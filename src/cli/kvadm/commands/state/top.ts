@@ -26,8 +26,8 @@ const COUNT_MAX = 1_000_000;
 /** `kvadm top`: how busy each member is. */
 export const topCommand: Command = {
   usage: "top",
-  describe:
-    "show every member's load live: request rates and latency, slots applied, lag, processor, sizes, paths",
+  describe: "show live load for each member",
+  details: "Shows request rates, latency, applied slots, lag, CPU usage, sizes and network statistics.",
   options: {
     period: {
       type: "string",
@@ -41,11 +41,11 @@ export const topCommand: Command = {
     by: {
       type: "string",
       choices: LOAD_GROUPINGS,
-      describe: "show who makes the load, or which keys get it",
+      describe: "break down the load by client or by key",
     },
     depth: { type: "string", describe: "with --by prefix: a prefix ends at this / or : of its key [1]" },
-    sort: { type: "string", choices: LOAD_ORDERS, describe: "with --by: the order of the rows [requests]" },
-    limit: { type: "string", describe: "with --by: the most rows [20]" },
+    sort: { type: "string", choices: LOAD_ORDERS, describe: "with --by: the sort order [requests]" },
+    limit: { type: "string", describe: "with --by: the maximum number of rows [20]" },
   },
   examples: [
     ["$0 top", "live: q quits, p pauses, s sorts, + and - change the period, ? shows help"],

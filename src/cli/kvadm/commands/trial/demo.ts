@@ -17,8 +17,8 @@ import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
 const ENGINE_TEXT =
   whyUnpatched === undefined
-    ? "The nodes run on the mended storage engine."
-    : `The nodes run on the unmended storage engine: ${whyUnpatched}.\nThat will do for a demo. For real data, kvadm doctor gives the remedy.`;
+    ? "The nodes run on the patched storage engine."
+    : `The nodes run on the unpatched storage engine: ${whyUnpatched}.\nThis is fine for a demo. Before storing real data, run kvadm doctor for the fix.`;
 const REFRESH_MS = 1_000;
 const POLL_MS = 2_000;
 
@@ -65,18 +65,18 @@ Paste this line into a second terminal${where} and try:
 
 The console shows the cluster in a browser: ${cluster.urls()[0]}/
 
-The leader dies, and another node takes over; then the dead one comes back:
+Kill the leader to see another node take over, then restart it:
   ${kvadm} dev kill $(${kvadm} leader -o value) --dir ${cluster.dir}
   ${kvadm} dev restart --dir ${cluster.dir}
 
 ${ENGINE_TEXT}
 
-Ctrl-C ends it all and removes the data.
+Ctrl-C stops the cluster and removes the data.
 
 `;
 }
 
-/** The assignments that point etcdctl at the cluster's doors; none if it has no doors. */
+/** The assignments that point etcdctl at the cluster's etcd listeners; none if it has none. */
 export function etcdctlVariables(cluster: DevCluster): readonly string[] {
   const endpoints = cluster.doorUrls().map((url) => new URL(url).host);
   if (endpoints.length === 0) return [];

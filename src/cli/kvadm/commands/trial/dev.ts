@@ -24,7 +24,7 @@ const DIR: Readonly<Record<string, Options>> = {
 };
 
 const NODES: Readonly<Record<string, Options>> = {
-  nodes: { alias: "n", type: "string", describe: "how many nodes a new cluster gets [3]" },
+  nodes: { alias: "n", type: "string", describe: "the number of nodes in a new cluster [3]" },
 };
 
 const ENCRYPTED: Readonly<Record<string, Options>> = {
@@ -34,7 +34,7 @@ const ENCRYPTED: Readonly<Record<string, Options>> = {
 /** `kvadm dev`: clusters of real processes on this host, to try things and to break them. */
 export const devCommand: Command = {
   usage: "dev",
-  describe: "run a cluster on this host, to try things out",
+  describe: "run a local development cluster",
   examples: [
     ['eval "$($0 dev up)"', "start three nodes and point kvcli at them"],
     ["$0 dev kill n1", "crash one of them"],
@@ -43,12 +43,13 @@ export const devCommand: Command = {
   commands: [
     {
       usage: "up",
-      describe: "start the cluster, creating it if needed; returns once it has a leader and all nodes answer",
+      describe: "start the cluster, creating it if needed",
+      details: "Returns once there is a leader and all nodes respond.",
       options: {
         ...DIR,
         ...NODES,
         ...ENCRYPTED,
-        etcd: { type: "boolean", describe: "also serve etcd's clients; restarts nodes that do not yet" },
+        etcd: { type: "boolean", describe: "enable the etcd API, restarting nodes if needed" },
         trace: {
           type: "boolean",
           describe: "record traces for kvlab view in DIR/traces, until that directory is removed",
@@ -74,11 +75,12 @@ export const devCommand: Command = {
     nodeCommand("resume", "resume a frozen node", async (cluster, id) => cluster.resume(id)),
     {
       usage: "restart [node]",
-      describe: "start all stopped nodes, or restart the named one; returns once they answer",
+      describe: "restart one node, or start all stopped nodes",
+      details: "Returns once the nodes respond.",
       positionals: { node: { type: "string", describe: "the node's name: n1" } },
       options: DIR,
       examples: [
-        ["$0 dev restart", "bring back all killed nodes"],
+        ["$0 dev restart", "restart all killed nodes"],
         ["$0 dev restart n1", "restart n1 even if it is running"],
       ],
       run: restart,
@@ -87,32 +89,33 @@ export const devCommand: Command = {
       usage: "down",
       describe: "stop all nodes and keep their data",
       options: DIR,
-      examples: [["$0 dev down", "kvadm dev up brings them back"]],
+      examples: [["$0 dev down", "start them again with kvadm dev up"]],
       run: down,
     },
     {
       usage: "demo",
       describe: "run a cluster until Ctrl-C and show its status live",
-      options: { ...NODES, etcd: { type: "boolean", describe: "also serve etcd's clients" } },
+      options: { ...NODES, etcd: { type: "boolean", describe: "enable the etcd API" } },
       examples: [["$0 dev demo -n 5", "five nodes instead of three"]],
       run: demo,
     },
     {
       usage: "chaos",
-      describe:
-        "kill, pause and restart random nodes under a checked load; exit status 1 if an answer is wrong",
+      describe: "inject random faults under load",
+      details:
+        "Kills, pauses and restarts nodes while checking responses. Exits with code 1 if a response is incorrect.",
       options: {
         dir: {
           ...DIR["dir"],
-          describe: "the cluster's directory [the one of a running dev up, or else a temporary one]",
+          describe: "the cluster's directory [the running dev cluster's, or a temporary one]",
         },
         ...NODES,
         ...ENCRYPTED,
-        duration: { type: "string", describe: "how long to begin new faults [30s]" },
-        seed: { type: "string", describe: "decides the faults [a random one]" },
+        duration: { type: "string", describe: "how long to inject faults [30s]" },
+        seed: { type: "string", describe: "the seed for choosing faults [random]" },
       },
       examples: [
-        ["$0 dev chaos", "half a minute of faults, then the verdict"],
+        ["$0 dev chaos", "inject faults for 30 seconds, then report the result"],
         ["$0 dev chaos -n 5 --encrypted --duration 10m", "longer, with five encrypted nodes"],
         ["$0 dev chaos --seed 7", "repeat the faults of an earlier run"],
       ],

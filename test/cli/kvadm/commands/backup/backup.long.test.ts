@@ -231,7 +231,7 @@ t.test("verify names each damaged or missing file, and a restore refuses it or s
       "harmed",
       present(
         files.findLast((file) => file.endsWith(".snap")),
-        "a full copy",
+        "a full backup",
       ),
     ),
   );
@@ -249,7 +249,7 @@ t.test("verify names each damaged or missing file, and a restore refuses it or s
   for (const verb of ["verify", "ls"])
     t.match(
       await backup(`${verb} @/harmed`),
-      { status: 0, stdout: /old folder 000001-\w+ was removed/ },
+      { status: 0, stdout: /old generation 000001-\w+ was removed/ },
       verb,
     );
   t.match(await backup("changes @/harmed"), { status: 0, stdout: /^2 +delete/m });
@@ -270,7 +270,7 @@ t.test("a run does not build on a file that is cut or changed", async (t) => {
         t.match(await backup("ls @/harmed"), { status: 7, stdout: `${end}' is damaged` });
       t.match(await backup("run --to @/harmed"), {
         status: 0,
-        stdout: /a full copy/,
+        stdout: /a full backup/,
         stderr: `${end}' is damaged`,
       });
     }
@@ -283,7 +283,9 @@ t.test("the directory remembers what it keeps, and a run names what it removes",
   t.match(await json("run --to @/kept --keep 1ms --keep-daily 0 --keep-weekly 1"), {
     removed: { length: 0 },
   });
-  t.match(await backup("run --to @/kept --full-every 1ms"), { stdout: /kept only the full copy of 000001-/ });
+  t.match(await backup("run --to @/kept --full-every 1ms"), {
+    stdout: /kept only the full backup of 000001-/,
+  });
   t.match(await backup("run --to @/kept --full-every 1ms --keep-weekly 0"), { stdout: /removed 000001-/ });
 });
 
@@ -596,7 +598,7 @@ t.test("kvcli restores a prefix or a key from a backup, with its lifetime", asyn
   t.equal(Math.round(((await client.get("p/expiring")).timeLeftMs ?? 0) / HOUR_MS), 2);
   t.match(await restoreKeys("p/wrong --from @/part --yes"), { stdout: /^restored: 1 put, 0 deleted/m });
   t.equal((await liveKeys())["p/wrong"], "new", "without --at, the last moment");
-  t.match(await restoreKeys("q --from @/part --rev 1"), { status: 2, stderr: /exclude each other/ });
+  t.match(await restoreKeys("q --from @/part --rev 1"), { status: 2, stderr: /are mutually exclusive/ });
   t.match(await restoreKeys("q --from @/nodes"), { status: 7, stderr: /has no backup/ });
 });
 
@@ -715,7 +717,7 @@ t.test("a gap in the history is told, starts a full copy, and is not restored", 
   t.match(await backup("run --to @/gap"), {
     status: 0,
     stderr: /has a gap, because .* history/,
-    stdout: /a full copy/,
+    stdout: /a full backup/,
   });
   t.match(await json("ls @/gap"), { spans: { length: 2 } });
   t.match(await backup(`restore @/gap --at ${time} --out @/none.snap`), {
@@ -745,7 +747,7 @@ t.test(
     });
     t.match(await backup("verify @/secret --identity @/key"), {
       status: 0,
-      stdout: /last moment was restored/,
+      stdout: /latest state was restored/,
     });
     t.match(await backup("verify @/secret --hashes-only"), { status: 0, stdout: /was not restored/ });
     t.match(await backup("verify @/secret"), { status: 2, stderr: /--identity/ });
@@ -758,7 +760,7 @@ t.test(
     t.same([mistaken.status, mistaken.stderr.includes(identity)], [2, false]);
     const file = present(
       filesIn("secret").find((name) => name.endsWith(".snap.age")),
-      "a full copy",
+      "a full backup",
     );
     t.match(await runAt(cluster, KVADM, wordsOf(`snapshot verify @/secret/${file}`)), {
       status: 7,

@@ -49,9 +49,9 @@ function addressOf(name: string): Address {
 t.test("nothing is forced while a leader answers, and a dry run shows the plan", async (t) => {
   const { leader, others } = await roles();
   const told = await kvadm("failover", "--to", others[0], "--dry-run");
-  t.match(told, { status: 0, stdout: `${leader} would hand over to ${others[0]}\n` });
+  t.match(told, { status: 0, stdout: `${leader} would transfer leadership to ${others[0]}\n` });
   t.match(await kvadm("failover", "--dry-run"), {
-    stdout: /would hand over to the most advanced of n\d, n\d\n/,
+    stdout: /would transfer leadership to the most up-to-date of n\d, n\d\n/,
   });
   t.match(await kvadm("failover", "--to", leader, "--dry-run"), {
     stdout: `${leader} would remain the leader\n`,
@@ -86,7 +86,7 @@ t.test("a failover to a node that is down changes nothing", async (t) => {
   await cluster.waitForAnswer(gone);
   await until("it may take over again", async () => {
     const back = await kvadm("failover", "--to", gone, "--dry-run");
-    return back.stdout.startsWith(`${leader} would hand over to ${gone}`);
+    return back.stdout.startsWith(`${leader} would transfer leadership to ${gone}`);
   });
 });
 
