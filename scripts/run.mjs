@@ -109,7 +109,7 @@ const PROGRAMS = {
   },
   bench: {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
-    manual: ["bench/commands/manual.ts", "every figure of docs/PERFORMANCE.md"],
+    manual: ["bench/commands/manual.ts", "every figure of docs/reference/performance.md"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
     peers: ["bench/commands/peers.ts", "kvd beside etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],

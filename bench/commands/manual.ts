@@ -10,7 +10,7 @@ import { choices, commandLine, PlanError, runCommand } from "../command-line.ts"
 
 const USAGE = `$0 [--only NAME,...]
 
-Runs each bench that docs/PERFORMANCE.md names, with the options that stand there. That takes about
+Runs each bench that docs/reference/performance.md names, with the options that stand there. That takes about
 half an hour, and nothing else should run meanwhile.`;
 
 /** Without these, some benches would leave out etcd's column. */
@@ -22,7 +22,7 @@ await runCommand(async () => {
     .hide("html")
     .parseSync();
   if (html !== undefined) throw new PlanError("--html works only for a single bench");
-  const page = readFileSync(join(REPOSITORY, "docs/PERFORMANCE.md"), "utf8");
+  const page = readFileSync(join(REPOSITORY, "docs/reference/performance.md"), "utf8");
   const all = [...page.matchAll(/^`npm run bench -- (\S+) (.*)`$/gm)].map(([, name = "", flags = ""]) => ({
     name,
     flags,

@@ -67,7 +67,7 @@ function textOf({ identity, call, isYes }: Difference): string {
   return `${identity.title}: ${call} is ${isYes ? "permitted" : "refused"} only`;
 }
 
-/** The differences that docs/ETCD.md lists. */
+/** The differences that docs/reference/etcd-compatibility.md lists. */
 function listedReason(
   { identity, call, isYes }: Difference,
   site: Site,

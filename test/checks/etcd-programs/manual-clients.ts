@@ -8,7 +8,7 @@ import { PYTHON } from "./etcd3gw.ts";
 import { AUTHORITY, KvdCluster } from "./kvd-cluster.ts";
 import type { Site } from "./site.ts";
 
-/** Runs the lines of Go and of Python in ETCD.md as they stand. The first writes a key, and the second reads it. */
+/** Runs the lines of Go and of Python in etcd-api.md as they stand. The first writes a key, and the second reads it. */
 export async function checkManualClients(site: Site): Promise<void> {
   site.write("put.go", goProgram(linesOf("go")));
   await outputOf(["go", "build", "-o", "put", "put.go"], { cwd: site.directory, env: GO_ENV });
@@ -21,8 +21,10 @@ export async function checkManualClients(site: Site): Promise<void> {
 }
 
 function linesOf(language: string): string {
-  const page = readFileSync(join(REPOSITORY, "docs/ETCD.md"), "utf8");
-  return page.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? assert.fail(`ETCD.md has no ${language}`);
+  const page = readFileSync(join(REPOSITORY, "docs/guides/etcd-api.md"), "utf8");
+  return (
+    page.split(`\`\`\`${language}\n`)[1]?.split("```")[0] ?? assert.fail(`etcd-api.md has no ${language}`)
+  );
 }
 
 function goProgram(lines: string): string {

@@ -20,7 +20,7 @@ const COMMANDS_MAX = 10;
 const APART_MS = 2_000;
 const AS_ADMIN = "env KVD_KEY_FILE=prod/admin.key KVD_TIMEOUT=60s";
 
-/** An API server keeps running, unchanged, while kubeadm's etcd moves to kvd and back, with the commands of MOVING.md. */
+/** An API server keeps running, unchanged, while kubeadm's etcd moves to kvd and back, with the commands of the migration guide. */
 export async function checkSwappedKubernetes(site: Site): Promise<void> {
   const all = await KubeadmHost.cluster(site);
   const [n1, n2, n3] = all;

@@ -5,6 +5,7 @@ import { present } from "../../../src/core/base/assert.ts";
 import { NAMES, type Site } from "../../framework/machines/site.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
 
+const TUTORIAL = "docs/tutorial.md";
 const INSTALL = "apt install ./kvd_*.deb";
 const PURGE = "KVD_PURGE_DATA=yes apt purge --yes kvd";
 const BACKUP_KEYS = "kvadm key ls | grep -c '^kvd-backup-'";
@@ -12,7 +13,7 @@ const BACKUP_KEYS = "kvadm key ls | grep -c '^kvd-backup-'";
 /** A new user's first hour with three stock machines. Rejects at the first deviation. */
 export async function tellStory(site: Site): Promise<void> {
   for (const name of NAMES) await assert.rejects(site.run(name, "command -v node || command -v nodejs"));
-  for (const chapter of [followReadme, reboot, rejoinAfterTrial, moveBackup, restore]) {
+  for (const chapter of [followDocs, reboot, rejoinAfterTrial, moveBackup, restore]) {
     console.log(`== ${chapter.name}`);
     await chapter(site);
     await site.expectSound(NAMES);
@@ -32,36 +33,52 @@ function documented(path: string, heading: string): readonly string[] {
   return [...section.matchAll(/^ *```\w*\n(.*?)^ *```$/gms)].map(([, block = ""]) => block);
 }
 
-/** Types each line that has a prompt. The lines below it must appear, except for those with figures, which vary. */
-async function typeBlock(site: Site, block: string | undefined): Promise<void> {
+/** Types each line that has a prompt, and returns the documented output that is missing. Lines with numbers vary, and are skipped. */
+async function typeBlock(site: Site, block: string): Promise<readonly string[]> {
+  const missing: string[] = [];
   const squeezed = (text: string): string => text.replace(/ +/g, " ").trim();
-  for (const turn of present(block, "the README has the block").split(/^(?=n\d# )/m)) {
+  for (const turn of block.split(/^(?=n\d# )/m)) {
     const [, name = "", line = "", shown = ""] = present(
       /^(n\d)# (.*?)\n(.*)/s.exec(turn) ?? undefined,
       "a prompt",
     );
     const screen = squeezed(await site.type(name, line));
     for (const expected of shown.split("\n").filter((one) => !/\d/.test(one)))
-      assert.ok(screen.includes(squeezed(expected)), `the README shows '${expected}' after '${line}'`);
+      if (!screen.includes(squeezed(expected))) missing.push(`${line}: ${expected}`);
   }
+  return missing;
 }
 
-async function followReadme(site: Site): Promise<void> {
-  for (const block of documented("README.md", "Run one node")) await typeBlock(site, block);
+/** Outdated output fails only at the end, so that one run prints everything needed to update the pages. */
+export async function followDocs(site: Site): Promise<void> {
+  const missing: string[] = [];
+  const type = async (blocks: readonly string[]): Promise<void> => {
+    assert.ok(blocks.length > 0, "the section has commands");
+    for (const block of blocks) missing.push(...(await typeBlock(site, block)));
+  };
+  const commands = (blocks: readonly string[]) => blocks.join("").match(/^n\d# .*/gm);
+  const install = documented("README.md", "Run one node");
+  assert.deepEqual(commands(documented(TUTORIAL, "Install the first node")), commands(install));
+  await type(install);
   await site.expectSound(["n1"]);
   assert.match(await site.run("n1", "kvadm status -o json"), /"engine":"mended"/);
   await assert.rejects(site.run("n1", "kvadm member add n2 10.0.0.2"), /kvadm cluster secure --address/);
   await encryptByMistake(site);
 
-  const [encrypt, ...joins] = documented("README.md", "Grow to three machines");
-  await typeBlock(site, encrypt);
+  const growth = documented(TUTORIAL, "Grow to three nodes");
+  await type(growth.slice(0, 1));
   await site.expectSound(["n1"]);
   await site.run("n1", "! ls -d /var/backups/kvd/before-*");
   await assert.rejects(site.run("n1", "runuser -u nobody -- kvcli get greeting"), /only encrypted/);
-  for (const block of joins) await typeBlock(site, block);
+  await type(growth.slice(1));
   await site.expectSound(NAMES);
 
-  for (const block of documented("README.md", "Operate it")) await typeBlock(site, block);
+  await type(documented(TUTORIAL, "Fail over"));
+  await type(documented(TUTORIAL, "Undo a change"));
+  await site.expectSound(NAMES);
+  await type(documented(TUTORIAL, "Restore from a backup"));
+  await type(documented("README.md", "Operate a cluster"));
+  assert.equal(missing.length, 0, `documented output did not appear:\n${missing.join("\n")}`);
 }
 
 /** The user omits the address, then names a wrong one, forgets the restart, and starts over. */

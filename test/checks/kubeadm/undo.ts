@@ -90,7 +90,7 @@ export async function restoreVolumes([node]: Nodes): Promise<void> {
   await node.run(setPolicy("Retain"));
 }
 
-/** The other rows and blocks of KUBERNETES.md. */
+/** The other rows and blocks of docs/guides/kubernetes-undo.md. */
 export async function restoreObjects([node]: Nodes): Promise<void> {
   await node.run(`${block("--format etcd etcd.db")}; cp etcd.db friday.db`);
   for (const [deleted, restored] of [

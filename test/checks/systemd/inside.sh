@@ -251,9 +251,9 @@ export KVD_ENDPOINTS=127.0.0.1:7400 KVD_KEY_FILE=/kvd-test/prod/admin.key
 check "the package installs" dpkg -i ./kvd.deb
 check "it makes certificates" kvadm cluster new n1=127.0.0.1 --out prod
 install -m 0600 prod/n1.node /etc/kvd/
-documented "Open the door" 1 ETCD.md >> /etc/kvd/kvd.yaml
+documented "Enable the listener" 1 etcd-api.md >> /etc/kvd/kvd.yaml
 check "the node starts with the settings of the manual" systemctl start kvd
-check "a principal gets a certificate" bash -e <(documented "Open the door" 2 ETCD.md)
+check "a principal gets a certificate" bash -e <(documented "Enable the listener" 2 etcd-api.md)
 check "a key is written through the door" until_true 30 door_put first
 check "and read by kvcli" equal "$(kvcli get -o raw first)" first
 check "the door is the user kvd" equal "$(stat -c %U "/proc/$(door)")" kvd

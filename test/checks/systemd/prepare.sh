@@ -44,7 +44,7 @@ package=$(cd "$REPOSITORY" && node scripts/deb/make.mjs --compression none)
 mkdir "$ROOT/kvd-test"
 cp "$HERE/inside.sh" "$HERE/steady-client.mjs" "$HERE/door-put.mjs" "$ROOT/kvd-test/"
 cp "$REPOSITORY/$package" "$ROOT/kvd-test/kvd.deb"
-cp "$REPOSITORY/docs/guides/local-cluster.md" "$REPOSITORY/docs/ETCD.md" "$REPOSITORY/systemd/README.md" "$ROOT/kvd-test/"
+cp "$REPOSITORY/docs/guides/local-cluster.md" "$REPOSITORY/docs/guides/etcd-api.md" "$REPOSITORY/systemd/README.md" "$ROOT/kvd-test/"
 make_upgrade "$ROOT/kvd-test/kvd.deb" "$ROOT/kvd-test/kvd-upgrade.deb"
 make_clone "$ROOT/kvd-test/kvd.deb" "$ROOT/opt/kvd"
 if command -v etcd > /dev/null && command -v etcdctl > /dev/null && command -v openssl > /dev/null; then add_etcd; fi
