@@ -7,7 +7,7 @@ import { SeededRandom } from "./world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "./world/simulated-network.ts";
 import { wiredMembers } from "./world/wiring.ts";
 
-/** How long members come, go and lose their disks. A cluster is founded within its first second or two. */
+/** How long members come, go and lose their disks. A cluster is bootstrapped within its first second or two. */
 const TROUBLE_MS = 5_000;
 /** How long the remaining members then have to found the cluster, or to find out that they cannot. */
 const CALM_MS = 6_000;
@@ -25,9 +25,9 @@ export interface BootstrapTrialResult {
 }
 
 /**
- * Tests how a cluster is founded: members are killed, or wiped and initialised again, before they have met, while
+ * Tests cluster bootstrap: members are killed, or wiped and initialized again, before they have met, while
  * they found the cluster, and afterwards. One member, the keeper, keeps its disk. One disk is enough to keep the
- * cluster from being founded twice.
+ * cluster from being bootstrapped twice.
  */
 export class BootstrapTrial {
   readonly #options: SeededRun;

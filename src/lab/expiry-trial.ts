@@ -36,7 +36,7 @@ export class ExpiryTrial {
     await host.sleep(PHASES.founding);
     for (const { storage, groups } of members) {
       storage.pace = [COMMIT_MS, COMMIT_MS];
-      // Leaders treat leases differently in a cluster with doors.
+      // Leaders treat leases differently in a cluster with etcd listeners.
       present(groups[0], "the member runs").context.disks.etcdUrlOf = () => "door";
     }
     const client = this.#cluster.client(FOUNDER, members);

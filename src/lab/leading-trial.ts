@@ -11,7 +11,7 @@ import type { SeededRun } from "./world/scheduler.ts";
 const FAULTS = ["distance", "loss", "bandwidth", "processor", "disk"] as const;
 type Fault = (typeof FAULTS)[number];
 
-/** Seeds cycle through these. The lead must move in the first, and stay in the others. */
+/** Seeds cycle through these. Leadership must move in the first, and stay in the others. */
 export const STORIES = [
   "sick leader",
   "all sick",
@@ -29,7 +29,7 @@ const CALL = { timeoutMs: 30_000 };
 const PACE = [0.5, 1.5] as const;
 const BURST = { calls: 32, value: new Uint8Array(32_000) };
 
-/** The lead must leave a member that makes writes slow, and must stay where a move cannot help (I50). */
+/** Leadership must leave a member that makes writes slow, and must stay where a move cannot help (I50). */
 export class LeadingTrial {
   readonly #cluster: SlowCluster;
   readonly #story: (typeof STORIES)[number];

@@ -27,13 +27,13 @@ const CALL = { timeoutMs: 20_000 };
 const LOSSES = ["revoked", "narrowed", "rotated", "rotated with a grace"] as const;
 
 /**
- * A principal watches a key of home and a sharded key, with the library and through a front. It then loses its right, and
- * the keys change. The watches must not show that change (I49), whether their member is current or has been cut off.
+ * A principal watches a key of the root group and a sharded key, with the library and through a gateway. It then loses
+ * its right, and the keys change. The watches must not show that change (I49), whether their member is current or has been cut off.
  */
 export class RightsTrial {
   readonly #cluster: SlowCluster;
   readonly #run: SeededRun;
-  /** What the front does with each new table of principals. */
+  /** What the gateway does with each new table of principals. */
   #onTable = (): void => undefined;
   #isHomeLate = false;
 

@@ -88,7 +88,7 @@ async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise
 }
 
 /**
- * Tests the founding on a cluster of its own. In the main cluster a disk is wiped only once the others know
+ * Tests bootstrap on a cluster of its own. In the main cluster a disk is wiped only once the others know
  * its member.
  */
 async function tryFounding(world: SwarmWorld, { seed, crypto, settle }: SimulationOptions): Promise<void> {
@@ -124,7 +124,7 @@ export function resultOf(
 }
 
 function reportOf(world: EndedWorld, seed: number, failure: unknown): string {
-  // The stack of a broken rule only points into the lab, so it is left out.
+  // The stack of a broken rule only points into the simulator, so it is left out.
   const isRule = failure instanceof Violation;
   const text = failure instanceof Error ? `${failure.name}: ${failure.message}` : String(failure);
   const what = failure instanceof Error && !isRule ? (failure.stack ?? text) : text;
@@ -179,7 +179,7 @@ function isAboutReplaced(world: SwarmWorld, alarm: string): boolean {
   return world.members.some(({ name, storage }) => storage.isReplaced && alarm.includes(name));
 }
 
-/** A run in which too little happened proves nothing, so it counts as a failure of the lab itself. */
+/** A run in which too little happened proves nothing, so it counts as a failure of the simulator itself. */
 function judgeCoverage(world: SwarmWorld, { answersMin, faultKindsMin }: RunSize): void {
   const { answered } = world.clients;
   demand(answered >= answersMin, "a run answers enough requests", () => `${answered} answers`);

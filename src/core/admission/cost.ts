@@ -45,7 +45,7 @@ function pageCost(limit: number, counts: boolean): number {
 }
 
 /**
- * The cost of a request that a front makes for one of its callers. There a page of past changes is queued too:
+ * The cost of a request that a gateway makes for one of its callers. There a page of past changes is queued too:
  * each watcher that has fallen behind reads its own, and hundreds of those would fill the one link to the node.
  * A transaction that only reads costs as much as its pages.
  */

@@ -1,4 +1,4 @@
-// The front's one queue. One pass of the event loop can bring thousands of calls, and no answer or renewal would leave
+// The gateway's one queue. One pass of the event loop can bring thousands of calls, and no answer or renewal would leave
 // while the process handles them all. So each pass has a budget. Work begins at once while the budget lasts, and the rest
 // waits for later passes: each kind of work gets an equal part of the budget, and so does each line within a kind.
 // Work waits only while the budget is spent, so new work never overtakes the queue unless the queue is full.
@@ -11,7 +11,7 @@ import { Uploads } from "./uploads.ts";
 /** The budget of one pass, which takes a few milliseconds. */
 export const PASS_COST = 32;
 export const WORK_COSTS = {
-  /** Of the etcd door. */
+  /** The etcd listener's port. */
   call: 1,
   /** Of a stream: one write can be due at thousands of watches. Large ones are charged afterwards. */
   response: 1,

@@ -1,5 +1,5 @@
 // Installing a release changes no rule and no format. Every member follows the rules of the *cluster version*, which its
-// state names, and stores only what that release can read. So a node can go back to that release at any time. The version
+// state names, and stores only what that release can read. So a node can downgrade to that release at any time. The version
 // rises through the log, and never falls. Up to 0.5.0 the leader raises it once every member runs the release. From 0.6.0
 // on only the operation `finish-upgrade` does, and a new cluster begins with the latest version.
 
@@ -31,7 +31,7 @@ export const CLUSTER_VERSIONS = [
 const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0"] as const;
 
 /**
- * Each rule that has changed, with the version from which it holds. The behaviour without the rule has to stay, because an old
+ * Each rule that has changed, with the version from which it holds. The behavior without the rule has to stay, because an old
  * log must replay to the same state. New operations and arguments are not listed here: they declare `versionNeeded`.
  */
 const RULES = {
@@ -53,7 +53,7 @@ const RULES = {
   "postponed-leases": CLUSTER_0_4,
   /** The state remembers the last backup, and keeps the side log for it. */
   "side-log": CLUSTER_0_4,
-  /** Every door accepts a login token in the place of a principal's key. */
+  /** Every API accepts a login token in place of a principal's key. */
   "login-tokens": CLUSTER_0_4,
   /** The revision can be advanced past the compacted one. */
   "advance-past-compacted": CLUSTER_0_4,
@@ -63,7 +63,7 @@ const RULES = {
   "etcd-lease-rights": CLUSTER_0_5,
   /** Each change of users or roles raises the revision of the principals. */
   "access-revision": CLUSTER_0_5,
-  /** Every group keeps a side log, and not only home. */
+  /** Every group keeps a side log, and not only the root group. */
   "group-side-logs": CLUSTER_0_5,
   /** A snapshot stores a large value once, for both the key and its latest change. */
   "shared-values": CLUSTER_0_5,

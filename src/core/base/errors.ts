@@ -157,7 +157,7 @@ export function isStillDeleting(error: unknown): boolean {
   return error instanceof KvdError && error.failure.message.startsWith(STILL_DELETING.message);
 }
 
-/** The client library throws this, and the programs map it to an exit status. */
+/** The client library throws this, and the programs map it to an exit code. */
 export class KvdError extends Error {
   override readonly name = "KvdError";
   readonly failure: Failure;

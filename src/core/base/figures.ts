@@ -1,5 +1,6 @@
-// A figure is a named number in a node's status. This file declares each name once, with its unit. The names are public:
-// `kvadm status -o json` prints them. Any figure may be missing, because the node is older, or lacks the part that measures it.
+// A `Figure` is a metric: a named number in a node's status. This file declares each name once, with its unit. The
+// names are public: `kvadm status -o json` prints them. Any metric may be missing, because the node is older, or lacks
+// the part that measures it.
 
 /** A `time` is in ms since 1970, and a `flag` is 0 or 1. A `code` identifies something, so it cannot be added up. */
 export type Unit = "bytes" | "bytes/s" | "ms" | "time" | "count" | "flag" | "code";
@@ -17,7 +18,7 @@ const FIGURES = {
   /** How many of them the operator has asked for, with a failover or as preferred leaders. */
   leaders_wanted: "count",
   leader_age_ms: "ms",
-  /** A node without this figure is too old for shards. */
+  /** A node without this metric is too old for shards. */
   groups_max: "count",
   links: "count",
   audit_limit: "count",
@@ -27,11 +28,11 @@ const FIGURES = {
   /** The last good backup has all changes up to this time. */
   backup_until_ms: "time",
   data_format: "code",
-  /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this figure. */
+  /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this metric. */
   engine_mended: "flag",
-  /** Whether its machine has the directory in which `kvadm cluster secure` leaves the admin's key and the authority. */
+  /** Whether its machine has the directory in which `kvadm cluster secure` leaves the admin's key and the CA. */
   admin_directory: "flag",
-  /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not go back a release then. */
+  /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not be downgraded then. */
   finish_pending: "flag",
   snapshot_slot: "code",
   snapshot_bytes: "bytes",
@@ -54,7 +55,7 @@ const FIGURES = {
   /** What the log and all states use, and how much they may use. */
   disk_used_bytes: "bytes",
   disk_usable_bytes: "bytes",
-  /** The size of the data directory, and the part of it that a shrink would return. */
+  /** The size of the data directory, and the part of it that a defragmentation would return. */
   disk_files_bytes: "bytes",
   disk_unused_bytes: "bytes",
   /** An estimate of what a defragmentation returns besides the unused bytes: the log, and the history below the floor. */
@@ -98,13 +99,13 @@ const FIGURES = {
   authority_expiry_ms: "time",
   /** Absent if clients may reach the node by a name in its certificate, which the node cannot check. */
   certificate_fits_address: "flag",
-  /** Of the public key that has signed the certificate, if the node has it. Two authorities may have the same name. */
+  /** Of the public key that has signed the certificate, if the node has it. Two CAs may have the same name. */
   authority_checksum: "code",
   issuer_checksum: "code",
   client_authorities_checksum: "code",
   revocations_checksum: "code",
 
-  // Its front process, and the etcd door in it.
+  // Its gateway process, and the etcd listener in it.
   front_up: "flag",
   front_frozen: "flag",
   front_restarts: "count",
@@ -163,7 +164,7 @@ export function hasFigure(measures: Measured, name: FigureName): boolean {
   return figureOf(measures, name) !== undefined;
 }
 
-/** The values of figures that make sense only together, under the caller's names. Undefined if any of them is missing. */
+/** The values of metrics that make sense only together, under the caller's names. Undefined if any of them is missing. */
 export function allFigures<Key extends string>(
   measures: Measured,
   names: Readonly<Record<Key, FigureName>>,
@@ -172,7 +173,7 @@ export function allFigures<Key extends string>(
   return found.some(([, value]) => value === undefined) ? undefined : Object.fromEntries(found);
 }
 
-/** The figures of a family, each with its label. */
+/** The metrics of a family, each with its label. */
 export function figuresIn(measures: Measured, family: FigureFamily): (readonly [string, number])[] {
   const [head = "", tail = ""] = family.split("*");
   return [...(measures?.figures ?? [])]
@@ -180,7 +181,7 @@ export function figuresIn(measures: Measured, family: FigureFamily): (readonly [
     .map(([name, value]) => [name.slice(head.length, name.length - tail.length), value]);
 }
 
-/** Lists the figures that have a value. */
+/** Lists the metrics that have a value. */
 export function knownFigures(values: { readonly [Name in SingleFigure]?: number | undefined }): Figure[] {
   return Object.entries(values).filter((entry): entry is [SingleFigure, number] => entry[1] !== undefined);
 }

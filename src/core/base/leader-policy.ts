@@ -4,7 +4,7 @@ import { BOOLEAN, listOf, optional, struct, TEXT } from "./shape.ts";
 export interface LeaderPolicy {
   /** The names of the members that lead whenever they are sound. Empty: any member. */
   readonly preferred: readonly string[];
-  /** Whether the lead moves to a member under which writes are much faster. */
+  /** Whether leadership moves to a member under which writes are much faster. */
   readonly movesForSpeed: boolean;
 }
 

@@ -104,18 +104,18 @@ export const BATCH_COMMANDS_MAX = 1024;
 /** Members of one cluster, including those without a vote. The leader sends to each of them. */
 export const MEMBERS_MAX = 30;
 
-/** Groups besides home. Each takes a few file descriptors and maps at its members. */
+/** Groups other than the root group. Each takes a few file descriptors and maps at its members. */
 export const GROUPS_MAX = 256;
 /** Sharded prefixes. Every change of a key is compared with all of them. */
 export const PREFIXES_MAX = 16;
 export const PREFIX_BYTES_MAX = 256;
 /** Finished moves that are remembered, so that a watch can follow a shard. Older changes count as compacted. */
 export const PAST_MOVES_MAX = 256;
-/** While there are groups, home stamps a batch at least this often. */
+/** While there are groups, the root group stamps a batch at least this often. */
 export const ROOT_STAMP_MS = 5_000;
 /**
- * A node serves shards only while its copy of home is younger than this. The limit bounds how long a revoked principal
- * is served, and how far a group's time is ahead of home's after a restart of all nodes.
+ * A node serves shards only while its copy of the root group is younger than this. The limit bounds how long a revoked principal
+ * is served, and how far a group's time is ahead of the root group's after a restart of all nodes.
  */
 export const ROOT_AGE_MS_MAX = 10_000;
 
@@ -157,7 +157,7 @@ export const FLUSH_BYTES_MAX = 8 * MIB;
  */
 export const OVERLAY_BYTES_MAX = 64 * MIB;
 
-/** The least time between two ticks, which check the time-outs. Every wait below is a multiple of it. */
+/** The least time between two ticks, which check the timeouts. Every wait below is a multiple of it. */
 export const TICK_MS = 10;
 /** The period of heartbeats while the leader has work, and the longest one while it has none; see `heartbeat-pace.ts`. */
 export const HEARTBEAT_MS = 50;
@@ -169,7 +169,7 @@ export const ELECTION_TIMEOUT_MS = 1_000;
 export const ELECTION_TIMEOUT_MS_MIN = 300;
 
 /**
- * Bounds of the leader lease. The upper bound is the shortest election time-out, so that no silence ends
+ * Bounds of the leader lease. The upper bound is the shortest election timeout, so that no silence ends
  * before a lease. A shorter lease than the lower bound would keep running out between heartbeats.
  */
 export const LEASE_MS_MIN = HEARTBEATS_PER_LEASE * HEARTBEAT_MS;

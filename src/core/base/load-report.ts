@@ -25,7 +25,7 @@ export interface LoadReport {
   /** The names of all members. */
   readonly members: readonly string[];
   readonly spanMs: number;
-  /** Whether the figures come from a sample, or rows were left out. */
+  /** Whether the metrics come from a sample, or rows were left out. */
   readonly isEstimate: boolean;
   readonly total: Traffic;
   /** The heaviest first. */

@@ -1,5 +1,5 @@
 // A process that was paused has heard nothing, so each peer looks silent and each request overdue. The answers probably wait
-// in its socket. So whatever judges time-outs first asks how late its own tick is.
+// in its socket. So whatever judges timeouts first asks how late its own tick is.
 
 import { HEARTBEAT_MS, TICK_MS } from "./limits.ts";
 
@@ -17,7 +17,7 @@ export class Pauses {
   expectedMs = Number.NEGATIVE_INFINITY;
   #hasSkipped = false;
 
-  /** Whether a tick must leave the time-outs to the next one. Two in a row never do, or a slow process would never time out. */
+  /** Whether a tick must leave the timeouts to the next one. Two in a row never do, or a slow process would never time out. */
   skips(lateMs: number): boolean {
     this.#hasSkipped = pauseMsOf(lateMs) > 0 && !this.#hasSkipped;
     return this.#hasSkipped;

@@ -1,6 +1,6 @@
 import type { ErrorCode, Failure } from "./errors.ts";
 
-/** What kind of failure it is. A program chooses its exit status by this. */
+/** What kind of failure it is. A program chooses its exit code by this. */
 export type Reason =
   /** The answer is no: something is absent, or a condition does not hold. */
   | "negative"

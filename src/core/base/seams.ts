@@ -1,7 +1,7 @@
 /** Monotonic time in ms, not wall time. The process stops if it ever runs backwards. */
 export interface Clock {
   nowMs(): number;
-  /** Wall time in ms since 1970. Use it only for what people read, and to steer cluster time slowly. */
+  /** Wall time in ms since 1970. Use it only for what people read, and to slew cluster time. */
   wallMs(): number;
 }
 
@@ -20,7 +20,7 @@ export interface Timers {
    * are already waiting.
    */
   soon(action: () => void): void;
-  /** Whether another thread of this process is computing right now, or waits for a processor. */
+  /** Whether another thread of this process is computing right now, or waits for a CPU. */
   isOtherThreadBusy?(): boolean;
 }
 

@@ -1,5 +1,5 @@
 // A call is one caller's request through all its attempts. Its final failure tells whether a change may have been executed.
-// The library's dispatcher and the front's port both decide that here.
+// The library's dispatcher and the gateway's port both decide that here.
 
 import { afterUnknownOutcome, type ErrorCode, type Failure, failure } from "../base/errors.ts";
 import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
@@ -13,11 +13,11 @@ export interface RequestOptions {
   readonly timeoutMs?: number;
   /** Ends the wait; a change under way may still be executed. */
   readonly signal?: AbortSignal;
-  /** Only for kvd's front process, which asks for others. */
+  /** Only for kvd's gateway process, which asks for others. */
   readonly requester?: Requester | undefined;
 }
 
-/** The caller for which the front asks. Its node shares a busy cluster fairly among them. */
+/** The caller for which the gateway asks. Its node shares a busy cluster fairly among them. */
 export interface Requester {
   /** Its principal, or else its address. */
   readonly sender: string;

@@ -21,7 +21,7 @@ export const DEADLINE_RESETS_MAX = 8;
 /** A smaller gain of the wall clock is drift or rounding. */
 const SLEEP_MS_MIN = 1_000;
 
-/** The default for a change with this time-out. It leaves a margin, because the estimate of cluster time may be ahead. */
+/** The default for a change with this timeout. It leaves a margin, because the estimate of cluster time may be ahead. */
 export function repeatableMsOf(timeoutMs: number): number {
   return Math.min(timeoutMs + 10_000, DEADLINE_AHEAD_MS_MAX - 60_000);
 }
@@ -31,7 +31,7 @@ export function senderOf(rights: Rights): string {
   return senderName(rights).slice(0, 96);
 }
 
-/** The principal and the address of the caller for which a front writes. */
+/** The principal and the address of the caller for which a gateway writes. */
 export interface Proxying {
   readonly principal?: string | undefined;
   readonly source?: string | undefined;
@@ -162,7 +162,7 @@ export class Writer {
     mutation.id ??= {
       client: mutation.chosen?.client ?? this.#client,
       sequence: mutation.chosen?.sequence ?? mutation.sequence ?? 0,
-      // A time-out may have a fraction, but a deadline is an integer.
+      // A timeout may have a fraction, but a deadline is an integer.
       deadlineMs: Math.ceil(this.#time.at(this.#clock.nowMs()) + mutation.repeatableMs),
     };
     const { client, sequence, deadlineMs } = mutation.id;

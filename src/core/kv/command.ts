@@ -33,7 +33,7 @@ export type OperationOf<Kind extends Operation["kind"]> = Extract<Operation, { r
 export const CLIENT_BYTES = 16;
 
 /**
- * Identifies a request, so that any node recognises a repeat. `client` is 16 random bytes, new for each client
+ * Identifies a request, so that any node recognizes a repeat. `client` is 16 random bytes, new for each client
  * object. `sequence` counts from 1. The client will never ask again for results up to and including `acknowledged`.
  * `deadlineMs` is a point in cluster time, fixed with the payload.
  */

@@ -65,7 +65,7 @@ export interface AppliedSlot {
 
 /**
  * A leader before 0.3.0 proposed the command, and its batch was recovered after the upgrade. Its sender has long
- * since tried again, and without a binding the table would not recognise that.
+ * since tried again, and without a binding the table would not recognize that.
  */
 const UNBOUND: CommandOutcome = {
   kind: "failure",
@@ -188,7 +188,7 @@ export class Machine {
     return this.#leaderPolicy;
   }
 
-  /** Whether any batch was applied since the cluster was founded or restored. */
+  /** Whether any batch was applied since the cluster was bootstrapped or restored. */
   get hasBegun(): boolean {
     return this.#stampBallot !== BALLOT_ZERO;
   }
@@ -254,17 +254,17 @@ export class Machine {
     return this.#principals;
   }
 
-  /** The audit trail. It is empty outside of home. */
+  /** The audit trail. It is empty outside of the root group. */
   get audit(): Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "doubts"> {
     return this.#audit;
   }
 
-  /** Outside of home it has only the TTLs of keys. */
+  /** Outside of the root group it has only the TTLs of keys. */
   get sideLog(): Pick<SideLog, "page" | "backupUntilMs" | "watched" | "holds"> {
     return this.#sideLog;
   }
 
-  /** What the last slot of another group has done that belongs into home's audit trail. */
+  /** What the last slot of another group has done that belongs into the root group's audit trail. */
   get notes(): readonly AuditNote[] {
     return this.#notes;
   }

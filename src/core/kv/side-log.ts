@@ -26,7 +26,7 @@ export interface SideRow {
   readonly body: Uint8Array | undefined;
 }
 
-/** A row with its stored body, or the mark that a backup sets to recognise this history later. */
+/** A row with its stored body, or the mark that a backup sets to recognize this history later. */
 type SideChange =
   | { readonly kind: "mark" }
   | { readonly kind: "leases"; readonly id: number; readonly body: Uint8Array | undefined }

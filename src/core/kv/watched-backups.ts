@@ -6,12 +6,12 @@ import { listOf, struct, TEXT, WHOLE } from "../base/shape.ts";
 import { badRequest } from "./arguments/invalid-reasons.ts";
 
 export const BACKUP_NAME_CHARACTERS_MAX = 200;
-/** Each is a figure of the status, and released clients accept only 256 figures. */
+/** Each is a metric of the status, and released clients accept only 256 metrics. */
 const WATCHED_MAX = 32;
 
 export interface WatchedBackup {
   readonly name: string;
-  /** The principal that has made the last report. Empty in a plain cluster. */
+  /** The principal that has made the last report. Empty in an unencrypted cluster. */
   readonly principal: string;
   /** It has all changes up to this wall-clock time. */
   readonly untilMs: number;

@@ -150,7 +150,7 @@ export class Acceptor {
         return;
       }
     }
-    // Keep the object that is here already: the node that proposed a value recognises it by identity, even
+    // Keep the object that is here already: the node that proposed a value recognizes it by identity, even
     // when another leader proposes it again.
     const kept = held !== undefined && equalValues(held.value, value) ? held.value : value;
     const entry: LogEntry = { slot, ballot, value: kept, chosen: false };

@@ -47,7 +47,7 @@ export type Input =
   | { readonly kind: "keep-log"; readonly from: Slot | undefined; readonly isCheap: boolean }
   /** An operator wants at most this many learned slots of the log to be kept for other members. */
   | { readonly kind: "shorten-log"; readonly keep: number }
-  /** `to` is to lead; NOBODY means the best follower. The time-outs allow for writes that take `costMs`. */
+  /** `to` is to lead; NOBODY means the best follower. The timeouts allow for writes that take `costMs`. */
   | { readonly kind: "hand-over"; readonly to: NodeId; readonly costMs?: number }
   /**
    * The log has set the length of the leader's lease; 0 turns leases off. These inputs come in the order of

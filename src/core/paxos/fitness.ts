@@ -2,8 +2,8 @@
  * Fitness says how well a member's disk can take writes. Each node measures its own, and reports it to the leader with
  * every acknowledgement. There is one rule: a member does not lead while a clearly fitter voter could.
  *
- * The leader enforces it by a hand-over (`leader/best-leader.ts`), so it holds however a member has come to lead.
- * Elections and other hand-overs also avoid an unfit member, which saves that detour. Fitness affects only liveness.
+ * The leader enforces it by a leadership transfer (`leader/best-leader.ts`), so it holds however a member has come to lead.
+ * Elections and other leadership transfers also avoid an ineligible member, which saves that detour. Fitness affects only liveness.
  *
  * A leader that stays full goes beyond the rule: it also hands over to a tight voter, because that one can take writes.
  */
@@ -11,7 +11,7 @@
 /** From best to worst. The wire carries the index. */
 export const FITNESS_LEVELS = [
   "fit",
-  // It takes writes, but is so near its limit that it would soon have to pass the lead on.
+  // It takes writes, but is so near its limit that it would soon have to transfer leadership again.
   "tight",
   // It has reached its reserve or its quota. As a leader it refuses writes that need space.
   "full",
@@ -36,7 +36,7 @@ export function isUnfit(fitness: Fitness = "fit"): boolean {
   return isWorse(fitness, "tight");
 }
 
-/** One level is not enough, or the lead would wander among members whose disks fill at the same pace. */
+/** One level is not enough, or leadership would wander among members whose disks fill at the same pace. */
 export function isClearlyFitter(one: Fitness, other: Fitness): boolean {
   return FITNESS_LEVELS.indexOf(one) + 2 <= FITNESS_LEVELS.indexOf(other);
 }

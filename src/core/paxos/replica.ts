@@ -188,7 +188,7 @@ export class Replica {
     return this._proposer.leadership?.canPropose(bytes) ?? false;
   }
 
-  /** Whether this node leads, and knows that `voter` would have to give up the lead to a fitter one. */
+  /** Whether this node leads, and knows that `voter` would have to transfer leadership to a healthier voter. */
   mustStepAside(voter = this._self): boolean {
     return this._proposer.leadership?.mustStepAside(voter, this._fitness) ?? false;
   }

@@ -52,7 +52,7 @@ export function explainSilence(
   });
 }
 
-/** Cause and remedy, as a sentence that follows the name or address of the node. */
+/** The cause and the fix, as a sentence that follows the name or address of the node. */
 export function silenceText(cause: Silence): string {
   switch (cause) {
     case "closed_port":

@@ -45,7 +45,7 @@ import type {
 } from "./service.ts";
 
 /**
- * Idle links get only this many ticks in an idle time-out. Ticking a thousand links every time took a fifteenth of a
+ * Idle links get only this many ticks in an idle timeout. Ticking a thousand links every time took a fifteenth of a
  * core.
  */
 const SWEEPS_PER_TIMEOUT = 30;
@@ -64,7 +64,7 @@ export class Endpoint implements TransportService {
   readonly #options: EndpointOptions;
   readonly #services: EndpointServices;
   readonly #context: LinkContext;
-  /** Shared by all plain links. */
+  /** Shared by all unencrypted links. */
   readonly #checksum: Protection;
   readonly #sealing: HandshakeCrypto;
   readonly #drops = new Drops();
@@ -321,7 +321,7 @@ export class Endpoint implements TransportService {
     }
   }
 
-  /** Handles a packet of another protocol version. Only hints and hellos are recognised. */
+  /** Handles a packet of another protocol version. Only hints and hellos are recognized. */
   #onForeign(datagram: Uint8Array, from: Address, nowMs: number): void {
     this.#drops.count("unknown_version");
     const version = datagram[PACKET_OFFSET.version] as number;

@@ -33,7 +33,7 @@ const REPLAY_PACKETS = 2048;
 /** The send memory of one link, bookkeeping included: about eight of the longest messages. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
 
-/** A probe retransmits two packets, so that one more loss does not cost another time-out. */
+/** A probe retransmits two packets, so that one more loss does not cost another timeout. */
 const PROBE_PACKETS = 2;
 /** A link ends after this many unanswered probes, but not before SILENCE_MS_MIN. */
 const PROBES_UNTIL_SILENT = 8;
@@ -303,7 +303,7 @@ export class Link {
     return reason;
   }
 
-  /** When a tick has work, unless the link sends or receives before. Leaves out the time-outs that take seconds. */
+  /** When a tick has work, unless the link sends or receives before. Leaves out the timeouts that take seconds. */
   get tickDueMs(): number {
     if (this.#windows.isPaced) return Number.NEGATIVE_INFINITY;
     const { oldest, largestAcked } = this.#sent;
@@ -313,7 +313,7 @@ export class Link {
     return Math.min(this.#acknowledger.dueMs, lostMs, this.#probeDueMs(oldest));
   }
 
-  /** Checks all time-outs. Returns why the link ended, if it did. */
+  /** Checks all timeouts. Returns why the link ended, if it did. */
   tick(nowMs: number): DownReason | undefined {
     this.#nowMs = nowMs;
     const { idleTimeoutMs } = this.#context;
@@ -426,7 +426,7 @@ export class Link {
   }
 
   /**
-   * Retransmits the oldest packets after a time-out; the answer shows what was lost. Source: RFC 9002, 6.2.
+   * Retransmits the oldest packets after a timeout; the answer shows what was lost. Source: RFC 9002, 6.2.
    */
   #probe(nowMs: number): DownReason | undefined {
     const oldest = this.#sent.oldest;

@@ -149,7 +149,7 @@ export interface LinkStats {
   readonly lost: number;
   /** Large packets (three quarters of the safe size or more) lost since the last one arrived. */
   readonly largeLost: number;
-  /** How long the present keys have been in use; absent on a plain link. */
+  /** How long the present keys have been in use; absent on an unencrypted link. */
   readonly keysAgeMs?: number;
 }
 
@@ -198,7 +198,7 @@ export interface TransportService {
    * behind many of its principal. Then it needs a cookie, and the request for one also slows its sender down.
    */
   screen(hello: Uint8Array, from: Address, nowMs: number, isCrowded: boolean): boolean;
-  /** Time-outs, probes, keep-alives, hellos: call at `tickDueMs`, and every few seconds; a late call is harmless. */
+  /** Timeouts, probes, keep-alives, hellos: call at `tickDueMs`, and every few seconds; a late call is harmless. */
   tick(nowMs: number): void;
   /** When a tick is needed next, as of the last flush. Infinite if one every few seconds is enough. */
   tickDueMs(): number;

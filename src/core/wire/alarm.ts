@@ -20,7 +20,7 @@ export const ALARM_KINDS = {
   quota_low: "warning",
   /** Some work, such as a snapshot, waits for room on the disk. */
   no_room: "warning",
-  /** A backup on the member's disk saves nothing, or no full copy, because the member needs the room. */
+  /** A backup on the member's disk saves nothing, or no full backup, because the member needs the room. */
   backup_paused: "warning",
   /** The process lacks file descriptors, memory, address space or threads, or a port has all the connections it may have. */
   at_limit: "warning",
@@ -35,7 +35,7 @@ export const ALARM_KINDS = {
   crl_unusable: "warning",
   /** A port still serves with the certificate that it has in memory. */
   certificate_unusable: "warning",
-  /** The front cannot start, because its files are those of another release. */
+  /** The gateway cannot start, because its files are those of another release. */
   restart_needed: "warning",
   /** An alarm of another release that is none of the above. */
   other: "warning",
@@ -48,10 +48,10 @@ export interface Alarm {
   readonly kind: AlarmKind;
   /** The name of the member that has raised it. */
   readonly member: string;
-  /** The home group also stands for the node as a whole. */
+  /** The root group also stands for the node as a whole. */
   readonly group: GroupId;
   readonly severity: AlarmSeverity;
-  /** Begins with `group N: ` unless the group is home. */
+  /** Begins with `group N: ` unless the group is the root group. */
   readonly text: string;
 }
 
@@ -75,7 +75,7 @@ export function ownAlarmsOf(status: Alarmed): readonly Alarm[] {
   return clusterAlarmsOf(status).filter(({ member }) => member === status.name);
 }
 
-/** Nodes before 0.7.0 send only texts. This is the one place that recognises an alarm by its words. */
+/** Nodes before 0.7.0 send only texts. This is the one place that recognizes an alarm by its words. */
 const OLDER_TEXTS: readonly (readonly [AlarmKind, RegExp])[] = [
   ["disagreement", /^disagreement: /],
   ["quarantined", /^fenced/],

@@ -2,7 +2,7 @@ import { oneOf, struct, WHOLE } from "../base/shape.ts";
 
 /**
  * What the room on its disk allows a backup to do. `short`: a new folder costs an old one. `no-copy`: it saves changes, but a
- * full copy that is due does not fit. `paused`: it saves nothing. The index is sent: append only.
+ * full backup that is due does not fit. `paused`: it saves nothing. The index is sent: append only.
  */
 const BACKUP_ROOMS = ["ample", "short", "no-copy", "paused"] as const;
 
@@ -11,7 +11,7 @@ export interface BackupUse {
   /** The backup's id. */
   readonly backup: number;
   readonly bytes: number;
-  /** The wall-clock time of its oldest full copy, or 0 if it has none. */
+  /** The wall-clock time of its oldest full backup, or 0 if it has none. */
   readonly sinceMs: number;
   readonly room: (typeof BACKUP_ROOMS)[number];
 }

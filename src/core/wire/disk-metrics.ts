@@ -1,7 +1,7 @@
 import { allFigures, type Figure, figureOf } from "../base/figures.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
-// What the figures of a status say about the node's files and their copies. Nodes before 0.6.0 have none of them.
+// What the metrics of a status say about the node's files and their copies. Nodes before 0.6.0 have none of them.
 
 /** `preparing`: compacted history and truncated slots are being deleted. `waiting`: another member has the turn. */
 export const SHRINK_PHASES = ["idle", "preparing", "waiting", "copying"] as const;
@@ -57,7 +57,7 @@ export function shrinkOf({ measures }: NodeStatus): ShrinkProgress {
 export interface DiskUse {
   /** As `du` counts it. */
   readonly filesBytes: number;
-  /** The part that a shrink would return: free pages, and what a snapshot has too much. */
+  /** The part that a defragmentation would return: free pages, and what a snapshot has too much. */
   readonly unusedBytes: number;
 }
 

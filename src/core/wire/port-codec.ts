@@ -1,8 +1,8 @@
-// The messages between a node and its front. They cross only the private stream between the two, whose ends are always of
+// The messages between a node and its gateway. They cross only the private stream between the two, whose ends are always of
 // one release. So this format may change at any time, and a malformed message is a bug, which throws.
 //
-// The front sends a hello, and then calls. A call is a head and a request. The node sends a welcome, and then answers. An
-// answer is a reply, except that the door gets keys and changes in etcd's encoding. Between two answers, the node may
+// The gateway sends a hello, and then calls. A call is a head and a request. The node sends a welcome, and then answers. An
+// answer is a reply, except that the etcd listener gets keys and changes in etcd's encoding. Between two answers, the node may
 // say that rights have changed.
 
 import protobuf from "protobufjs/minimal.js";
@@ -22,7 +22,10 @@ export const BEGUN = 0;
 export const HELLO = Uint8Array.of(0);
 
 const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
-/** The node sends this when a user may have lost a right. The front then fetches the new rights before it passes on later answers. */
+/**
+ * The node sends this when a user may have lost a right. The gateway then fetches the new rights before it passes on
+ * later answers.
+ */
 export const RIGHTS_CHANGED = Uint8Array.of(4);
 
 /** The first keys of an interval. With `counts`, a page that leaves keys out also counts them all. */
@@ -45,11 +48,11 @@ export interface PageQueries {
 
 export const NO_PAGES: PageQueries = { success: [], failure: [] };
 
-/** What the front says about a call, besides its request. */
+/** What the gateway says about a call, besides its request. */
 export interface CallHead {
-  /** How long the front waits for the answer. */
+  /** How long the gateway waits for the answer. */
   readonly timeoutMs: number;
-  /** The principal of the front's caller, or else its address. Empty if the front asks for itself. */
+  /** The principal of the gateway's caller, or else its address. Empty if the gateway asks for itself. */
   readonly sender: string;
   /** The calls of one connection have the same number, unless they are `BEGUN`. */
   readonly connection: number;
@@ -84,7 +87,7 @@ export interface Answer extends Omit<Reply, "body"> {
   readonly body: ReplyBody | Page | Changes;
 }
 
-/** Each message of the node tells its cluster time, from which the front computes the deadlines of writes. */
+/** Each message of the node tells its cluster time, from which the gateway computes the deadlines of writes. */
 export type NodeMessage = { readonly timeMs: number } & (
   | { readonly clusterId: Uint8Array }
   | { readonly answer: Answer }
@@ -102,12 +105,12 @@ export function encodeCallHead({ timeoutMs, sender, connection, forEtcd, pages }
   return writer.finish();
 }
 
-/** Whether a message of the front is a call. The others are its hello, and the empty one at its end. */
+/** Whether a message of the gateway is a call. The others are its hello, and the empty one at its end. */
 export function isCall(message: Uint8Array): boolean {
   return message.length > HELLO.length;
 }
 
-/** `request` is the reason if it is malformed: the front does not check all that its callers pass. */
+/** `request` is the reason if it is malformed: the gateway does not check all that its callers pass. */
 export function decodeCall(message: Uint8Array): {
   readonly head: CallHead;
   readonly request: Request | string;

@@ -130,7 +130,7 @@ export type ReplyBody =
       readonly wallMs?: number;
       /** A range delete may have been in progress at a revision of this page. Nodes before 0.9.0 do not say so. */
       readonly midDelete?: true;
-      /** Another reply to the same request follows. Only the front's port carries this. */
+      /** Another reply to the same request follows. Only the gateway's port carries this. */
       readonly isPart?: true;
     }
   /**
@@ -166,7 +166,7 @@ export type ReplyBody =
   /** `content` undefined: there is no such snapshot any more. */
   | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
   | { readonly kind: "members"; readonly view: MembersView }
-  /** The public half of the node's newest pair; or, for the change `certificate`, the node's and its authority's. */
+  /** The public half of the node's newest pair; or, for the change `certificate`, the node's and its CA's. */
   | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array; readonly certificates?: string }
   | { readonly kind: "failure"; readonly failure: Failure };
 
@@ -226,7 +226,7 @@ export interface OfferedSnapshot {
 export interface Reply {
   readonly id: number;
   readonly body: ReplyBody;
-  /** The replica's applied watermark when it answered: the session's next token. 0 from groups besides home. */
+  /** The replica's applied watermark when it answered: the session's next token. 0 from groups other than the root group. */
   readonly applied: Slot;
   /** The store's revision when it answered. */
   readonly revision: number;

@@ -31,7 +31,7 @@ export type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonl
 
 /** The part of the store that a request is for. */
 export interface Routing {
-  /** Absent: home. */
+  /** Defaults to the root group. */
   readonly group?: GroupId;
   /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
   readonly scope?: Scope;
@@ -51,7 +51,7 @@ interface ShardsRead {
 }
 
 type Question =
-  /** Asks home for the map. The answer is empty if its epoch is still `known`; 0 always gets the map. */
+  /** Asks the root group for the map. The answer is empty if its epoch is still `known`; 0 always gets the map. */
   | (ShardsRead & { readonly kind: "map"; readonly known: number })
   /** Asks the source group of the move `epoch` for the next page. */
   | (ShardsRead & { readonly kind: "copy-page"; readonly epoch: number; readonly cursor: CopyCursor })
@@ -62,7 +62,7 @@ type Question =
       /** An encoded command. */
       readonly command: Uint8Array;
       readonly forwarded: boolean;
-      /** The principal for which a member or a front sends the request. Absent: the request has all rights. */
+      /** The principal for which a member or a gateway sends the request. Absent: the request has all rights. */
       readonly principal?: string;
       /** The address of the client for which they send it. */
       readonly source?: string;
@@ -141,7 +141,7 @@ type Question =
       readonly timeoutMs: number;
       readonly consistency: Consistency;
     }
-  /** Asks home for a page of the side log. */
+  /** Asks the root group for a page of the side log. */
   | {
       readonly kind: "side-log";
       readonly id: number;
@@ -149,7 +149,7 @@ type Question =
       readonly question: { readonly from: number };
       readonly consistency: Consistency;
     }
-  /** Asks home for a page of the audit trail. */
+  /** Asks the root group for a page of the audit trail. */
   | {
       readonly kind: "audit";
       readonly id: number;
@@ -171,7 +171,7 @@ type Question =
       /** Requests wait too long at the client, most of them from this sender. Empty: from the client itself. */
       readonly overloadedBy?: string;
     }
-  /** Asks the node to send some packets to each member, so that its figures of the paths are current. */
+  /** Asks the node to send some packets to each member, so that its path measurements are current. */
   | { readonly kind: "measure"; readonly id: number }
   /** Cancels the request `id`, if it is a watch or still waits in the queue. The client expects no answer to either request. */
   | { readonly kind: "cancel"; readonly id: number }
@@ -273,7 +273,7 @@ export interface WatchRequest extends Routing {
   readonly from: number;
   /** The number of matching events of revision `from` that the client already has. */
   readonly skip: number;
-  /** For the door: the node may push each new change as a part of the page, until the page is full or the wait is over. */
+  /** For the etcd listener: the node may push each new change as a part of the page, until the page is full or the wait is over. */
   readonly inParts?: true;
   /** Whether events include the previous record. */
   readonly previous: boolean;

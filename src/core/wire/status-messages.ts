@@ -33,7 +33,7 @@ export interface PathStatus {
   /** The bytes that may be in flight, and those that wait to be sent. */
   readonly windowBytes: number;
   readonly queuedBytes: number;
-  /** The age of the link's current keys. Absent for a plain link, and from older nodes. */
+  /** The age of the link's current keys. Absent for an unencrypted link, and from older nodes. */
   readonly keysAgeMs?: number;
 }
 
@@ -76,7 +76,7 @@ export interface NodeStatus {
   /** Whether it leads under a lease. */
   readonly leased: boolean;
   readonly logBytes: number;
-  /** Of all groups at the node, unless the status is that of a group besides home. */
+  /** Of all groups at the node, unless the status is that of a group other than the root group. */
   readonly stateBytes: number;
   readonly startCount: number;
   readonly damaged: number;
@@ -92,13 +92,13 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
   /** Counters by name: datagrams dropped by reason and the like. */
   readonly counters: ReadonlyMap<string, number>;
-  /** Where etcd's clients reach the node, if it has a door. Only a status with measures has it. */
+  /** Where etcd's clients reach the node, if it has an etcd listener. Only a status with measures has it. */
   readonly doorUrl?: string;
   /** Absent from older nodes. */
   readonly measures?: NodeMeasures;
   /** Only a status with measures has it, from 0.8.0 on. */
   readonly leading?: LeadingStatus;
-  /** The groups at this node, home first. Absent in a cluster that has only home. */
+  /** The groups at this node, the root group first. Absent in a cluster that has only the root group. */
   readonly groups?: readonly GroupStatus[];
 }
 
@@ -122,7 +122,7 @@ export interface GroupStatus {
 /** The last two are the operator's: `named` with a target, and `failover` without one. */
 export const MOVE_REASONS = ["unfit", "preferred", "speed", "named", "failover"] as const;
 
-/** Why the lead has moved. */
+/** The reason for a leadership transfer. */
 export interface MoveGrounds {
   readonly reason: (typeof MOVE_REASONS)[number];
   /** What took most of a write's time under the former leader. */
@@ -144,6 +144,6 @@ export interface LeadingStatus {
   readonly policy: LeaderPolicy;
   /** Absent if an election has made the present leader, or the node has started since. */
   readonly lastMove?: MoveStatus;
-  /** The node's own lasting figures. Absent if it has not measured lately. */
+  /** The node's own sustained measurements. Absent if it has not measured lately. */
   readonly costs?: CostReport;
 }

@@ -22,7 +22,7 @@ export interface ChiWorld {
   partition(groups: readonly (readonly string[])[]): Promise<void>;
   heal(): Promise<void>;
   wait(ms: number): Promise<void>;
-  /** Asks only the named node. A refusal or a time-out resolves as an answer; it does not reject. */
+  /** Asks only the named node. A refusal or a timeout resolves as an answer; it does not reject. */
   ask(question: Question): Promise<Answer>;
   /** The node that serves with the highest ballot, among those that can be asked. */
   leader(): Promise<string | undefined>;

@@ -26,7 +26,7 @@ const INSPECT_EVERY_MS = 50;
 const MEMBER_PORT = 7400;
 const CLIENT_PORT = 9000;
 
-/** The seed decides everything that a script leaves open: time-outs, delays, what a crash loses. */
+/** The seed decides everything that a script leaves open: timeouts, delays, what a crash loses. */
 export interface LabWorldOptions extends SeededRun {
   readonly members: readonly string[];
   readonly observer?: SimulationObserver | undefined;

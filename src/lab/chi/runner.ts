@@ -8,7 +8,7 @@ import type { Broken, Step } from "./step.ts";
 
 /** The pause between two checks of who leads. */
 const PAUSE_MS = 100;
-/** Enough for five seconds of pauses, besides the time that the hand-overs take. */
+/** Enough for five seconds of pauses, besides the time that the leadership transfers take. */
 const LOOKS_MAX = 50;
 
 export interface RunOptions {

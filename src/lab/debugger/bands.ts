@@ -20,7 +20,7 @@ export interface Sample {
   readonly state: NodeState | undefined;
 }
 
-/** Joins equal neighbours among the samples of one node. A sample without a state leaves a gap. */
+/** Joins equal neighbors among the samples of one node. A sample without a state leaves a gap. */
 export function bandsOf(samples: readonly Sample[]): readonly Band[] {
   const bands: Band[] = [];
   samples.forEach(({ at, state }, index) => {

@@ -62,7 +62,7 @@ export interface Cause {
   readonly moment: number;
   /** How that moment led to its effect: "sent the message". */
   readonly reason: string;
-  /** Set if the causes of that moment do not explain the effect: a last heartbeat before a time-out. */
+  /** Set if the causes of that moment do not explain the effect: a last heartbeat before a timeout. */
   readonly endsChain?: boolean;
 }
 

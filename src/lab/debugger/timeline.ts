@@ -3,7 +3,7 @@ import { append } from "../../core/base/lists.ts";
 import type { Execution, Mark, Moment, NodeState } from "./execution.ts";
 import { countBefore } from "./sorted.ts";
 
-/** The style sheet has this many colours for ballots. */
+/** The style sheet has this many colors for ballots. */
 const COLOURS = 7;
 const TIME_OF_DAY = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone: "UTC" });
 
@@ -71,7 +71,7 @@ export class Timeline {
     return this.#arrivalsBySender.get(index) ?? [];
   }
 
-  /** The class of a ballot's colour. Colours are assigned in rotation, so successive ballots differ. */
+  /** The class of a ballot's color. Colors are assigned in rotation, so successive ballots differ. */
   colourOf(ballot: string): string {
     return `ballot-${this.#colours.get(ballot) ?? "none"}`;
   }

@@ -34,7 +34,7 @@ import { changedBy, type MemberEvent, type Scenario, type ScenarioChange } from 
 
 /** The longest step of time that does not look like a pause of the process. */
 const STRIDE_MS = 150;
-/** Together these steps of time exceed the longest election time-out, with its back-off. */
+/** Together these steps of time exceed the longest election timeout, with its back-off. */
 const STRIDES_MAX = 16;
 const BEAT_MS = 50;
 
@@ -232,7 +232,7 @@ export class MemberRun {
     this.#give({ kind: "received", from, message });
   }
 
-  /** Lets the election time-out pass, in steps too short to look like a pause. Then all members grant the pre-vote. */
+  /** Lets the election timeout pass, in steps too short to look like a pause. Then all members grant the pre-vote. */
   #stand(): void {
     this.#note(() => "its election time-out passes");
     let preVote: PreVoteMessage | undefined;
@@ -437,7 +437,7 @@ function factsSaid(message: Message, self: NodeId): readonly Fact[] {
   }
 }
 
-/** A constant source of randomness: it gives the shortest time-outs, and ids that differ after each restart. */
+/** A constant source of randomness: it gives the shortest timeouts, and ids that differ after each restart. */
 function constantRandom(life: number): Random {
   return {
     below: (limit) => (limit > 65_536 ? life * 4096 : 0),

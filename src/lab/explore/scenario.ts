@@ -54,13 +54,13 @@ export interface Scenario {
   /** Proposals for slots above this one are always lost. */
   readonly slots: number;
   /**
-   * How often a member's election time-out passes, and a quorum grants it a pre-vote, whatever the others
+   * How often a member's election timeout passes, and a quorum grants it a pre-vote, whatever the others
    * say.
    */
   readonly stands: PerMember;
   /** How often a leader that serves takes a value from a client. */
   readonly proposals: PerMember;
-  /** How often 50 ms pass, with a tick: a leader sends heartbeats, and a follower's time-out comes nearer. */
+  /** How often 50 ms pass, with a tick: a leader sends heartbeats, and a follower's timeout comes nearer. */
   readonly beats?: PerMember;
   /**
    * Ballots beyond one for each time that a member stands. A leader needs one when a voter has promised more

@@ -10,7 +10,7 @@ export type Timers = Readonly<Record<string, () => void>>;
 
 /**
  * A participant of a protocol. Its public fields are its whole state. A handler must replace their values rather than
- * change them, because the lab makes shallow copies of a process.
+ * change them, because the simulator makes shallow copies of a process.
  */
 export interface Process<Message = AnyMessage> {
   receive(message: Message, send: Send<Message>, from: string): void;

@@ -36,7 +36,7 @@ interface Sender {
 /** Everything that has happened under one request id. */
 interface Use {
   readonly name: string;
-  /** By principal; the empty name stands for a plain link. */
+  /** By principal; the empty name stands for an unencrypted link. */
   readonly senders: Map<string, Sender>;
   readonly executions: Execution[];
 }
@@ -77,7 +77,7 @@ export class Changes {
       if (senders.size === 0 && operation.kind === "compact") continue;
       // A leader notes the jumps of its clock.
       if (senders.size === 0 && operation.kind === "audit-note") continue;
-      // The first batch of a cluster with keys makes an admin of its founder.
+      // The first batch of a cluster with keys makes the bootstrap principal an admin.
       const isFirst = this.#model.metaAt(at).timeMs === 0;
       if (senders.size === 0 && operation.kind === "principal-create" && isFirst) continue;
       demand(

@@ -3,7 +3,7 @@ import type { HistoryWindow } from "../../node/runtime/requests/writes/compactio
 import type { Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
-/** How much history the lab's nodes keep: so little that a run of a minute compacts most of its changes. */
+/** How much history the simulator's nodes keep: so little that a run of a minute compacts most of its changes. */
 export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 
 /** Checks that an automatic compaction at `stampMs` of cluster time keeps the changes in the history window. */

@@ -35,7 +35,7 @@ export class DiskRecord {
     return this.#logs.get(group) ?? this.#removedLogs.get(group) ?? new LogImage();
   }
 
-  /** The watermark of home's state. */
+  /** The watermark of the root group's state. */
   get stateWatermark(): Slot {
     return this.stateWatermarks.get(ROOT_GROUP) ?? slot(1);
   }
@@ -44,7 +44,7 @@ export class DiskRecord {
     return [...this.#logs.keys()];
   }
 
-  /** The most that home's log may hold. */
+  /** The most that the root group's log may hold. */
   get logAtMost(): LogImage {
     const log = new LogImage(this.log(ROOT_GROUP));
     for (const write of this.#pending)

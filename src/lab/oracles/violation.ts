@@ -18,7 +18,7 @@ export function demand(condition: boolean, oracle: string, message: () => string
 
 /**
  * Gives all failures of one kind the same name. That is the rule of a Violation, or else the error's message without
- * its numbers, so that an assertion is recognised at another slot too. A leading invariant number is kept.
+ * its numbers, so that an assertion is recognized at another slot too. A leading invariant number is kept.
  */
 export function violatedBy(failure: unknown): string {
   if (failure instanceof Violation) return failure.oracle;

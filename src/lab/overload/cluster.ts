@@ -27,9 +27,9 @@ import { wiredMembers } from "../world/wiring.ts";
  */
 const MESSAGE_MS = 0.05;
 const BYTES_PER_MS = { request: 24_000, other: 8_000, reply: 1_000 };
-/** A message on the front's stream needs no packets and no cipher. Only the search for a range costs the same. */
+/** A message on the gateway's stream needs no packets and no cipher. Only the search for a range costs the same. */
 const STREAM_SHARE = 0.25;
-/** What the front spends on beginning a request. A burst that began in one pass would stall it for most of a second. */
+/** What the gateway spends on beginning a request. A burst that began in one pass would stall it for most of a second. */
 const FRONT_REQUEST_MS = 2.5;
 const KEY_EXCHANGE_MS = 2;
 const CLIENT_PORT_FIRST = 20_000;
@@ -61,7 +61,7 @@ export class SlowCluster {
   readonly host: Host;
   readonly network: SimulatedNetwork;
   readonly #run: SeededRun;
-  /** For each member, the end of the stream that its front holds. */
+  /** For each member, the end of the stream that its gateway holds. */
   readonly #fronts = new Map<Host, MemoryStream>();
   #clients = 0;
 
@@ -134,7 +134,7 @@ export class SlowCluster {
     );
   }
 
-  /** A member's front. Unlike the clients, it needs time for its work. */
+  /** A member's gateway. Unlike the clients, it needs time for its work. */
   front({ host: memberHost, address }: Member, renewRights?: () => Promise<unknown>): SlowGateway {
     const host = clientHost("f", this.scheduler, this.random.fork());
     host.start(() => undefined);

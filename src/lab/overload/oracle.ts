@@ -11,7 +11,7 @@ import type { TransportWatcher } from "../world/watched-transport.ts";
 const RATE_PART_MIN = 0.8;
 /** The longest wait of a call that must not queue behind the burst. The burst's own calls wait for seconds. */
 const PROMPT_MS = 500;
-/** The part of the burst's calls that may run into their time-out, instead of being served or refused. */
+/** The part of the burst's calls that may run into their timeout, instead of being served or refused. */
 const TIMED_OUT_PART_MAX = 0.05;
 /** A repeat that crosses its answer on the way is not held any more, so this part of the writes may be proposed twice. */
 const CROSSED_PART_MAX = 0.1;

@@ -153,7 +153,7 @@ export class ServiceTrial {
     );
   }
 
-  /** A write begins at each pause, whether the last one has ended or not, so that no time-out hides the end of an outage. */
+  /** A write begins at each pause, whether the last one has ended or not, so that no timeout hides the end of an outage. */
   #write(client: Client): void {
     const { host } = this.#cluster;
     let count = 0;

@@ -11,7 +11,7 @@ import { failureOf, SlowCluster, type SlowGateway } from "./cluster.ts";
 import { OverloadOracle } from "./oracle.ts";
 
 /**
- * Who sends the burst: the callers of one front, who all arrive at once, or many clients. Those of 0.3.0 repeat what is not
+ * Who sends the burst: the callers of one gateway, who all arrive at once, or many clients. Those of 0.3.0 repeat what is not
  * answered soon. Each client's calls fit its own window, so only the node can hold them back. Seeds cycle through these.
  */
 export const BURSTS = [
@@ -39,7 +39,7 @@ export class OverloadTrial {
   readonly #oracle = new OverloadOracle();
   readonly #cluster: SlowCluster;
   readonly #burst: (typeof BURSTS)[number];
-  /** The front's connection that sends the burst. */
+  /** The gateway's connection that sends the burst. */
   readonly #busy = {};
   readonly #aborts: AbortController[] = [];
   /** Ends every loop of the trial. */
@@ -96,7 +96,7 @@ export class OverloadTrial {
     }
   }
 
-  /** Makes a call of the hog, through the front if the burst comes from there. */
+  /** Makes a call of the hog, through the gateway if the burst comes from there. */
   #serve(route: string, call: () => Promise<unknown>): Promise<unknown> {
     return this.#front?.serve(route, call) ?? call();
   }
@@ -146,7 +146,7 @@ export class OverloadTrial {
     );
   }
 
-  /** Each call through the front has a requester of its own. */
+  /** Each call through the gateway has a requester of its own. */
   #newRequester(): Requester {
     const trial = this;
     return {

@@ -22,7 +22,7 @@ import { operationText, shortWord } from "./value-text.ts";
 export interface RecorderOptions {
   /** Absent for a counter-example. */
   readonly seed?: number;
-  /** The group whose steps are recorded; home by default. */
+  /** The group whose steps are recorded; the root group by default. */
   readonly group?: number | undefined;
   /** Program and version, for the header. */
   readonly writer: string;

@@ -42,7 +42,7 @@ export class ShardedCluster {
   readonly trace: Trace;
   readonly network: SimulatedNetwork;
   readonly ledger: Ledger;
-  /** The founders, and then the nodes that may join. */
+  /** The initial members, and then the nodes that may join. */
   readonly members: readonly Member[];
   /** In the order of `members`; empty if links are plain. */
   readonly keys: readonly NodeKeys[];

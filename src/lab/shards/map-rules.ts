@@ -26,7 +26,7 @@ export function checkOwners(map: ShardMap, groups: readonly OwnedShards[]): void
   }
 }
 
-/** `changes` counts the changes of the map that home has executed so far. */
+/** `changes` counts the changes of the map that the root group has executed so far. */
 export function checkNextMap(before: ShardMap, { epoch, move, prefixes }: ShardMap, changes: number): void {
   demand(epoch === changes, "no epoch is skipped", () => `epoch ${epoch} after ${changes} changes`);
   if (move?.epoch !== epoch) return;
@@ -63,7 +63,7 @@ export function checkSpread(sharded: ShardedPrefix, count: number): void {
 }
 
 /**
- * Whether leaders are balanced: no chain of hand-overs could move a leadership from one node to a node that leads two
+ * Whether leaders are balanced: no chain of leadership transfers could move a leadership from one node to a node that leads two
  * groups fewer.
  */
 export function areLeadersEven(

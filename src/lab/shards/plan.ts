@@ -3,7 +3,7 @@ import { drawPlan, FAULTS, type Fault, FINAL, type SwarmPlan } from "../world/sw
 
 /** The prefixes that get sharded. */
 export const PREFIXES = ["a/", "c/"] as const;
-/** The keys that share a tag begin with one of these. `b/` stays in home, between the sharded prefixes. */
+/** The keys that share a tag begin with one of these. `b/` stays in the root group, between the sharded prefixes. */
 export const FAMILIES = ["a/{0}", "a/{1}", "a/{2}", "a/{3}", "a/{4}", "b/{0}", "c/{0}", "c/{5}"] as const;
 
 /** The share of the seeds without faults. In them, moves must not make a request or a watch fail. */

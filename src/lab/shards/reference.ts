@@ -43,7 +43,7 @@ export interface GroupTime {
   readonly isExpiry?: true;
 }
 
-/** All keys of the lab have a tag in braces. A key's family is its text up to the end of the tag. */
+/** All keys of the simulator have a tag in braces. A key's family is its text up to the end of the tag. */
 export function familyOf(key: string): string {
   return key.slice(0, key.indexOf("}") + 1);
 }

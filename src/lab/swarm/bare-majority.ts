@@ -2,7 +2,7 @@ import { ServiceOracle } from "../oracles/service.ts";
 import type { Member } from "../world/member.ts";
 import type { SwarmWorld } from "./world.ts";
 
-/** The clients of a seed write seldom and back off, its clocks may run slow, and its time-outs may be long. */
+/** The clients of a seed write seldom and back off, its clocks may run slow, and its timeouts may be long. */
 const OUTAGE_MS_MAX = 8_000;
 /** The answers that the lost leader has sent arrive within this time. */
 const LAST_ANSWERS_MS = 100;

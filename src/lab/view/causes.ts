@@ -39,7 +39,7 @@ export interface CausesOptions {
 }
 
 /**
- * Finds the causes of each entry. Messages, writes and votes are certain causes. A time-out or a loss has no
+ * Finds the causes of each entry. Messages, writes and votes are certain causes. A timeout or a loss has no
  * recorded cause, so the faults that were in effect are named as likely ones.
  */
 export class Causes {
@@ -240,7 +240,7 @@ export function hasNotice({ effects }: StepLine, kind: string): boolean {
   return items(effects, "notices").some((notice) => notice["kind"] === kind);
 }
 
-/** Whether the node's election time-out passed at this entry. */
+/** Whether the node's election timeout passed at this entry. */
 export function isTimeOut({ line, departures }: ViewEntry): boolean {
   return (
     line.type === "step" &&

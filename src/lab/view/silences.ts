@@ -3,7 +3,7 @@ import { statusAfter } from "./faults.ts";
 
 /** A leader records a heartbeat at least every 200 ms. */
 const LEADER_SILENCE_MS = 400;
-/** Any other voter records a heartbeat or a pre-vote within its longest election time-out. */
+/** Any other voter records a heartbeat or a pre-vote within its longest election timeout. */
 const SILENCE_MS = 3000;
 
 /**

@@ -131,7 +131,7 @@ export class LargeDelete {
     this.#demand("a backup", atOnce.length, [this.#keys]);
   }
 
-  /** Reads as the door does for such a transaction: first the node's revision, and then the keys there. */
+  /** Reads as the etcd listener does for such a transaction: first the node's revision, and then the keys there. */
   async #countInTxn(): Promise<number> {
     const { client, prefix, random } = this.#options;
     const isCount = random.isLucky(0.5);

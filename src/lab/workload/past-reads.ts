@@ -4,7 +4,7 @@ import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 
 /** With the smallest bound nearly every read has to ask the leader; with the largest few do. */
 const STALENESS_MS = [1, 60, 300, 2000] as const;
-/** How many revisions back a read may go. The lab's nodes keep a few hundred. */
+/** How many revisions back a read may go. The simulator's nodes keep a few hundred. */
 const REVISIONS_BACK = [4, 40, 400, 2000] as const;
 const AHEAD_CHANCE = 0.05;
 const AHEAD_MAX = 5;

@@ -53,7 +53,7 @@ export async function requestWithRetries<Answer>(
   return failure.outcome === "unknown" ? { kind: "unknown" } : { kind: "refused", failure };
 }
 
-/** How long a call may take. A hasty caller aborts it, because a client checks its time-outs only now and then. */
+/** How long a call may take. A hasty caller aborts it, because a client checks its timeouts only now and then. */
 function timeoutOf({ context: { random, host } }: Program, isHasty: boolean): ChangeOptions {
   if (!isHasty) return { timeoutMs: random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS };
   const caller = new AbortController();

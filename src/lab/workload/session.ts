@@ -228,7 +228,7 @@ export class Session {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
   }
 
-  /** Has the founder create a principal, unless an earlier program has done that. */
+  /** Creates a principal as the initial admin, unless an earlier program has done that. */
   async #enroll(id: string): Promise<void> {
     const program = this.#program;
     const { principals, host, crypto } = program.context;

@@ -6,7 +6,7 @@ type Action = () => void;
 
 /**
  * Makes work take virtual time. While it is busy, events wait as in Node's event loop: each pass takes some inputs, and
- * then the timers and callbacks that are due. A processor that is never charged runs every event at once.
+ * then the timers and callbacks that are due. A CPU that is never charged runs every event at once.
  */
 export class Cpu {
   /** All that was charged so far. */
@@ -35,7 +35,7 @@ export class Cpu {
     this.usedMs += ms;
   }
 
-  /** Keeps an event that has come while the processor is busy. */
+  /** Keeps an event that has come while the CPU is busy. */
   defer(kind: "input" | "callback", action: Action): void {
     this.#waiting[kind].push(action);
     if (this.#passes !== undefined) return;

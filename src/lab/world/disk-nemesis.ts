@@ -11,7 +11,7 @@ import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 const STUCK_DISK_MS_MAX = 8000;
 /** Longer than any process waits for its disk. */
 const HANGING_DISK_MS = [18_000, 40_000] as const;
-/** How often the lab tries a fault that ends a member, until the cluster is in a state that allows it. */
+/** How often the simulator tries a fault that ends a member, until the cluster is in a state that allows it. */
 const EXCHANGE_TRIES_MAX = 60;
 const EXCHANGE_RETRY_MS = 200;
 /** Longer than an election takes. */
@@ -177,7 +177,7 @@ export class DiskNemesis {
   }
 
   /**
-   * Harms the faulty member's log, and makes it start again before a checkpoint has mended that. Most
+   * Harms the faulty member's log, and makes it start again before a checkpoint has repaired it. Most
    * such harm hits nothing that the start needs, so this mostly returns false, and is tried again.
    */
   #spoilLog(fault: "flipped-bit" | "misdirected-write"): boolean {
@@ -255,7 +255,7 @@ export class DiskNemesis {
     });
   }
 
-  /** A cluster that loses a founder's disk before this can never serve, by design. The founding trial covers that. */
+  /** A cluster that loses an initial member's disk before this can never serve, by design. The bootstrap trial covers that. */
   get #isFounded(): boolean {
     return this.#context.members.some(
       (member) => member !== this.#faulty && member.disk.log(ROOT_GROUP).summary.learned > 1,

@@ -19,7 +19,7 @@ export const openEndpoint: TransportFactory = (options, services) => new Endpoin
 export const openEncrypted: TransportFactory = (options, deps) =>
   new Endpoint(options, { ...deps, keyLifetime: SHORT_LIFETIME });
 
-/** A principal's key, which follows from its name. The founder's has format 1, and all others have format 2. */
+/** A principal's key, which follows from its name. The initial admin's has format 1, and all others have format 2. */
 export function credentialsOf(id: string, crypto: Crypto): Extract<Credentials, { kind: "principal" }> {
   const secret = new TextEncoder().encode(id.padEnd(KEY_BYTES));
   if (id === FOUNDER) return { kind: "principal", id, secret };

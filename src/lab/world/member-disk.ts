@@ -45,7 +45,7 @@ export interface MemberDiskOptions {
   readonly pass: (point: CrashPoint) => void;
 }
 
-/** A copy of a disk, and the most that home's log holds there. */
+/** A copy of a disk, and the most that the root group's log holds there. */
 export interface DiskCopy {
   readonly volume: Volume | undefined;
   readonly log: LogImage;
@@ -90,7 +90,7 @@ export class MemberDisk {
     this.record = new DiskRecord(identity);
   }
 
-  /** The groups besides home that have a directory. */
+  /** The groups other than the root group that have a directory. */
   get groups(): readonly GroupId[] {
     return this.#disk === undefined ? [] : groupsOnDisk(DATA_DIRECTORY, this.#disk);
   }
@@ -108,7 +108,7 @@ export class MemberDisk {
     return { freeBytes, totalBytes: VOLUME_BYTES, logFileBytes };
   }
 
-  /** Reads home's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
+  /** Reads the root group's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
   readState(): StateRows | undefined {
     const state = this.#storage?.state(ROOT_GROUP);
     const isDamaged = this.environments("state").some(([, file]) => file.isDamaged);
@@ -117,7 +117,7 @@ export class MemberDisk {
       : undefined;
   }
 
-  /** Opens the file of home's state beside the running process, as an offline reader does. */
+  /** Opens the file of the root group's state beside the running process, as an offline reader does. */
   openState(): Environment {
     // Only the state in use has a reader.
     const found = this.environments("state").find(([, { pins }]) => pins.length > 0);
@@ -172,7 +172,7 @@ export class MemberDisk {
     this.volume = volume;
   }
 
-  /** Puts an empty disk in its place, on which the node is initialised again. */
+  /** Puts an empty disk in its place, on which the node is initialized again. */
   wipe(): void {
     this.replace({ volume: undefined });
     this.#identity = { ...this.#identity, incarnation: this.#options.random.bytes(16) };

@@ -53,7 +53,7 @@ export interface MemberOptions extends WorldContext {
   /** How much of the log a node keeps for others, and how often it makes a snapshot. */
   readonly keeping?: Pick<NodeOptions, "tail" | "snapshotPeriod" | "windowSlots" | "waste">;
   readonly sizes?: Sizes;
-  /** Makes the node's end of the stream to its front, if it has one. */
+  /** Makes the node's end of the stream to its gateway, if it has one. */
   readonly openFront?: (host: Host) => NodeDeps["gatewayStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
   readonly checkState?: () => void;
@@ -93,7 +93,7 @@ export class Member {
   onlyPeer: Address | undefined;
   /** While this is set, no fault ends the process. */
   isSpared = false;
-  /** Whether it may run: founders from the beginning, others once the cluster has let them join. */
+  /** Whether it may run: initial members from the beginning, others once the cluster has let them join. */
   isInvited: boolean;
   /** Whether it was removed from the cluster. Its process may then end for good. */
   isDismissed = false;
@@ -112,7 +112,7 @@ export class Member {
     this.#options = options;
     const genesis = options.genesis ?? membership;
     this.isInvited = memberOf(genesis, own.id) !== undefined;
-    // A node that joins later knows itself and the founders. The others reach it.
+    // A node that joins later knows itself and the initial members. The others reach it.
     const joined = this.isInvited ? {} : { joined: { ...genesis, members: [...genesis.members, own] } };
     this.#memberPorts = new Set(membership.members.map(({ address }) => address.port));
     const drawn = options.random.bytes(16);
@@ -161,7 +161,7 @@ export class Member {
     return this.#node?.status();
   }
 
-  /** Home first; empty while the process is down. */
+  /** The root group first; empty while the process is down. */
   get groups(): KvdNode["groups"] {
     return this.#node?.groups ?? [];
   }

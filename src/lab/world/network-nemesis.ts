@@ -5,14 +5,14 @@ import type { WorldContext } from "./simulated-network.ts";
 import type { NetworkFault } from "./swarm-plan.ts";
 
 /**
- * A flapping link is up or down for at most this long at a time: sometimes less than a time-out, sometimes
+ * A flapping link is up or down for at most this long at a time: sometimes less than a timeout, sometimes
  * more.
  */
 const FLAP_MS_MAX = 400;
 const SLOW_PATH_MS_MAX = 2000;
 /**
  * The answers to a stranded leader are delayed by this much more with each heartbeat, so that it never waits a whole
- * time-out for one. In the end they are so late that the others can elect a new leader before the last one arrives.
+ * timeout for one. In the end they are so late that the others can elect a new leader before the last one arrives.
  */
 const STRAND_STEP_MS = 100;
 const STRAND_DELAY_MS = 2200;

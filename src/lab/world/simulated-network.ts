@@ -51,7 +51,7 @@ interface Route {
   readonly socket: string;
   /** The names of both hosts, as `FROM>TO`. */
   readonly path: string;
-  /** The same for the way back. */
+  /** The same for the return path. */
   readonly back: string;
   readonly receiver: Host;
   /** The packets that left last, to which the receiver's kernel may still join others. */
@@ -82,7 +82,7 @@ export class SimulatedNetwork {
   readonly #clogged = new Map<string, (() => void)[]>();
   /** Additional delay in ms, by directed pair. */
   readonly #slow = new Map<string, number>();
-  /** The hosts whose own link is bad. A thin one has sent all that waits at `idleMs`. */
+  /** The hosts whose own link is bad. A low-bandwidth link has sent all that waits at `idleMs`. */
   readonly #lossy = new Map<Host, number>();
   readonly #thin = new Map<Host, { readonly bytesPerMs: number; idleMs: number }>();
   #natPorts = 0;
@@ -325,7 +325,7 @@ export class SimulatedNetwork {
 /** The chance that a process sends joined packets, and that a packet which can be joined on its way is. */
 const JOIN_CHANCE = 0.75;
 
-/** The ports that a NAT hands out, above those that the lab's processes listen on. */
+/** The ports that a NAT hands out, above those that the simulator's processes listen on. */
 const NAT_PORT_FIRST = 56_000;
 const NAT_PORTS = 9000;
 

@@ -20,7 +20,10 @@ export class DirectorySize {
     this.#system = { clock, timers };
   }
 
-  /** Measures again when the defragmenter's `stage` has changed, so that a status shows the new size as soon as a shrink ends. */
+  /**
+   * Measures again when the defragmenter's `stage` has changed, so that a status shows the new size as soon as a
+   * defragmentation ends.
+   */
   async bytes(stage: string): Promise<number | undefined> {
     if (this.#latest?.stage !== stage || this.#system.clock.nowMs() >= this.#latest.expiresMs)
       this.#measure(stage);

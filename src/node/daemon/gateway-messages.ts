@@ -9,7 +9,7 @@ import type { Log } from "../runtime/log.ts";
 import type { EtcdConfig } from "../settings/etcd-config.ts";
 import type { HttpConfig } from "../settings/http-config.ts";
 
-/** The front's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
+/** The gateway's file descriptor of the stream that carries its requests. The messages below have a channel of their own. */
 export const STREAM_DESCRIPTOR = 4;
 
 export type GatewayAlarm = Pick<Alarm, "kind" | "text">;
@@ -21,16 +21,16 @@ export interface GatewayProcessSetup {
   /** The node's name, and its UDP address. */
   readonly node: string;
   readonly address: Address;
-  /** The door keeps a temporary file there while it sends a snapshot. */
+  /** The etcd listener keeps a temporary file there while it sends a snapshot. */
   readonly dataDirectory: string;
-  /** The token of the node's local principal. Undefined for a plain node. */
+  /** The token of the node's local principal. Undefined for an unencrypted node. */
   readonly key: string | undefined;
 }
 
 export const OTHER_VERSION =
   "another version of kvd was installed, so HTTP and the etcd door stay closed: restart the node";
 
-/** How often the node sends a `pulse`, which the front answers with a `report`. So each notices when the other is frozen. */
+/** How often the node sends a `pulse`, which the gateway answers with a `report`. So each notices when the other is frozen. */
 export const PULSE_MS = 1_000;
 
 export interface EtcdApiMember {
@@ -39,11 +39,11 @@ export interface EtcdApiMember {
   /** Its UDP address, `HOST:PORT`. */
   readonly endpoint: string;
   readonly isLearner: boolean;
-  /** The URL of its door. Undefined if it has none, or has never been up. */
+  /** The URL of its etcd listener. Undefined if it has none, or has never been up. */
   readonly url: string | undefined;
 }
 
-/** What a node tells its front. */
+/** What a node tells its gateway. */
 export interface NodeView {
   readonly status: NodeStatus;
   readonly members: readonly EtcdApiMember[];
@@ -53,12 +53,12 @@ export interface NodeView {
   readonly isLeftBehind: boolean;
   /** Undefined if they are the same as in the previous view. */
   readonly principals: readonly StoredPrincipal[] | undefined;
-  /** The keys for the door's login tokens, the one in force first. */
+  /** The keys for the etcd listener's login tokens, the one in force first. */
   readonly loginKeys: readonly Uint8Array[];
   readonly principalsAgeMs: number | undefined;
 }
 
-/** The figures of the node's process that only it can read. */
+/** The metrics of the node's process that only it can read. */
 export interface ProcessReport {
   readonly pid: number;
   readonly startedMs: number;
@@ -75,7 +75,7 @@ export interface ProcessReport {
   readonly collections: ReadonlyMap<string, Pick<Durations, "counts" | "sumMs">>;
 }
 
-/** What the front can ask its node. The questions bypass the node's router, so they do not wake a quiescent cluster. */
+/** What the gateway can ask its node. The questions bypass the node's router, so they do not wake a quiescent cluster. */
 export interface Answers {
   readonly view: NodeView;
   /** With its measures. */
@@ -86,10 +86,10 @@ export interface Answers {
 export type Topic = keyof Answers;
 
 export type ToGateway =
-  /** An upgrade may have replaced the front's files. So every release has to understand `open`, `same-version` and `failed`. */
+  /** An upgrade may have replaced the gateway's files. So every release has to understand `open`, `same-version` and `failed`. */
   | { readonly kind: "open"; readonly version: string; readonly setup: GatewayProcessSetup }
   | { readonly kind: "answer"; readonly topic: Topic; readonly answer: Answers[Topic] }
-  /** The last view is out of date. The front then asks for a new one, because only its own clock can tell that one's age. */
+  /** The last view is out of date. The gateway then asks for a new one, because only its own clock can tell that one's age. */
   | { readonly kind: "news" }
   | { readonly kind: "pulse" }
   | { readonly kind: "close" };

@@ -27,12 +27,12 @@ import {
 const PROGRAM = fileURLToPath(new URL("./front-process.js", import.meta.url));
 /** Runs a program through the code cache. The path starts at the daemon's bundle, build/programs/cli. */
 const LOADER = fileURLToPath(new URL("../../../bin/load-bundle.js", import.meta.url));
-/** Above this the front crashes and starts again, instead of taking the memory of the node. */
+/** Above this the gateway crashes and starts again, instead of taking the memory of the node. */
 const HEAP_MIB_MAX = 1024;
 const [RESTART_MS_MIN, RESTART_MS_MAX] = [100, 5_000];
-/** A front that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
+/** A gateway that is silent for longer is replaced. Seconds are counted, not measured, because the node may have been frozen. */
 const SILENT_SECONDS_MAX = 30;
-/** A front that is silent for longer is reported as frozen. */
+/** A gateway that is silent for longer is reported as frozen. */
 const FROZEN_SECONDS = 3;
 /** HTTP gives the requests that are under way five seconds. */
 const STOP_MS = 6_000;
@@ -40,7 +40,7 @@ const LAST_WORDS_MAX = 4_000;
 /** Without a thread, Node aborts or hangs, and says nothing. */
 const NO_THREAD = "it may have met a limit of threads: see ulimit -u, or TasksMax= in the unit";
 
-/** One process of the front. */
+/** One process of the gateway. */
 interface Life {
   readonly child: ChildProcess;
   seconds: number;
@@ -62,7 +62,7 @@ interface Attached {
   readonly reportProcess: () => Promise<Answers["process"]>;
 }
 
-/** Keeps the front running, and answers its questions about the node. */
+/** Keeps the gateway running, and answers its questions about the node. */
 export class GatewaySupervisor {
   /** Carries the requests of whichever process is running. */
   readonly stream = new SocketStream();
@@ -85,7 +85,7 @@ export class GatewaySupervisor {
     this.#log = log;
   }
 
-  /** For the node's status. The front's own counts begin again with each process. */
+  /** For the node's status. The gateway's own counts begin again with each process. */
   get figures(): Figures {
     const life = this.#life;
     const isUp = life?.isListening === true && !isFrozen(life);
@@ -107,14 +107,14 @@ export class GatewaySupervisor {
     this.#waiter = undefined;
   }
 
-  /** The front gets no answers until it has a node. */
+  /** The gateway gets no answers until it has a node. */
   attach(attached: Attached): void {
     this.#node = attached;
     const life = this.#life;
     if (life !== undefined) for (const topic of life.early.splice(0)) void this.#answer(life, topic);
   }
 
-  /** Tells the front if its view is out of date. So a new key, for example, works there as soon as it does here. */
+  /** Tells the gateway if its view is out of date. So a new key, for example, works there as soon as it does here. */
   tellNews(): void {
     const life = this.#life;
     const known = life?.news;
@@ -179,7 +179,7 @@ export class GatewaySupervisor {
     send(life, { kind: "open", version: VERSION, setup: this.#setup });
   }
 
-  /** The node reads nothing else from a front of another release, because a message that it cannot decode would end it. */
+  /** The node reads nothing else from a gateway of another release, because a message that it cannot decode would end it. */
   #onFirstMessage(life: Life, { kind }: FromGateway): void {
     const { child } = life;
     if (kind !== "same-version") {
@@ -281,7 +281,10 @@ function send({ child }: Life, message: ToGateway): void {
   if (child.connected) child.send(message, () => {});
 }
 
-/** The keys for the door's login tokens; the current one is first. A plain cluster has no key, so only stored secrets protect a token. */
+/**
+ * The keys for the etcd listener's login tokens; the current one is first. An unencrypted cluster has no key, so only
+ * stored secrets protect a token.
+ */
 function loginKeysOf(clusterKeys: readonly Uint8Array[] = [new Uint8Array(0)]): readonly Uint8Array[] {
   return clusterKeys.map((key) => createHmac("sha256", key).update("kvd login token 1").digest());
 }

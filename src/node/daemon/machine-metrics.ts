@@ -7,7 +7,7 @@ import type { UdpNetwork } from "../../system/io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../system/io/udp-network.ts";
 import { ADMIN_DIRECTORY } from "../settings/admin-directory.ts";
 
-/** Machine and process figures for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
+/** Machine and process metrics for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
 export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => Figures {
   return () => {
     const { rss, heapUsed } = process.memoryUsage();
@@ -52,7 +52,7 @@ export function dropsAt(table: string, port: number): number {
   return own.reduce((sum, row) => sum + Number(row.at(-1)), 0);
 }
 
-/** The processor time that this process has used so far. */
+/** The CPU time that this process has used so far. */
 export function processorMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;

@@ -41,7 +41,7 @@ export function holdYoungGeneration(): void {
  *
  * Most of that garbage is buffers, and the C library keeps the pages of their peak. V8 counts buffers against the limit of
  * a small heap, and by itself would mark all of it about once a second under load. So the heap may double between full
- * collections. Fourfold growth would halve their number again, but cost the front 40 MiB. Light load takes minutes to
+ * collections. Fourfold growth would halve their number again, but cost the gateway 40 MiB. Light load takes minutes to
  * reach the limit, so a timer has the garbage collected earlier, and returns the freed pages.
  *
  * Call after all code is loaded, because cached bytecode is valid only under the flags that it was made with.

@@ -27,7 +27,7 @@ import { CERTIFICATE_FILE } from "../storage/format/schema.ts";
 
 type Settings = Pick<Config, "data_dir" | "tls" | "http">;
 
-/** Longer revocation lists do not travel to a new member, because they would not fit in its file of authorities. */
+/** Longer revocation lists do not travel to a new member, because they would not fit in its file of CAs. */
 const SENT_LISTS_BYTES_MAX = 512 * 1024;
 /** Members compare only the end of a longer list, which has its signature. */
 const COMPARED_BYTES = 1024 * 1024;
@@ -155,7 +155,7 @@ function orNone<Item>(read: () => readonly Item[]): readonly Item[] {
   }
 }
 
-/** The node's certificate, then its authority's. Empty if a file is unusable, which the port that needs it reports. */
+/** The node's certificate, then its CA's. Empty if a file is unusable, which the port that needs it reports. */
 function chainOf({ cert, ca = cert }: TlsPaths): readonly X509Certificate[] {
   try {
     const [own, ...chain] = certificatesIn(publicTextOf(cert));

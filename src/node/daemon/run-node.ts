@@ -215,7 +215,7 @@ async function finish({ log, output, records }: LastWords): Promise<never> {
   process.exit(0);
 }
 
-/** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */
+/** The disk and machine metrics that the node polls from files. If a read fails, the node uses the previous value. */
 function gauges(
   directory: string,
   machine: () => Figures,
@@ -318,7 +318,7 @@ function tellStart(log: Log, { name: node }: Member, local: Address): void {
   log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
 }
 
-/** The identity of the front towards its node. Only the front and its children get the key. */
+/** The identity of the gateway towards its node. Only the gateway and its children get the key. */
 function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: string } {
   const token = newToken(`http-${toHex(random.bytes(8))}`);
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
@@ -393,7 +393,7 @@ function reachable({ host, port }: Address): Address {
   return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
 }
 
-/** Starts the front, unless all its ports are off. Any failure occurs before the node has sent a message. */
+/** Starts the gateway, unless all its ports are off. Any failure occurs before the node has sent a message. */
 async function openFront(
   setup: GatewayProcessSetup,
   { storage, network, log }: Pick<NodeDeps, "storage" | "network" | "log">,

@@ -8,7 +8,7 @@ import type { EtcdSetting } from "../settings/etcd-config.ts";
 import type { HttpConfig } from "../settings/http-config.ts";
 import { OWN_ADDRESS, REACHES } from "../settings/inherited.ts";
 
-/** The settings that should be equal on all members, normalised so that `60m` equals `1h`. */
+/** The settings that should be equal on all members, normalized so that `60m` equals `1h`. */
 export function sharedSettings(
   { history, tail, snapshotPeriod, space, etcd, tls, electionTimeoutMs }: Config,
   { keys, http }: { readonly keys: NodeKeys | undefined; readonly http: HttpConfig | undefined },

@@ -7,7 +7,7 @@ const BLOCK_BYTES = 64 * 1024;
 const FULL_BYTES = BLOCK_BYTES - 1024;
 /** Older blocks are dropped even if memory is left, so that a quiet node stays small. */
 const AGE_MS_MAX = 15 * 60_000;
-/** Records are encoded many at a time. One by one, most of the time went into misses of the processor's caches. */
+/** Records are encoded many at a time. One by one, most of the time went into misses of the CPU's caches. */
 const WAITING_MAX = 96;
 const HELD_BYTES_MAX = 512 * 1024;
 

@@ -42,7 +42,7 @@ export interface StepLine {
   readonly view: JsonObject;
 }
 
-/** Another event: a line that the node logged, or something that the lab did to it. */
+/** Another event: a line that the node logged, or something that the simulator did to it. */
 export interface EventLine {
   readonly type: "event";
   readonly at: number;

@@ -63,7 +63,7 @@ export class ClusterClock {
     return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
   }
 
-  /** Whether this node has applied a recent batch of home. Meaningful only while there are other groups. */
+  /** Whether this node has applied a recent batch of the root group. Meaningful only while there are other groups. */
   get isCurrent(): boolean {
     return this.#isInformed && this.timeMs - this.#state.machine.timeMs < ROOT_AGE_MS_MAX;
   }

@@ -26,7 +26,7 @@ export const FULL_PASS_PART = 1 / 8;
 /** A full pass serves one more hello for every this many ms of other work, or busy clients would shut new ones out. */
 export const HELLO_EVERY_MS = 4;
 
-/** A quantum counts as no longer than this, which it takes on a starved machine. One pause must not look like a long queue. */
+/** A quantum counts as no longer than this, which it takes on a CPU-starved machine. One pause must not look like a long queue. */
 export const QUANTUM_MS_MAX = 1;
 
 /** A principal with this many waiting datagrams may fill only this part of a queue, so that the others still fit. */

@@ -23,7 +23,7 @@ import type { Arrival, Router } from "./requests/router.ts";
  */
 export type Haste = "quick" | "heartbeat" | undefined;
 
-/** For the messages of home. */
+/** For the messages of the root group. */
 const HASTES: Partial<Record<Message["kind"], Haste>> = {
   heartbeat: "heartbeat",
   "heartbeat-ack": "heartbeat",

@@ -10,7 +10,7 @@ import { Compaction } from "./requests/writes/compaction.ts";
 import { Proposals } from "./requests/writes/proposals.ts";
 import type { State } from "./state/state.ts";
 
-/** The parts of a group that are made first, because the node's links and rights depend on those of home. */
+/** The parts of a group that are made first, because the node's links and rights depend on those of the root group. */
 export interface GroupCore {
   readonly consensus: Consensus;
   readonly state: State;
@@ -23,7 +23,7 @@ export interface GroupContext extends Omit<NodeContext, "alarms">, GroupCore {
   readonly group: GroupId;
   /** The members of this group; `roster` has those of the whole cluster. */
   readonly groupRoster: Pick<Roster, "members" | "nameOf">;
-  /** Outside home, each alarm names the group. */
+  /** Outside the root group, each alarm names the group. */
   readonly alarms: AlarmScope;
   readonly replies: Replies;
   readonly proposals: Proposals;

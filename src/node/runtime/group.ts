@@ -58,7 +58,7 @@ export class Group {
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
   readonly #notices: Notices;
-  /** Only home has it, because a node that returns would raise hundreds of alarms for its other groups. */
+  /** Only the root group has it, because a node that returns would raise hundreds of alarms for its other groups. */
   readonly #lag: LagAlarm | undefined;
   /** The values last passed to the protocol. */
   #leaseMs = 0;
@@ -254,7 +254,7 @@ export class Group {
     return this.queries.run() || isBehind;
   }
 
-  /** Checks all time-outs. */
+  /** Checks all timeouts. */
   tick(): void {
     if (this.#lacksElection() !== this.#fetchesElection) this.onDisk(this.#disk);
     this.peerSender.withdraw(this.consensus.view);
@@ -264,7 +264,7 @@ export class Group {
     this.keepHouse();
   }
 
-  /** The part of a tick that goes on while the protocol is quiescent: time-outs of reads, snapshots, and the state on disk. */
+  /** The part of a tick that goes on while the protocol is quiescent: timeouts of reads, snapshots, and the state on disk. */
   keepHouse(): void {
     const nowMs = this.context.clock.nowMs();
     this.queries.expire();

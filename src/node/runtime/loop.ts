@@ -61,7 +61,7 @@ interface LoopParts {
  *
  * The node has one timer, and each iteration brings it forward to the earliest deadline. A part that waits for an event
  * needs none, because the event brings an iteration. The next heartbeat is always a deadline, and a tick asks every part.
- * So slow time-outs need no deadline, and a forgotten one makes its work late by a heartbeat, but cannot stall it.
+ * So slow timeouts need no deadline, and a forgotten one makes its work late by a heartbeat, but cannot stall it.
  */
 export class Loop {
   readonly #context: NodeContext;

@@ -21,7 +21,7 @@ import type { AuditNotes } from "./requests/audit-notes.ts";
 import type { Space } from "./space/space.ts";
 
 /**
- * What all parts of a node share. A part takes this context, and the few neighbours that it works with as further
+ * What all parts of a node share. A part takes this context, and the few neighbors that it works with as further
  * arguments. The classes that this file imports cannot take it, because that would be a cycle.
  */
 export interface NodeContext extends NodeDeps, MembersView {

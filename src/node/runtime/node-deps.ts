@@ -28,7 +28,7 @@ export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 
 /** The node's certificate for TLS. Only the process's other ports use it. */
 export interface CertificateFile {
-  /** The certificate and its authority's, as PEM. Empty if the node has none. */
+  /** The certificate and its CA's, as PEM. Empty if the node has none. */
   read(): string;
   /** Replaces the key and the certificates on disk, or returns why it will not. */
   install(text: string): string | undefined;
@@ -42,7 +42,7 @@ export interface NodeDeps {
   /** Absent where the storage has no directory. */
   readonly marks?: DirectoryMarks;
   readonly network: Network;
-  /** Leads to the front process. Absent if the node has no TCP port. */
+  /** Leads to the gateway process. Absent if the node has no TCP port. */
   readonly gatewayStream?: MessageStream | undefined;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;
@@ -61,9 +61,9 @@ export interface NodeDeps {
   readonly unfragmentedBytes?: (to: Address) => number;
   /** The free space on the disk that `storage` is on. */
   readonly disk: () => DiskSpace;
-  /** The processor time that this process has used so far. */
+  /** The CPU time that this process has used so far. */
   readonly processorMs?: () => number;
-  /** Figures of the machine and the process, for status: name and value. */
+  /** Metrics of the machine and the process, for status: name and value. */
   readonly machine?: (() => Figures) | undefined;
   /** For the status. It answers soon also if the disk stalls. Absent where the storage has no directory. */
   readonly directorySize?: { bytes(shrinkStage: string): Promise<number | undefined> };
@@ -105,7 +105,7 @@ export interface NodeOptions {
   readonly moved?: readonly MovedMember[];
   /** The settings that should be the same at all members, as `status` reports them. */
   readonly settings?: ReadonlyMap<string, string>;
-  /** Where etcd's clients reach this node, if it has a door. */
+  /** Where etcd's clients reach this node, if it has an etcd listener. */
   readonly doorUrl?: string | undefined;
 }
 

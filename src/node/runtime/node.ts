@@ -47,7 +47,7 @@ const LINK_IDLE_MS = 30_000;
 const CLIENT_PROBE_MS_MAX = 2000;
 /** How long a stopping node waits for its disk. */
 const STOP_WRITES_MS_MAX = 2000;
-/** The front counts the cluster time on by its own clock, and samples round trips. So it gets a new view at least this often. */
+/** The gateway counts the cluster time on by its own clock, and samples round trips. So it gets a new view at least this often. */
 const VIEW_AGE_MS_MAX = 15_000;
 
 /** One member of a cluster. This class assembles the parts, and starts and stops them; `Loop` drives them. */
@@ -61,7 +61,7 @@ export class KvdNode {
   readonly #router: Router;
   readonly #loop: Loop;
 
-  /** Builds from the bottom up: home's log and state, the links, the members, the groups, and last the loop. */
+  /** Builds from the bottom up: the root group's log and state, the links, the members, the groups, and last the loop. */
   constructor(options: NodeOptions, deps: NodeDeps) {
     const { storage, clock, crypto, log, keys } = deps;
     const { identity } = storage;
@@ -157,12 +157,12 @@ export class KvdNode {
     return this.#status.of(this.#groups.home);
   }
 
-  /** The groups at this node, home first: for the lab, which checks their insides. */
+  /** The groups at this node, the root group first: for the simulator, which checks their insides. */
   get groups(): readonly Group[] {
     return this.#groups.all;
   }
 
-  /** The status with latencies and figures. Its counts go on changing, so copy what you keep. */
+  /** The status with latencies and metrics. Its counts go on changing, so copy what you keep. */
   measuredStatus(): NodeStatus {
     return this.#status.measured(this.#groups.home);
   }
@@ -206,12 +206,12 @@ export class KvdNode {
     return this.#context;
   }
 
-  /** For the problems that only the daemon or its front can see. */
+  /** For the problems that only the daemon or its gateway can see. */
   get alarms(): AlarmScope {
     return this.#context.alarms;
   }
 
-  /** The facts that the front acts on without asking. While each stays identical, the front's view needs no renewal. */
+  /** Node state that the gateway caches. It is sent again only when it changes. */
   news(): readonly unknown[] {
     const { roster, keyring, alarms } = this.#context;
     const { consensus, state, time } = this.#groups.home;
@@ -238,7 +238,7 @@ export class KvdNode {
     ];
   }
 
-  /** What the etcd door needs besides the status. `isFull`: this node would refuse a write for lack of space. */
+  /** What the etcd listener needs besides the status. `isFull`: this node would refuse a write for lack of space. */
   forEtcdApi(): {
     readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
     readonly principals: Pick<Principals, "rows" | "changes">;

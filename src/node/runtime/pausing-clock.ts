@@ -1,7 +1,7 @@
 import type { Clock } from "../../core/base/seams.ts";
 
 /**
- * The clock of a group's replica. It stands still while the group is quiescent, so none of the protocol's time-outs ends.
+ * The clock of a group's replica. It stands still while the group is quiescent, so none of the protocol's timeouts ends.
  * Pausing is safe because only the leader's lease relies on a clock, and a group with a lease never quiesces.
  */
 export class PausingClock {

@@ -20,7 +20,7 @@ export interface Origin {
   readonly onAnswer?: AnswerObserver | undefined;
   /** Counts the bytes of the answer, if a client has sent the request to this node. */
   readonly meter?: Meter | undefined;
-  /** Set if the front has asked. It takes the answer. */
+  /** Set if the gateway has asked. It takes the answer. */
   readonly call?: GatewayCall | undefined;
   /** If this is set, events leave only after it has reported that the asker still has the right to them. */
   readonly confirmRights?: (report: (refusal: Failure | undefined) => void) => void;
@@ -32,7 +32,10 @@ export interface Origin {
 
 /** The fields of every reply besides its body. The group keeps them up to date. */
 export interface ReplyHead {
-  /** Every slot below is applied here: a session that has seen this reply must never be shown less. Only home tells it. */
+  /**
+   * Every slot below is applied here: a session that has seen this reply must never be shown less. Only the root group
+   * tells it.
+   */
   applied: Slot;
   /** The store's revision there. */
   revision: number;
@@ -64,7 +67,7 @@ export class Replies {
 
   refuse(origin: Origin, reason: Failure): void {
     const { refusals, founding } = this.#context;
-    // While the cluster is not founded it does not help to wait for a leader.
+    // While the cluster is not bootstrapped it does not help to wait for a leader.
     const unfounded = reason.code === "no_leader" ? founding.reason : undefined;
     const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
     const body: ReplyBody = { kind: "failure", failure: explained };

@@ -25,7 +25,7 @@ export interface NamedEndpoint {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** Its public key; absent in a plain cluster. */
+  /** Its public key; absent in an unencrypted cluster. */
   readonly key?: Uint8Array | undefined;
 }
 

@@ -37,7 +37,7 @@ export function newClusterSecrets(
 }
 
 /**
- * Generates secrets for an existing plain cluster. Its membership has no public keys, so every file lists all
+ * Generates secrets for an existing unencrypted cluster. Its membership has no public keys, so every file lists all
  * of them. `taken` are the principal ids that the new admin must avoid.
  */
 export function addedClusterSecrets(

@@ -65,7 +65,7 @@ export interface Config {
   readonly tls: TlsSetting;
   /** Undefined when there is no HTTP interface. */
   readonly http: HttpSetting | undefined;
-  /** Undefined when there is no etcd door. */
+  /** Undefined when there is no etcd listener. */
   readonly etcd: EtcdSetting | undefined;
 }
 

@@ -13,7 +13,7 @@ import type { Config } from "./config.ts";
 import { parseNodeKeys } from "./node-keys-text.ts";
 
 /**
- * The data directory's keys; undefined for a plain node. Throws a ProgramError if they contradict the
+ * The data directory's keys; undefined for an unencrypted node. Throws a ProgramError if they contradict the
  * `security` setting.
  */
 export function keysOf({ data_dir: directory, security }: Config): NodeKeys | undefined {

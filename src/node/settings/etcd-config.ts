@@ -12,21 +12,21 @@ export const OWN_HOST = "member";
 export const hostsIn = (text: string | undefined): readonly string[] | undefined =>
   text?.split(",").map((host) => host.trim());
 
-/** The `etcd.*` settings of a door that is on. */
+/** The `etcd.*` settings of an enabled listener. */
 export interface EtcdSetting {
   readonly listen: Address;
   /** The only addresses of the machine at which it serves. Undefined: wherever it listens. */
   readonly hosts: readonly string[] | undefined;
-  /** Where clients reach the door, if that is not where it listens. */
+  /** Where clients reach the etcd listener, if that is not where it listens. */
   readonly advertise: Address | undefined;
-  /** The version of etcd that the door reports. */
+  /** The version of etcd that the etcd listener reports. */
   readonly version: string;
   /** For each list of a transaction. */
   readonly txnOperationsMax: number;
   /** A second port without TLS, for metrics and checks of health. */
   readonly metricsListen: Address | undefined;
   readonly metricsHosts: readonly string[] | undefined;
-  /** Whether the door has no TLS, wherever it listens. */
+  /** Whether the etcd listener has no TLS, wherever it listens. */
   readonly isPlain: boolean;
   readonly clientCert: (typeof CLIENT_CERT_RULES)[number];
   /** Whether every client certificate has all rights for as long as etcd's authentication is off. */
@@ -58,7 +58,7 @@ const PLAIN_RULE =
   "without encryption the etcd door listens only on loopback (127.0.0.1 or ::1), because every caller may do " +
   "everything; kvadm cluster new --out makes an encrypted cluster";
 
-/** Undefined when the door is off. */
+/** Undefined when the etcd listener is off. */
 export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
   const addressOf = (text = "off"): Address | undefined => (text === "off" ? undefined : parseEndpoint(text));
   const listen = addressOf(settings["etcd.listen"]);
@@ -91,7 +91,10 @@ export function etcdConflict(
   return isExposed ? { key: "etcd.listen", rule: PLAIN_RULE } : undefined;
 }
 
-/** Beyond loopback the door needs principals, and TLS unless the operator does without. Only the data directory tells whether the node has them. */
+/**
+ * Beyond loopback the etcd listener needs principals, and TLS unless the operator does without. Only the data
+ * directory tells whether the node has them.
+ */
 export function etcdOf(
   setting: EtcdSetting | undefined,
   hasKeys: boolean,
@@ -120,7 +123,7 @@ export function withOwnHost(config: EtcdConfig, member: Address): EtcdConfig {
   return { ...config, hosts, metricsHosts };
 }
 
-/** The URL that etcd's clients are given. A door that listens everywhere is on the host of its `member`. */
+/** The URL that etcd's clients are given. An etcd listener that listens everywhere is on the host of its `member`. */
 export function etcdUrlOf({ listen, advertise, tls }: EtcdConfig, member: Address): string {
   const host = ["0.0.0.0", "::"].includes(listen.host) ? member.host : listen.host;
   return `${tls === undefined ? "http" : "https"}://${formatEndpoint(advertise ?? { host, port: listen.port })}`;

@@ -14,7 +14,7 @@ export interface HttpConfig {
 /** `HttpConfig` before the default of `auth` is applied, which depends on whether the node has keys. */
 export type HttpSetting = Omit<HttpConfig, "auth"> & {
   readonly auth: HttpConfig["auth"] | undefined;
-  /** Set if a certificate names no user at the etcd door, so that it names none here either. */
+  /** Set if a certificate names no user in the etcd API, so that it names none here either. */
   readonly ignoresCertificates?: true;
 };
 

@@ -5,11 +5,11 @@ import { z } from "zod";
 import { readOwned } from "../../system/files/owner.ts";
 import { INHERITED_FILES } from "../storage/format/schema.ts";
 
-// A node that joins takes over the members' settings, such as their etcd door. `kvadm member add` asks one of them, the
+// A node that joins takes over the members' settings, such as their etcd listener. `kvadm member add` asks one of them, the
 // node file carries the answer, and `kvd init` stores it in the data directory. There it has less weight than any own setting.
 
 const SETTINGS_FILE = INHERITED_FILES.settings;
-/** The members' authorities of client certificates, and their revocation list. */
+/** The members' CAs of client certificates, and their revocation list. */
 export const TRUST_FILE = INHERITED_FILES.trust;
 /** The place for a revocation list that was too long to travel. Until the operator copies it there, the node does not start. */
 export const LIST_FILE = "inherited.crl";
@@ -45,7 +45,7 @@ export const REACHES: Readonly<Record<string, string>> = {
 };
 export const OWN_ADDRESS = "on for one address";
 
-/** The PEM texts of a node's `tls.ca` and `tls.crl`. `ca` is undefined if its own certificate's authorities serve. */
+/** The PEM texts of a node's `tls.ca` and `tls.crl`. `ca` is undefined if its own certificate's CAs serve. */
 export interface ClientTrust {
   readonly ca: string | undefined;
   /** Empty if the node has a list that it cannot send. */

@@ -12,7 +12,7 @@ import type { NodeKeys } from "../runtime/access/node-keys.ts";
 import { INHERITED, type Inherited } from "./inherited.ts";
 import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 
-/** The format for joining a plain cluster, which earlier versions also read. */
+/** The format for joining an unencrypted cluster, which earlier versions also read. */
 const FORMAT_PLAIN = 1;
 /** With keys. */
 const FORMAT_KEYS = 2;
@@ -29,11 +29,11 @@ export interface NodePlan {
   readonly genesis: Membership;
   /** The node's id in `joined`, or else in `genesis`. */
   readonly node: NodeId;
-  /** The membership that it was added by; undefined for a founding member. */
+  /** The membership that it was added by; undefined for an initial member. */
   readonly joined?: Membership;
-  /** Undefined in a plain cluster. */
+  /** Undefined in an unencrypted cluster. */
   readonly keys?: NodeKeys;
-  /** Its TLS key, certificate and authorities, as PEM. */
+  /** Its TLS key, certificate and CAs, as PEM. */
   readonly tls?: string;
   readonly inherited?: Inherited;
 }
@@ -126,7 +126,7 @@ export function plannedMember({ genesis, joined, node }: Omit<NodePlan, "cluster
   return member;
 }
 
-/** Whether the file adds keys to an existing node of a plain cluster, which already has a data directory. */
+/** Whether the file adds keys to an existing node of an unencrypted cluster, which already has a data directory. */
 export function isForExisting(plan: NodePlan): boolean {
   return plan.keys !== undefined && plannedMember(plan).key === undefined;
 }

@@ -1,4 +1,4 @@
-// The files that bootstrapped a cluster describe only its founders. After growth they would bootstrap a second cluster
+// The files that bootstrapped a cluster describe only its initial members. After growth they would bootstrap a second cluster
 // beside it, so they are retired. The mark is a comment, so that restores and earlier releases can still read the file.
 
 export const RETIRED_MARK = "# RETIRED";

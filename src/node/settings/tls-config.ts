@@ -6,7 +6,7 @@ import { CERTIFICATE_FILE, LOG_DIRECTORY } from "../storage/format/schema.ts";
 export interface TlsPaths {
   readonly cert: string;
   readonly key: string;
-  /** The authorities of client certificates. Without it, no client is asked for one. */
+  /** The CAs of client certificates. Without it, no client is asked for one. */
   readonly ca?: string | undefined;
   /** Whether each of them accepts clients, also one that has signed another. */
   readonly trustsRoots?: boolean | undefined;

@@ -28,7 +28,7 @@ export interface StorageDeps extends GuardDeps {
   readonly onPath?: (path: StoragePath) => void;
 }
 
-/** Marks work that goes on by itself. The lab runs many processes in one, and has to know whose work has failed. */
+/** Marks work that goes on by itself. The simulator runs many processes in one, and has to know whose work has failed. */
 export function detached<Result>(
   deps: Pick<StorageDeps, "onDetached">,
   work: Promise<Result>,

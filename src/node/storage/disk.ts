@@ -1,7 +1,7 @@
 import type { RowOperation } from "./format/record.ts";
 import type { Sizes } from "./sizes.ts";
 
-// The seam below the storage. `lmdb/system-disk.ts` is the real version, and the lab has a simulated one.
+// The seam below the storage. `lmdb/system-disk.ts` is the real version, and the simulator has a simulated one.
 
 export const PAGE_BYTES = 4096;
 /** A row with pages of its own has this much less than whole pages. */

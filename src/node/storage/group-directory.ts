@@ -30,12 +30,12 @@ interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
   readonly snapshots: FoundCopies;
 }
 
-/** The directory with a group's states and snapshots. Home's is the data directory itself. */
+/** The directory with a group's states and snapshots. The root group's is the data directory itself. */
 export function groupPath(root: string, group: GroupId): string {
   return group === ROOT_GROUP ? root : join(root, GROUPS_DIRECTORY, String(group));
 }
 
-/** The directories of home and of all other groups that have one. */
+/** The directories of the root group and of all other groups that have one. */
 export function groupPaths(root: string, files: Files): string[] {
   return [ROOT_GROUP, ...groupsOnDisk(root, files)].map((group) => groupPath(root, group));
 }
@@ -75,7 +75,7 @@ export class GroupDirectory {
     const path = await makeGroupPath(shared.root, group, shared.disk);
     const { identity, identityBody } = shared.log;
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
-    // Only home changes its members.
+    // Only the root group changes its members.
     const genesis = group === ROOT_GROUP ? identity.genesis : log.membership.membership;
     const quarantine = quarantineOf(path, shared.disk);
     const use = { clusterId: identity.clusterId, learned: log.learned, stateNumber };

@@ -1,7 +1,7 @@
 import { RING_SECTORS } from "./log/journal-layout.ts";
 import { BUILD_CHUNKS, CHUNK_BYTES } from "./snapshot.ts";
 
-/** The sizes that decide which path the storage takes. The lab scales them down, so that a short run takes every path. */
+/** The sizes that decide which path the storage takes. The simulator scales them down, so that a short run takes every path. */
 export const SIZES = {
   /** A divisor of RING_SECTORS. It must not change while a journal has commits. */
   ringSectors: RING_SECTORS,
@@ -9,7 +9,7 @@ export const SIZES = {
   commitSectorsMax: 256,
   /** What a common cloud disk writes in 20 ms. A commit has some ten pages of its own, so fewer would waste the disk. */
   piecePagesMin: 64,
-  /** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no processor time. */
+  /** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no CPU time. */
   piecePagesMax: 512,
   /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
   smallRowsMax: 2048,
@@ -25,7 +25,7 @@ export const SIZES = {
 
 export type Sizes = Readonly<typeof SIZES>;
 
-/** The paths that the lab counts, to show that its sizes reach all of them. */
+/** The paths that the simulator counts, to show that its sizes reach all of them. */
 export const STORAGE_PATHS = [
   "journal-commit",
   "commit-too-large",

@@ -30,7 +30,7 @@ export interface PeerRecord {
   readonly startCount: number;
   /** The nonce of the process that had this start count, and what was heard of its disk. Formats below 19 have neither. */
   readonly heard?: { readonly nonce: Uint8Array; readonly witnesses: readonly Witness[] };
-  /** The URL of its etcd door at that start. It is stored only with `heard`. */
+  /** The URL of its etcd listener at that start. It is stored only with `heard`. */
   readonly doorUrl?: string;
 }
 
@@ -162,7 +162,7 @@ export interface StateStorage extends AppliedState {
  */
 export type ShrinkOutcome = "shrunk" | "no-space" | "limited" | "damaged";
 
-/** The caller's side of a shrink, which moves the rows of a file into a new one, and deletes the old one. */
+/** The caller's side of a defragmentation, which moves the rows of a file into a new one, and deletes the old one. */
 export interface Shrink {
   /** Asked before each commit of the new file. */
   fits(bytes: number): boolean;
@@ -181,7 +181,7 @@ export interface Storage {
   /** The format on disk. Releases that do not know it refuse the directory. */
   readonly format: number;
   readonly peers: readonly PeerRecord[];
-  /** The groups on this disk besides home. The methods below take only these, and home. */
+  /** The groups on this disk other than the root group. The methods below take only these, and the root group. */
   readonly groups: readonly GroupId[];
   /**
    * Makes an empty log and state. `done` runs in a later callback once they are on disk, or with the limit of the machine that
@@ -224,7 +224,7 @@ export interface Storage {
    * written meanwhile, and none installed.
    */
   shrinkState(group: GroupId, shrink: Shrink): void;
-  /** Begins a census of the pages of a group's state, and for home also of the log, unless one is under way. */
+  /** Begins a census of the pages of a group's state, and for the root group also of the log, unless one is under way. */
   verifyPages?(group: GroupId): void;
   censusOf?(group: GroupId): CensusProgress | undefined;
   /** The entries that the group's log holds at and above its learned watermark. */

@@ -28,7 +28,7 @@ const x509 = () => import("./x509.ts");
 /** A certificate authority. Its key stays on the operator's machine. */
 export class Authority {
   readonly certificate: X509Certificate;
-  /** All certificates of its file, which nodes trust. There are several while one authority replaces another. */
+  /** All certificates of its file, which nodes trust. There are several while one CA replaces another. */
   readonly trusted: readonly X509Certificate[];
   readonly #key: KeyObject;
 
@@ -40,7 +40,7 @@ export class Authority {
 
   static async create(validMs = AUTHORITY_VALID_MS): Promise<Authority> {
     const { publicKey, privateKey } = newPair();
-    // Clients look an authority up by its name, so two clusters must not share one.
+    // Clients look a CA up by its name, so two clusters must not share one.
     const subject = { CN: `kvd authority ${randomBytes(4).toString("hex")}` };
     const certificate = (await x509()).signCertificate(
       { subject, publicKey, expiryMs: Date.now() + validMs, use: { kind: "authority" } },
@@ -49,7 +49,7 @@ export class Authority {
     return new Authority(certificate, [certificate], privateKey);
   }
 
-  /** Reads an authority's certificate and key, also from other tools. A ProgramError names an unusable file. */
+  /** Reads a CA's certificate and key, also from other tools. A ProgramError names an unusable file. */
   static read(directory: string): Authority {
     const [certPath, keyPath] = [join(directory, AUTHORITY_CERT_FILE), join(directory, AUTHORITY_KEY_FILE)];
     const [certText, keyText] = [readSavedText(certPath).text, readPrivateFile(keyPath)];
@@ -82,19 +82,19 @@ export class Authority {
     return !isExpired(certificate) && isSignedBy(certificate, this.certificate);
   }
 
-  /** The same authority with a new expiry. It keeps its key, so the certificates that it has issued stay valid. */
+  /** The same CA with a new expiry. It keeps its key, so the certificates that it has issued stay valid. */
   async extended(validMs = AUTHORITY_VALID_MS): Promise<Authority> {
     const old = this.certificate;
     if (!isSignedBy(old, old))
       throw problem("another authority has signed this one, so only that one can renew it");
     const fresh = (await x509()).extendCertificate(old, Date.now() + validMs, this.#key);
     const renewed = new Authority(fresh, this.trusted.with(this.trusted.indexOf(old), fresh), this.#key);
-    // This throws if nodes would refuse the clients of the renewed authority.
+    // This throws if nodes would refuse the clients of the renewed CA.
     await renewed.forClient("rehearsal", "0");
     return renewed;
   }
 
-  /** A node's PEM file: a new key, its certificate for these hosts and for loopback, and the trusted authorities. */
+  /** A node's PEM file: a new key, its certificate for these hosts and for loopback, and the trusted CAs. */
   async forNode(name: string, hosts: readonly string[], validMs = NODE_VALID_MS): Promise<string> {
     const subject = { CN: `kvd node ${name}`.slice(0, COMMON_NAME_CHARACTERS_MAX) };
     const use = { kind: "server", hosts: [...new Set([...hosts, ...LOOPBACK_HOSTS])] } as const;

@@ -21,8 +21,8 @@ export class Revocations {
   }
 
   /**
-   * Whether a client's certificate, or an authority above it, is revoked. etcd compares only serial numbers. But two
-   * issuers may use the same serial number, so an authority counts as revoked only on a list that may be from its issuer.
+   * Whether a client's certificate, or a CA above it, is revoked. etcd compares only serial numbers. But two
+   * issuers may use the same serial number, so a CA counts as revoked only on a list that may be from its issuer.
    */
   hasAnyOf(chain: readonly X509Certificate[]): boolean {
     return chain.some(({ raw, subject, issuer }, depth) => {

@@ -8,7 +8,7 @@ import type { Revocations } from "./revocations.ts";
 export interface TlsPair {
   readonly cert: string;
   readonly key: string;
-  /** The authorities of client certificates. */
+  /** The CAs of client certificates. */
   readonly ca?: string;
   /** Whether each of them accepts clients, as in etcd. */
   readonly trustsRoots?: boolean;
@@ -25,21 +25,21 @@ const TRUSTED = Buffer.from("300830060604551d2500", "hex");
 const NOT_FOR_CLIENTS = Buffer.from("300ca00a06082b06010505070302", "hex");
 
 /**
- * The authorities of a port. An authority that has signed another one in the list only completes the chain, and accepts no
- * clients, because a company's root also signs authorities for other purposes. The signer of the port's own certificate is exempt,
+ * The CAs of a port. A CA that has signed another one in the list only completes the chain, and accepts no
+ * clients, because a company's root also signs CAs for other purposes. The signer of the port's own certificate is exempt,
  * and with `trustsRoots` all are.
  */
 export class Trust {
   readonly #pair: TlsPair;
   readonly #authorities: readonly X509Certificate[];
-  /** The authorities that accept clients, each with the expiry of its chain. */
+  /** The CAs that accept clients, each with the expiry of its chain. */
   readonly #accepting: ReadonlyMap<X509Certificate, number>;
 
   constructor(pair: TlsPair) {
     const [own] = certificatesIn(pair.cert);
     const all = certificatesIn(pair.ca ?? "").filter((one) => one.ca || one.subject === one.issuer);
     const linked = pair.trustsRoots ? [] : all;
-    // OpenSSL does not check the purposes of an authority that is marked as trusted.
+    // OpenSSL does not check the purposes of a CA that is marked as trusted.
     const accepting = all
       .filter(({ keyUsage }) => keyUsage?.includes(CLIENT_PURPOSE) ?? true)
       .filter(
@@ -67,7 +67,7 @@ export class Trust {
     };
   }
 
-  /** Why a chain that TLS has verified is refused, whichever authority has signed it. */
+  /** Why a chain that TLS has verified is refused, whichever CA has signed it. */
   refusalOf(chain: readonly X509Certificate[]): string | undefined {
     const { revoked, allowedHosts } = this.#pair;
     if (revoked?.hasAnyOf(chain)) return "tls.crl revokes it";
@@ -76,7 +76,7 @@ export class Trust {
     return allowedHosts?.some(isFor) === false ? "it is valid for none of tls.allowed_hosts" : undefined;
   }
 
-  /** Until when a chain that TLS has verified is accepted, in ms since 1970. Zero if no authority accepts it. */
+  /** Until when a chain that TLS has verified is accepted, in ms since 1970. Zero if no CA accepts it. */
   acceptsUntilMs([first, ...rest]: readonly X509Certificate[]): number {
     if (first === undefined) return 0;
     let untilMs = 0;
@@ -89,7 +89,7 @@ export class Trust {
   }
 }
 
-/** An authority as PEM at which OpenSSL ends a chain. Without the mark, it would insist on a self-signed one. */
+/** A CA as PEM at which OpenSSL ends a chain. Without the mark, it would insist on a self-signed one. */
 export function anchorOf(authority: X509Certificate): string {
   return marked(authority, TRUSTED);
 }

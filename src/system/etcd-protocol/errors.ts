@@ -38,7 +38,7 @@ export class EtcdError extends Error {
 /** The connection or the stream ended before the server had given the call a status. */
 export class NoAnswerError extends EtcdError {}
 
-/** etcd's clients recognise these errors by their code and their exact text. */
+/** etcd's clients recognize these errors by their code and their exact text. */
 const KNOWN = {
   emptyKey: ["InvalidArgument", "etcdserver: key is not provided"],
   keyNotFound: ["InvalidArgument", "etcdserver: key not found"],

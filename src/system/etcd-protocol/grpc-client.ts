@@ -53,7 +53,7 @@ const RESPONSE_BYTES_MAX = 2 ** 30;
 const WINDOW_BYTES = 4 * 2 ** 20;
 const BY_NAME = new Map(METHODS.map((method) => [`${method.service}.${method.name}`, method]));
 
-/** A client of one etcd server, or of one door. It connects again after a loss, but never repeats a call. */
+/** A client of one etcd server, or of one node's etcd API. It connects again after a loss, but never repeats a call. */
 export class GrpcClient {
   readonly #url: string;
   readonly #tls: GrpcTls;

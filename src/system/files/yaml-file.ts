@@ -17,7 +17,7 @@ export interface YamlText {
   readonly problems: readonly LineProblem[];
 }
 
-/** No-break spaces from web pages and word processors, in the indentation or after a colon. */
+/** No-break spaces from web pages and word CPUs, in the indentation or after a colon. */
 const FOREIGN_BLANK = /[\u00a0\u202f]/g;
 const LEADING_BLANKS = /(?:^|:)[^\S\n]+/gm;
 /** Report at most this many problems: more would not help, and explaining each one parses the text again. */

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import type * as Lmdb from "lmdb";
 
-// The *engine* is the native part of the lmdb package. Its published binary has defects, so the build compiles a mended one
+// The *engine* is the native part of the lmdb package. Its published binary has defects, so the build compiles a patched one
 // (`scripts/engine/`). This module makes lmdb load that binary. Import lmdb only from here: two engines in one process would
 // not know of each other's locks.
 
@@ -31,7 +31,7 @@ interface Choice {
 const choice = (getEnvironmentData(CHOICE_KEY) as Choice | undefined) ?? { whyUnpatched: findObstacle() };
 setEnvironmentData(CHOICE_KEY, choice);
 
-/** Why lmdb runs on another binary than the mended one. Undefined if the engine is mended. */
+/** Why lmdb runs on a binary other than the patched one. Undefined if the engine is patched. */
 export const { whyUnpatched } = choice;
 export const lmdb = whyUnpatched === undefined ? loadPatched() : (load("lmdb") as LmdbModule);
 

@@ -54,7 +54,7 @@ export class EndSignals {
     return this.#over.signal;
   }
 
-  /** The exit status for the first signal, if one has come. */
+  /** The exit code for the first signal, if one has come. */
   get status(): ShellStatus | undefined {
     return this.#first === undefined ? undefined : statusOf(this.#first);
   }

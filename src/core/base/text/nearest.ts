@@ -1,4 +1,4 @@
-/** The number of single-letter edits between two names. Swapping two neighbours counts as one edit. */
+/** The number of single-letter edits between two names. Swapping two neighbors counts as one edit. */
 function distance(left: string, right: string): number {
   const rows: number[][] = [];
   for (let i = 0; i <= left.length; i++) {

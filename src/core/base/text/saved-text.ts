@@ -27,7 +27,7 @@ const ENCODER = new TextEncoder();
 const LINE_END = 10;
 const RETURN = 13;
 const PIECE_BYTES = 128 * 1024;
-/** This many bytes are enough to recognise the encoding. */
+/** This many bytes are enough to recognize the encoding. */
 const MARK_BYTES_MAX = 4;
 /**
  * Spaces and characters without a width. Editors, web pages and old systems leave them at the ends of a text.
@@ -137,7 +137,7 @@ function foreignReason(line: Uint8Array, at: number): string {
  * Converts a text that arrives in pieces to UTF-8 without a byte order mark. UTF-8 passes through unchecked.
  */
 export class Utf8Converter {
-  /** The first bytes, held back until there are enough to recognise the encoding. */
+  /** The first bytes, held back until there are enough to recognize the encoding. */
   #head: Uint8Array = EMPTY_BYTES;
   #convert: ((piece: Uint8Array, isLast: boolean) => Uint8Array) | undefined;
 

@@ -30,7 +30,7 @@ export type AccessChange =
   /** Replaces the role's grant for the same interval, if it has one. */
   | { readonly kind: "add-grant"; readonly name: string; readonly grant: Grant }
   | ({ readonly kind: "delete-grant"; readonly name: string } & KeyInterval)
-  /** Whether the etcd doors of a plain cluster demand a login. */
+  /** Whether the etcd API of an unencrypted cluster requires authentication. */
   | { readonly kind: "set-auth"; readonly isEnabled: boolean };
 
 const OWN_RIGHTS = { role: oneOf(ROLES), prefix: BYTES, grants: GRANTS };

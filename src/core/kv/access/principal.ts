@@ -20,7 +20,7 @@ export interface Extension {
   readonly grants: readonly Grant[];
   /** The named roles whose grants it has too, ascending. */
   readonly roles: readonly string[];
-  /** The bcrypt hash of the password with which it logs in at an etcd door. */
+  /** The bcrypt hash of the password for the etcd API. */
   readonly passwordHash: string;
 }
 

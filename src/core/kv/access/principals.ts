@@ -66,7 +66,7 @@ export class Principals {
     return this.#changes;
   }
 
-  /** Whether the etcd doors demand a login even if the cluster is plain. */
+  /** Whether the etcd API requires authentication even in an unencrypted cluster. */
   get isAuthEnabled(): boolean {
     return this.#rows.has(AUTH_ROW);
   }

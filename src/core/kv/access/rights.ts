@@ -31,7 +31,10 @@ export function rightsOf(id: string, principal?: Omit<Principal, "former">): Rig
   return grants === undefined ? { id, role, prefix, serial } : { id, role, prefix, serial, grants };
 }
 
-/** All rights, for a member's root or a certificate that a door trusts without a principal. The name is the author of its changes. */
+/**
+ * All rights, for a member's root or a certificate that an etcd listener trusts without a principal. The name is the
+ * author of its changes.
+ */
 export function trustedRights(name: string): Rights {
   return { id: name, role: "admin", prefix: EMPTY_BYTES, serial: TRUSTED_SERIAL };
 }

@@ -47,7 +47,7 @@ export function clockEventIn({
   return { kind, group, fromMs: Date.parse(first), untilMs: Date.parse(second) };
 }
 
-/** The doubts after one more entry. A standstill is among them only while it lasts. */
+/** The periods of clock uncertainty after one more entry. A standstill is among them only while it lasts. */
 export function withEntry(
   doubts: readonly ClockUncertainty[],
   note: AuditNote,

@@ -32,11 +32,11 @@ export interface Act {
 
 /** An act, with who did it, from where and when. */
 export interface AuditNote extends Act {
-  /** The principal's id. Empty in a plain cluster, and for a sender with a node's own key. */
+  /** The principal's id. Empty in an unencrypted cluster, and for a sender with a node's own key. */
   readonly who: string;
   /** The sender's IP address. */
   readonly source: string;
-  /** In ms since 1970. 0 stands for the time at which home files the note. */
+  /** In ms since 1970. 0 stands for the time at which the root group files the note. */
   readonly wallMs: number;
 }
 

@@ -49,7 +49,7 @@ interface ClientHistory {
   /** For a client with a principal: the text of its id alone. */
   readonly unboundText: string | undefined;
   readonly client: Uint8Array;
-  /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the processor's cache. */
+  /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the CPU's cache. */
   readonly results: SerialMap<ExecutedRow>;
   latest: ExecutedRecord | undefined;
 }
@@ -60,7 +60,7 @@ export type Verdict =
   | { readonly kind: "execute"; readonly history: ClientHistory };
 
 /**
- * Recognises requests that were executed before. Only cluster time decides whether a record counts, so dropping a
+ * Recognizes requests that were executed before. Only cluster time decides whether a record counts, so dropping a
  * record late changes no answer. Each record carries its client's acknowledgement and keep-time so far. The stored
  * rows therefore rebuild this table exactly: a row is dropped only when later rows supersede all of it, or when it is
  * the oldest and has expired.

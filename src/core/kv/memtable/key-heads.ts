@@ -22,7 +22,7 @@ export const SHORT_KEY_BYTES_MAX = ENTRY_BYTES - KEY_OFFSET;
 /**
  * The revisions and version of each key in a generation, indexed by the key's number. A put needs nothing else. The
  * keys' last changes hold the same data, but they are scattered over megabytes of blocks, where each lookup would miss
- * the processor's caches several times.
+ * the CPU's caches several times.
  */
 export class KeyHeads {
   #bytes = new Uint8Array(ENTRIES_MIN * ENTRY_BYTES);

@@ -42,7 +42,7 @@ const NO_BLOCK = new DataView(new ArrayBuffer(0));
 /**
  * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
  * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
- * and then mark it again and again, which took a fifth of a busy node's processor time.
+ * and then mark it again and again, which took a fifth of a busy node's CPU time.
  *
  * Reads return copies, because the blocks are used again.
  */

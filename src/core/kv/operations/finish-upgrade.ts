@@ -5,7 +5,7 @@ import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
 /**
- * Ends the way back to earlier releases. The operation itself changes nothing: its batch raises the cluster version, as
+ * Rules out a downgrade to earlier releases. The operation itself changes nothing: its batch raises the cluster version, as
  * every batch has the version that its commands need.
  */
 export const finishUpgrade = operation({

@@ -19,7 +19,7 @@ import { operation } from "./operation.ts";
 
 const MAP_FIELDS = { epoch: count(1, "epoch"), changes: field("bytes", 2, "changes") };
 
-/** Changes the map in home, if it still has the epoch for which the changes were planned. */
+/** Changes the map in the root group, if it still has the epoch for which the changes were planned. */
 export const changeMap = operation({
   kind: "change-map",
   type: 60,

@@ -28,7 +28,7 @@ import {
 import type { ShardSet } from "./shard.ts";
 import { entryFor, hasPrefix, SCOPE_FIELDS, shardBit } from "./shard.ts";
 
-/** One change of the map. Operators say where shards belong; home's leader makes the moves. */
+/** One change of the map. Operators say where shards belong; the root group's leader makes the moves. */
 export type MapChange = RoutineChange | Repair;
 
 type RoutineChange =
@@ -36,7 +36,7 @@ type RoutineChange =
   | { readonly kind: "add-group"; readonly members: readonly NodeId[]; readonly isPinned: boolean }
   | { readonly kind: "retire-group"; readonly id: GroupId }
   | { readonly kind: "drop-group"; readonly id: GroupId }
-  /** Shards a prefix or changes its targets. It stops being sharded when all of it is in home and stays there. */
+  /** Shards a prefix or changes its targets. It stops being sharded when all of it is in the root group and stays there. */
   | { readonly kind: "assign"; readonly prefix: Uint8Array; readonly targets: readonly GroupId[] }
   /** Begins to move the first misplaced shard, with all others that go the same way. */
   | { readonly kind: "begin-move" }

@@ -5,7 +5,7 @@ import { BOOLEAN, checked, listOf, optional, struct, WHOLE } from "../../base/sh
 import type { Scope, ShardSet } from "./shard.ts";
 import { hasPrefix, SCOPE_FIELDS, SHARD_COUNT, shardBit, shardOf } from "./shard.ts";
 
-/** A group besides home. Its members never change: a new group with other members takes its shards instead. */
+/** A group other than the root group. Its members never change: a new group with other members takes its shards instead. */
 export interface ShardGroup {
   readonly id: GroupId;
   /** Ascending. */
@@ -44,7 +44,7 @@ export interface Handoff {
   readonly adoptedAt: number;
 }
 
-/** Which group serves which keys. Home keeps it, and every node has a copy. */
+/** Which group serves which keys. The root group keeps it, and every node has a copy. */
 export interface ShardMap {
   /** Rises by one with each change; 0 for a cluster that was never sharded. */
   readonly epoch: number;
@@ -55,7 +55,7 @@ export interface ShardMap {
   readonly prefixes: readonly ShardedPrefix[];
   /** The one move that is under way. It ends when the source group has deleted its rows. */
   readonly move: Move | undefined;
-  /** Set when an operator has cancelled that move. Home stores it beside the map, and clients do not learn it. */
+  /** Set when an operator has cancelled that move. The root group stores it beside the map, and clients do not learn it. */
   readonly isCancelled?: true;
   /** The latest moves whose shards have changed their owner, oldest first. */
   readonly past: readonly (Move & Handoff)[];

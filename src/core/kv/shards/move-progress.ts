@@ -5,7 +5,7 @@ import type { MoveStep } from "./move-step.ts";
 import type { MovePart, OwnedShards } from "./owned-shards.ts";
 import type { CopyCursor, CopyPage } from "./page.ts";
 
-/** The next request that home's leader has to send for a move. */
+/** The next request that the root group's leader has to send for a move. */
 export type Errand =
   | { readonly kind: "step"; readonly group: GroupId; readonly step: MoveStep }
   /** A linearizable read at the source group. */
@@ -46,7 +46,7 @@ export function leftoverOf({ group, part }: OwnedShards, { epoch, move, past }: 
 }
 
 /**
- * Decides the next request of a move from the answers so far. None of this is stored: a new leader of home starts
+ * Decides the next request of a move from the answers so far. None of this is stored: a new leader of the root group starts
  * with nothing, repeats the first steps, and learns from their answers where the move stands.
  */
 export class MoveProgress {
@@ -74,7 +74,7 @@ export class MoveProgress {
     // After the release the target group may have adopted the shards, so the move goes on.
     if (!stage.isCancelled || (source?.kind === "released" && !stage.isSourceLost)) return this.#copy(stage);
     if (!isSourceDone) return step(move.from, "cancel", move);
-    // A lost source group may have released the shards, and then only the target group can rule out an adoption. Home
+    // A lost source group may have released the shards, and then only the target group can rule out an adoption. The root group
     // must end its part before its map changes. Any other target group is not needed: see `leftoverOf`.
     const isTargetDone = target?.kind === "forgotten" || (move.to !== ROOT_GROUP && !stage.isSourceLost);
     return isTargetDone ? change({ kind: "drop-move" }) : step(move.to, "cancel", move);

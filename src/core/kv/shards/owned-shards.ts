@@ -82,12 +82,12 @@ export class OwnedShards {
     return this.#encoded;
   }
 
-  /** Empty except in home. */
+  /** Empty except in the root group. */
   get map(): ShardMap {
     return this.#map;
   }
 
-  /** The shards that the group serves. Home lists every sharded prefix, and serves all keys outside of them. */
+  /** The shards that the group serves. The root group lists every sharded prefix, and serves all keys outside of them. */
   get held(): readonly Scope[] {
     return this.#held;
   }
@@ -101,7 +101,7 @@ export class OwnedShards {
     return this.#part;
   }
 
-  /** Whether this is home, and it has every key. */
+  /** Whether this is the root group, and it has every key. */
   get isWhole(): boolean {
     return this.group === ROOT_GROUP && this.#held.length === 0;
   }

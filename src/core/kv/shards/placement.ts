@@ -59,7 +59,10 @@ export function groupWithoutMajority(map: ShardMap, nodes: readonly NodeId[]): S
   );
 }
 
-/** A chain of hand-overs: each node takes the lead of its group and, unless it is the last, gives up the next group. */
+/**
+ * A chain of leadership transfers: each node becomes the leader of its group and, unless it is the last, gives up the
+ * next group.
+ */
 type Chain = readonly (readonly [ShardGroup, NodeId])[];
 
 /**
@@ -72,7 +75,7 @@ export function preferredLeaders(map: ShardMap, alive: readonly NodeId[]): Reado
   return spreadLeaders(groups, alive, spreadLeaders(groups, all, new Map()));
 }
 
-/** Each group without a leader adds to the load of the least loaded node that a chain of hand-overs can reach. */
+/** Each group without a leader adds to the load of the least loaded node that a chain of leadership transfers can reach. */
 function spreadLeaders(
   all: readonly ShardGroup[],
   alive: readonly NodeId[],

@@ -33,14 +33,14 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
   return targets;
 }
 
-/** The groups, besides home, over which a prefix is to be spread. */
+/** The groups, other than the root group, over which a prefix is to be spread. */
 export function targetGroups({ targets }: Pick<ShardedPrefix, "targets">): readonly GroupId[] {
   return [...new Set(targets)].filter((id) => id !== ROOT_GROUP);
 }
 
 export interface Spread {
   readonly prefix: Uint8Array;
-  /** The number of groups; 0 merges the prefix back into home. */
+  /** The number of groups; 0 merges the prefix back into the root group. */
   readonly groups: number;
   /** The nodes that may become members of new groups. */
   readonly nodes: readonly NodeId[];
@@ -74,7 +74,7 @@ export function spreadPlan(
   return changes;
 }
 
-/** Gives a group's shards to the other groups of their prefix, or to home if there are none, and retires it. */
+/** Gives a group's shards to the other groups of their prefix, or to the root group if there are none, and retires it. */
 export function removalPlan(map: ShardMap, id: GroupId): readonly MapChange[] {
   return retiring(map, id, (targets) => {
     const others = targetGroups({ targets }).filter((other) => other !== id);

@@ -7,7 +7,7 @@
  * 4. A leader gives way to a voter under which a write costs much less (`write-cost.ts`).
  *
  * The rule compares members with each other, so a fault that all of them share moves nothing. It judges one moment; its caller
- * acts only on advice that lasts. The lead moves by an ordinary hand-over, so the rule affects only speed and liveness.
+ * acts only on advice that lasts. It uses an ordinary leadership transfer, so the rule affects only speed and liveness.
  */
 import type { NodeId } from "../../base/ids.ts";
 import { FITNESS_LEVELS, type Fitness, isClearlyFitter, isUnfit, isWorse } from "../fitness.ts";
@@ -22,7 +22,7 @@ const STALL_MS_MIN = 2_000;
 const STALL_FACTOR = 10;
 /** A leader that has been full for this long is not about to free space. */
 const FULL_MS = 3_000;
-/** A tight successor may soon be full too. This pause keeps the lead from circling among such members. */
+/** A tight successor may soon be full too. This pause keeps leadership from circling among such members. */
 const TIGHT_PAUSE_MS = 60_000;
 
 /** A voter that could take over at once, as its acknowledgements describe it. */

@@ -8,7 +8,7 @@
  *
  * Two nodes may stand at once, and then the higher ballot wins. A random part of each wait makes that rare, and a node whose
  * ballot has failed backs off. A node that is far behind gives way to one that can serve sooner. All of this affects only
- * liveness. Source: Ongaro 2014, 3.4 (random time-outs), 9.6 (pre-vote).
+ * liveness. Source: Ongaro 2014, 3.4 (random timeouts), 9.6 (pre-vote).
  */
 import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
@@ -17,7 +17,7 @@ import type { Configuration } from "../membership/configuration.ts";
 import type { VoterSet } from "../membership/quorum.ts";
 import { FailureDetector } from "./failure-detector.ts";
 
-/** A node waits up to this share of the time-out longer. Little is enough, because Paxos has no split votes. */
+/** A node waits up to this share of the timeout longer. Little is enough, because Paxos has no split votes. */
 const SPREAD = 0.1;
 /** After a failed ballot a node waits this many times as long. */
 const BACK_OFF = 2;
@@ -26,7 +26,7 @@ const ELECTION_COMMITS = 4;
 /** With proof, a node repeats its pre-vote this soon. A voter that has denied it may have the proof by then. */
 const RETRY_MS = HEARTBEAT_MS;
 
-/** A node that is far behind does not stand for this many time-outs, so that a better one can win after a back-off. */
+/** A node that is far behind does not stand for this many timeouts, so that a better one can win after a back-off. */
 const GIVE_WAY_TIMEOUTS = BACK_OFF + 1;
 /** The better node may be unable to lead. So a node gives way only once in this many, and may lead in between. */
 const GIVE_WAY_EVERY_TIMEOUTS = 10 * GIVE_WAY_TIMEOUTS;
@@ -42,11 +42,11 @@ interface PreVote {
 export class Election {
   private readonly _configuration: Pick<Configuration, "quorum">;
   private readonly _random: Random;
-  /** Watches the leader. It is reset when this node promises a candidate, who then gets one time-out. */
+  /** Watches the leader. It is reset when this node promises a candidate, who then gets one timeout. */
   private readonly _detector: FailureDetector;
   /**
    * When this process started; undefined once it has met a leader or a candidate. Until then it knows no leader
-   * that could merely be slow, so it waits only for the shortest time-out.
+   * that could merely be slow, so it waits only for the shortest timeout.
    */
   private _startedMs: number | undefined;
   private _waitMs = 0;
@@ -55,7 +55,7 @@ export class Election {
   private _leaderBallot: Ballot = BALLOT_ZERO;
   private _preVote: PreVote | undefined;
   private _gaveWayMs: number | undefined;
-  /** An unfit node waits one more time-out before it stands, so that a fit one comes first. */
+  /** An ineligible node waits one more timeout before it campaigns, so that an eligible node goes first. */
   isUnfit = false;
   /** While a candidate gathers promises: how long a commit takes here. The candidate has to wait for several in a row. */
   commitMs = 0;
@@ -113,7 +113,7 @@ export class Election {
     return this._timeoutsSinceGivingWay(nowMs) < GIVE_WAY_TIMEOUTS;
   }
 
-  /** Waits for a whole new time-out from now on, and gives up a pre-vote under way. */
+  /** Waits for a whole new timeout from now on, and gives up a pre-vote under way. */
   restart(nowMs: number): void {
     const timeoutMs = this._startedMs === undefined ? this._detector.timeoutMs : ELECTION_TIMEOUT_MS_MIN;
     const spreadMs = this._random.below(Math.ceil(SPREAD * timeoutMs));
@@ -130,7 +130,7 @@ export class Election {
       this._hasFailed = false;
       this.restart(nowMs);
     } else {
-      // This runs for every Accept, so it uses the last random time-out again.
+      // This runs for every Accept, so it uses the last random timeout again.
       this._deadlineMs = nowMs + this._waitMs;
     }
   }
@@ -148,7 +148,7 @@ export class Election {
   }
 
   /**
-   * Call when this node has promised a candidate. The candidate gets one time-out to become leader, and the
+   * Call when this node has promised a candidate. The candidate gets one timeout to become leader, and the
    * old leader no longer counts.
    */
   onPromised(nowMs: number): void {

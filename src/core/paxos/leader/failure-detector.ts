@@ -8,7 +8,7 @@
  * - *Silence.* A frozen process, a dead machine and a cut look the same as a busy member. So a silent member is
  *   suspected only after the node's `election_timeout`.
  *
- * A suspicion may be wrong: a firewall can refuse for a live member, and members may differ in their time-outs. The next
+ * A suspicion may be wrong: a firewall can refuse for a live member, and members may differ in their timeouts. The next
  * message of the member ends it. So it only starts or grants a pre-vote, or makes a leader step down. Promises, leases
  * and reads never rely on it. Source: Chandra and Toueg 1996, "Unreliable failure detectors for reliable distributed
  * systems".
@@ -66,7 +66,7 @@ export class FailureDetector {
     this._sinceMs = nowMs;
   }
 
-  /** Whether it has watched for a whole time-out. Until then, a member that it has not heard may well be alive. */
+  /** Whether it has watched for a whole timeout. Until then, a member that it has not heard may well be alive. */
   hasWaited(nowMs: number): boolean {
     return nowMs - this._sinceMs >= this.timeoutMs;
   }

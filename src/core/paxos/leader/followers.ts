@@ -33,7 +33,7 @@ export class Followers {
     this._progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
 
-  /** Call after a pause of this process: nothing heard before it counts. The voters get one time-out to answer again. */
+  /** Call after a pause of this process: nothing heard before it counts. The voters get one timeout to answer again. */
   onPause(nowMs: number): void {
     this._detector.reset(nowMs);
   }
@@ -43,7 +43,7 @@ export class Followers {
     return quorum.isQuorum(this._votersWhere(quorum, (voter) => this._detector.trusts(voter, nowMs)));
   }
 
-  /** Whether this leader has heard no quorum for a whole time-out. */
+  /** Whether this leader has heard no quorum for a whole timeout. */
   hasLostQuorum(quorum: QuorumSystem, nowMs: number): boolean {
     return this._detector.hasWaited(nowMs) && !this.hasQuorum(quorum, nowMs);
   }
@@ -86,7 +86,7 @@ export class Followers {
     );
   }
 
-  /** Such a voter would never stand, and the group would take no writes until the hand-over has failed. */
+  /** Such a voter would never stand, and the group would take no writes until the leadership transfer has failed. */
   lacksState(node: NodeId): boolean {
     return this._progress.get(node)?.lacksState === true;
   }
@@ -121,7 +121,7 @@ export class Followers {
     return quorum.voters.filter((voter) => mayLead(voter) && isClearlyFitter(this.fitness(voter), fitness));
   }
 
-  /** Whether a quorum could store a new leader's first entry. If not, a hand-over would end the reads too. */
+  /** Whether a quorum could store a new leader's first entry. If not, a leadership transfer would end the reads too. */
   canElect(quorum: QuorumSystem, own: Fitness, nowMs: number): boolean {
     return this._hasQuorumAbove("exhausted", own, quorum, nowMs);
   }
@@ -141,7 +141,7 @@ export class Followers {
     return quorum.isQuorum(this._votersWhere(quorum, isAbove, isWorse(level, own)));
   }
 
-  /** A new leader gives each voter one time-out to answer. */
+  /** A new leader gives each voter one timeout to answer. */
   private _mayBeUp(voter: NodeId, nowMs: number): boolean {
     return this._detector.trusts(voter, nowMs) || !this._detector.hasWaited(nowMs);
   }

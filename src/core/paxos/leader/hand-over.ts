@@ -7,7 +7,7 @@ const PHASE_WRITES = 4;
 const PHASE_MS_MAX = 6_000;
 const RESEND_MS = 200;
 
-/** A hand-over has succeeded or failed after this long, in a cluster in which a write takes `costMs`. */
+/** A leadership transfer has succeeded or failed after this long, in a cluster in which a write takes `costMs`. */
 export function handOverMsMax(costMs: number): number {
   return 2 * Math.min(PHASE_MS_MAX, PHASE_MS_MIN + PHASE_WRITES * costMs);
 }
@@ -19,11 +19,11 @@ type HandOverState =
 
 const NONE: HandOverState = { kind: "none" };
 
-/** The leader's next step in a hand-over. */
+/** The leader's next step in a leadership transfer. */
 export type HandOverStep = "nothing" | "send" | "prepare-again";
 
 /**
- * The leader's side of a hand-over to another voter: stop proposing, wait until the target is up to date,
+ * The leader's side of a leadership transfer to another voter: stop proposing, wait until the target is up to date,
  * then ask it to stand. From then on nothing is proposed at this ballot again, even if no answer comes.
  * Source: Ongaro 2014, 3.10.
  */
@@ -78,7 +78,7 @@ interface RequestToStand {
 }
 
 /**
- * The target's side of a hand-over. It keeps the request to stand until this node has learned everything that
+ * The target's side of a leadership transfer. It keeps the request to stand until this node has learned everything that
  * its predecessor had chosen.
  */
 export class TakeOver {

@@ -2,18 +2,18 @@
  * The time between two heartbeats. Each heartbeat wakes every member, and that is most of what a quiet cluster costs.
  *
  * A leader with work keeps the quick pace, HEARTBEAT_MS. A leader without work slows down as far as all members allow. Each
- * member names the longest period that its election time-out can bear, in its answer to a round. Each heartbeat names the
+ * member names the longest period that its election timeout can bear, in its answer to a round. Each heartbeat names the
  * period until the next one, so a follower knows when that is overdue.
  *
  * An answer allows only one slow period. So a member that is silent or behind brings the quick pace back, and a lossy path
- * still gets many heartbeats within one time-out. A member before 0.7.0 names no period, and so allows none.
+ * still gets many heartbeats within one timeout. A member before 0.7.0 names no period, and so allows none.
  */
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS, HEARTBEAT_MS_MAX, HEARTBEATS_PER_LEASE } from "../../base/limits.ts";
 
 const HEARTBEATS_PER_TIMEOUT = 5;
 
-/** The longest period that a member with this election time-out allows. */
+/** The longest period that a member with this election timeout allows. */
 export function periodMsMaxOf(electionTimeoutMs: number): number {
   return Math.min(HEARTBEAT_MS_MAX, Math.floor(electionTimeoutMs / HEARTBEATS_PER_TIMEOUT));
 }
@@ -25,7 +25,7 @@ export class HeartbeatPace {
   private readonly _allowedMs = new Map<NodeId, number>();
   private _periodMs = HEARTBEAT_MS;
 
-  /** `periodMsMax` is what the leader's own time-out allows. */
+  /** `periodMsMax` is what the leader's own timeout allows. */
   constructor(periodMsMax: number) {
     this._periodMsMax = periodMsMax;
   }

@@ -48,7 +48,7 @@ export interface LeadershipStart extends Recovery {
 /** Tells the proposer what to do after `settle`. */
 export type LeadershipStep = "continue" | "prepare-again" | "recover-more";
 
-/** One node's leadership at one ballot: phase 2, heartbeats, reads, hand-over and membership changes. */
+/** One node's leadership at one ballot: phase 2, heartbeats, reads, leadership transfer and membership changes. */
 export class Leadership implements LeaderPosition, MembershipChangeLeader {
   readonly ballot: Ballot;
   private readonly _deps: LeadershipDeps;
@@ -95,7 +95,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /**
-   * Whether an entry of this ballot is chosen, and a quorum was heard of within one time-out before `nowMs`.
+   * Whether an entry of this ballot is chosen, and a quorum was heard of within one timeout before `nowMs`.
    */
   isServingAt(nowMs: number): boolean {
     return this._phaseTwo.isSettled && this._followers.hasQuorum(this._deps.quorum, nowMs);
@@ -163,7 +163,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return this._followers.quorumSpace(this._deps.quorum, this._nowMs);
   }
 
-  /** Whether `voter` would have to give up the lead to a fitter one. `own` is this leader's fitness. */
+  /** Whether `voter` would have to transfer leadership to a healthier voter. `own` is this leader's fitness. */
   mustStepAside(voter: NodeId, own: Fitness): boolean {
     const fitness = voter === this._deps.self ? own : this._followers.fitness(voter);
     return isUnfit(fitness) && (isClearlyFitter(own, fitness) || this._fitterThan(fitness, own).length > 0);
@@ -318,7 +318,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   announce(): void {
     if (!this._phaseTwo.isUnannounced) return;
     this._announcementMs = this._nowMs;
-    // A hand-over waits for the target's answer that it has learned everything.
+    // A leadership transfer waits for the target's answer that it has learned everything.
     const wantsAnswers = this.isHandingOver || this._nowMs >= this._roundDueMs() - ROUND_EARLY_MS;
     if (wantsAnswers) this.startRound();
     else this._sendHeartbeat(NO_ROUND, 0);

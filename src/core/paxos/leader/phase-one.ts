@@ -206,7 +206,7 @@ export class PhaseOne {
     if (!this._quorum.isConclusive(this._definiteAt(slot, log))) return undefined;
     if (own === undefined) return best === undefined ? NOOP : best.value;
     if (best === undefined || own.ballot > best.ballot) return own.value;
-    // When both values are equal, use this node's own object, so that its proposer recognises it.
+    // When both values are equal, use this node's own object, so that its proposer recognizes it.
     if (equalValues(own.value, best.value)) return own.value;
     assert(own.ballot < best.ballot, `I5: two proposals at one ballot for slot ${slot}`);
     return best.value;

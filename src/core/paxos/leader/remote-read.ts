@@ -56,7 +56,7 @@ export class RemoteRead {
     this._sendNext(asking);
   }
 
-  /** When the oldest question is to be given up: after its time-out, or at once if it went to another leader. */
+  /** When the oldest question is to be given up: after its timeout, or at once if it went to another leader. */
   dueMs(leader: NodeId): number {
     const [question] = this._questions;
     if (question === undefined) return Number.POSITIVE_INFINITY;

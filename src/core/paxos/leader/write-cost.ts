@@ -3,9 +3,9 @@
  *
  * A write is chosen once a quorum has it on disk. For a follower that takes one *exchange* with the leader, which is a message
  * and its answer, and then one commit. The leader's own disk counts too, because it paces the batches. The members time real
- * exchanges, so distance, loss, a thin link and a starved process all show in the same figure.
+ * exchanges, so distance, loss, a low-bandwidth link and a CPU-starved process all show in the same measurement.
  *
- * A busy leader also answers late, but that delay would follow the lead to any successor. So the sound paths of a busy leader
+ * A busy leader also answers late, but that delay would affect any successor too. So the healthy paths of a busy leader
  * count only with their distance.
  */
 import type { NodeId } from "../../base/ids.ts";
@@ -29,7 +29,7 @@ export interface CostReport {
   readonly diskMs: number;
   /** How late its timers fire. */
   readonly lateMs: number;
-  /** Whether its own work takes a large share of a processor. */
+  /** Whether its own work takes a large share of a CPU. */
   readonly isBusy: boolean;
   readonly paths: readonly PathCost[];
 }
@@ -67,7 +67,7 @@ export function writeCostUnder(voter: NodeId, measured: Measured): WriteCost | u
   return { ms, distanceMs: path.distanceMs, cause: path.exchangeMs < ms / 2 ? "disk" : causeOf(path, own) };
 }
 
-/** The slower end counts, because a starved process measures only in the moments when it runs. */
+/** The slower end counts, because a CPU-starved process measures only in the moments when it runs. */
 function pathBetween(one: NodeId, other: NodeId, { leader, reports }: Measured): PathCost | undefined {
   const there = reports.get(one)?.paths.find(({ to }) => to === other);
   const back = reports.get(other)?.paths.find(({ to }) => to === one);

@@ -87,9 +87,9 @@ export class Learner {
   }
 
   /**
-   * Concludes from an entry above the founding entry that the latter is chosen: nothing is proposed above it
+   * Concludes from an entry above the bootstrap entry that the latter is chosen: nothing is proposed above it
    * before every voter has accepted it. Without this rule a node that missed the decision would wait for all
-   * founders once more.
+   * initial members once more.
    */
   concludeFounding(): void {
     const { learned, end } = this._log;
@@ -100,7 +100,7 @@ export class Learner {
 
   /**
    * Learns that `value` is chosen in the slot at the watermark. If this node holds an equal value it keeps
-   * that object, so that its proposer recognises it. Otherwise it stores the entry, marked as chosen.
+   * that object, so that its proposer recognizes it. Otherwise it stores the entry, marked as chosen.
    */
   learn(slot: Slot, value: Value): void {
     assert(slot === this._log.learned, "I14: slots are learned one by one");

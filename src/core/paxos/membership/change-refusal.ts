@@ -2,7 +2,7 @@
 export type ChangeRefusal =
   /** This node does not lead, or does not serve yet. */
   | "not-serving"
-  /** Another change, or a hand-over, is under way. */
+  /** Another change, or a leadership transfer, is under way. */
   | "busy"
   /** The last change is not settled yet. */
   | "unsettled"

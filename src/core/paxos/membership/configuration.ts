@@ -83,7 +83,7 @@ export class Configuration {
 
   /**
    * Rises whenever the quorums may have changed: with every learned membership entry, even one that changes
-   * nothing, with the founding of the cluster, and with a newer membership from a snapshot.
+   * nothing, with the bootstrap of the cluster, and with a newer membership from a snapshot.
    */
   get entriesLearned(): number {
     return this._entriesLearned;
@@ -122,7 +122,7 @@ export class Configuration {
   }
 
   /**
-   * Call for every learned membership entry, and until the cluster is founded for every other learned value
+   * Call for every learned membership entry, and until the cluster is bootstrapped for every other learned value
    * too.
    */
   onLearned(at: Slot, value: Value): void {
@@ -145,7 +145,7 @@ export class Configuration {
 
   /**
    * A log that an older version began needed only a majority, and its first entry names no disks. Such a cluster counts
-   * as founded and keeps its membership.
+   * as bootstrapped and keeps its membership.
    */
   private _onFounded(): void {
     if (this._isFounded) return;

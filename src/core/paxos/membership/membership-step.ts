@@ -54,7 +54,7 @@ export function without(current: Membership, leaving: NodeId): Membership {
  * step adds a learner, gives a learner a vote, or removes one member; then every quorum of the old membership
  * shares a voter with every quorum of the new one. Source: Ongaro 2014, "Consensus: bridging theory and
  * practice", 4.1. Or it leaves the voters, and with them the quorums, as they are: one member gets another
- * address or key, or the founders' disks are named.
+ * address or key, or the initial members' disks are named.
  */
 export function isStep(current: Membership, { replaces, membership: next }: MembershipEntry): boolean {
   if (replaces !== current.epoch || next.epoch !== current.epoch + 1) return false;

@@ -12,7 +12,7 @@ export type VoterSet = number;
 export const VOTERS_MAX = 30;
 
 /**
- * `everyone` is for the founding entry, which every voter must accept. Such a quorum shares a voter with
+ * `everyone` is for the bootstrap entry, which every voter must accept. Such a quorum shares a voter with
  * every majority.
  */
 export type QuorumRule = "majority" | "everyone";

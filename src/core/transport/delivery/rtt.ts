@@ -46,7 +46,7 @@ export class RttEstimator {
   /** When the last round trip without queueing delay ended. */
   #undelayedMs = 0;
   #isQueueing = false;
-  /** The longest recent wait for an acknowledgement that came after the time-out, and when that is forgotten. */
+  /** The longest recent wait for an acknowledgement that came after the timeout, and when that is forgotten. */
   #lateMs = 0;
   #lateUntilMs = 0;
   /** The delay that an overloaded peer has announced, and when that is forgotten. */
@@ -97,7 +97,7 @@ export class RttEstimator {
   /**
    * Call with the wait for an acknowledgement, unless it or its packet was lost. Samples miss the worst waits: they come
    * from the newest packet, and not from times when this process was held up. Probes during such waits would only
-   * lengthen them. Source: RFC 4015, which also raises the time-out after a needless retransmission.
+   * lengthen them. Source: RFC 4015, which also raises the timeout after a needless retransmission.
    */
   onAnswer(waitedMs: number, nowMs: number): void {
     if (nowMs >= this.#lateUntilMs) this.#lateMs = 0;

@@ -6,7 +6,7 @@ import { ownerOf } from "./keyring.ts";
 
 /** Beyond this many unproven hellos, one is evicted. In a smaller table, the hellos of a burst evict each other. */
 export const HALF_OPEN_MAX = 2048;
-/** An overloaded initiator needs longer than its time-out. It would send on a link that this side has forgotten. */
+/** An overloaded initiator needs longer than its timeout. It would send on a link that this side has forgotten. */
 export const HALF_OPEN_MS = 3 * HANDSHAKE_TIMEOUT_MS;
 
 /** A hello that was answered, whose sender has not yet shown that it got the answer. */

@@ -35,7 +35,7 @@ export function isOfOtherCluster(detail: Uint8Array, clusterId: Uint8Array): boo
   return clusterId.length > 0 && !equalBytes(hinted, clusterId.subarray(0, hinted.length));
 }
 
-/** Cause and remedy, as a sentence that follows the name or address of the node that sent the hint. */
+/** The cause and the fix, as a sentence that follows the name or address of the node that sent the hint. */
 export function hintText(detail: Uint8Array): string {
   switch (detail[0]) {
     case HINT.encryptedOnly:

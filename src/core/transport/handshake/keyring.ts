@@ -50,7 +50,7 @@ export type Remote =
 
 export const UNPROVEN: Remote = { kind: "unproven" };
 
-/** The name under which a peer's resources are counted. All plain links have the same. */
+/** The name under which a peer's resources are counted. All unencrypted links have the same. */
 export function ownerOf(remote: Remote): string {
   if (remote.kind === "unproven") return "";
   return remote.kind === "principal" ? remote.id : `node ${toHex(remote.key)}`;

@@ -39,7 +39,7 @@ export function hasChecksumTag(bytes: Uint8Array, end: number): boolean {
  * the tag carries a CRC-32 of everything before it, then zeros, both checked strictly.
  */
 export class ChecksumProtection implements Protection {
-  /** One checksum guards all plain links. */
+  /** One checksum guards all unencrypted links. */
   readonly newestOpened = -1;
   readonly keysAgeMs = undefined;
   readonly isSpent = false;

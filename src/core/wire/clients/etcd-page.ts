@@ -1,4 +1,4 @@
-// Keys and changes as etcd's clients get them. The node encodes them, so that its front passes them on unread.
+// Keys and changes as etcd's clients get them. The node encodes them, so that its gateway passes them on unread.
 
 import protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
@@ -14,7 +14,7 @@ const TAG = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, le
 const DELETE = 1;
 const DELIMITED = 2;
 
-/** A change of a key: what the front needs to find its watches, and the bytes for their clients. */
+/** A change of a key: what the gateway needs to find its watches, and the bytes for their clients. */
 export interface EtcdChange {
   readonly key: Uint8Array;
   readonly revision: number;

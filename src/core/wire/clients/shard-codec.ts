@@ -24,7 +24,7 @@ export const SHARD_VIEW = struct<ShardView>({
   nodes: listOf(struct({ id: NODE_ID, name: TEXT, host: TEXT, port: WHOLE })),
 });
 
-/** Wraps the payload of a request. A request for all of home stays unwrapped, so that every version can read it. */
+/** Wraps the payload of a request. A request for all of the root group stays unwrapped, so that every version can read it. */
 export function routedPayload(
   request: Uint8Array,
   {

@@ -28,15 +28,15 @@ export interface PeerHello {
   readonly witnessAccepted: number;
   /** One past the highest slot that the recipient ever told the sender is on its disk, 0 when none. */
   readonly witnessEnd: number;
-  /** The same for the groups besides home in which the recipient has voted last. */
+  /** The same for the groups other than the root group in which the recipient has voted last. */
   readonly groupWitnesses: readonly Witness[];
   /** The sender has started from a copy of its directory, and has not met all voters since. */
   readonly isCopy: boolean;
   /** The latest cluster version that the sender knows. Absent for a node before 0.3.0. */
   readonly version?: ClusterVersion;
-  /** Where etcd's clients reach the sender, if it has a door. */
+  /** Where etcd's clients reach the sender, if it has an etcd listener. */
   readonly doorUrl?: string;
-  /** The doors of third members, for a recipient that has joined while they were down. */
+  /** The etcd URLs of the other members, for a recipient that has joined while they were down. */
   readonly otherEtcdUrls?: readonly MemberEtcdUrl[];
 }
 

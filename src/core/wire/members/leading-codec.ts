@@ -24,12 +24,12 @@ import { type LeadingStatus, MOVE_REASONS, type MoveGrounds, type MoveStatus } f
 export interface SurveyMessage extends CostReport {
   readonly round: number;
   readonly isAnswer: boolean;
-  /** The sender is thinking of a hand-over, and asks all members to measure often. */
+  /** The sender is considering a leadership transfer, and asks all members to measure often. */
   readonly isHurried: boolean;
   readonly padding: Uint8Array;
 }
 
-/** A hand-over that has succeeded, as the former leader tells it. */
+/** A completed leadership transfer, as reported by the former leader. */
 export interface LeadMove extends MoveGrounds {
   readonly group: GroupId;
   readonly from: NodeId;

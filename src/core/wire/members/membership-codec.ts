@@ -110,7 +110,7 @@ export function keyField(value: Uint8Array): Uint8Array {
   return sizedField(value, KEY_BYTES, "public key");
 }
 
-/** Empty in the plan of a cluster whose nodes were not initialised yet. */
+/** Empty in the plan of a cluster whose nodes were not initialized yet. */
 function incarnationField(value: Uint8Array): Uint8Array {
   return value.length === 0 ? value : sizedField(value, INCARNATION_BYTES, "incarnation");
 }

@@ -50,7 +50,7 @@ export interface StoreCall {
 
 /**
  * The calls and answers of clients that change the same few keys with every kind of operation, in the order in which
- * the lab saw them. Only the log knows when a key expires, so an expiry is recorded as a call that the log makes. That
+ * the simulator saw them. Only the log knows when a key expires, so an expiry is recorded as a call that the log makes. That
  * call begins when its slot is chosen, and ends before any client learns of its revision.
  */
 export class CallLog {

@@ -1,5 +1,5 @@
 /**
- * The behaviour of an object, one operation at a time. A step makes a new state and leaves the old one as it
+ * The behavior of an object, one operation at a time. A step makes a new state and leaves the old one as it
  * is.
  */
 export interface ObjectSpec<State, Operation> {

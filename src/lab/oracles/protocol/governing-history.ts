@@ -68,7 +68,7 @@ function isMajority(membership: Membership, holds: (node: NodeId) => boolean): b
 }
 
 /**
- * Whether the cluster is founded, which means that its membership names the disks. A cluster file names none. A member
+ * Whether the cluster is bootstrapped, which means that its membership names the disks. A cluster file names none. A member
  * that joins later has no named disk either, but the epoch is above 1 by then.
  */
 function namesDisks({ epoch, members }: Membership): boolean {

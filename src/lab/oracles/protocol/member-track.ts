@@ -30,7 +30,7 @@ export class MemberTrack {
   /** The process has not taken a step yet. */
   isNew = true;
   promised: Ballot = BALLOT_ZERO;
-  /** The ballot of the last hand-over request that this process has sent. */
+  /** The ballot of the last leadership transfer request that this process has sent. */
   handedOver: Ballot = BALLOT_ZERO;
   /** One past the highest slot proposed at the last own ballot. */
   proposed = { ballot: BALLOT_ZERO, end: 1 as Slot };

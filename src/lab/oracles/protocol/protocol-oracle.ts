@@ -26,7 +26,7 @@ import { checkStep } from "./step-rules.ts";
 export interface ProtocolOracleOptions {
   /** The names of the nodes 1, 2, ..., including those that become members later. */
   readonly names: readonly string[];
-  /** Home by default. */
+  /** The root group by default. */
   readonly group?: GroupId;
   readonly genesis: Membership;
   /** Returns the member's disk as it is now. */
@@ -272,7 +272,7 @@ export class ProtocolOracle {
       "I1 one value per slot",
       () => `${track.name} learns a different value in slot ${at}`,
     );
-    // Every voter has accepted the founding entry, so an Accept above it proves it chosen without a watermark.
+    // Every voter has accepted the bootstrap entry, so an Accept above it proves it chosen without a watermark.
     const isFounding = at === 1 && value.kind === "membership" && track.held.size > 1;
     if (!isFounding) this.#demandLearnable(track, step, at);
     track.learned = slot(at + 1);

@@ -6,7 +6,7 @@ import type { Learning } from "./slot-oracle.ts";
 
 /**
  * Remembers the first value that any member learned in each slot, even if that member's disk is wiped later. This is
- * the only evidence when a cluster is founded a second time under the same id.
+ * the only evidence when a cluster is bootstrapped a second time under the same id.
  */
 export class SingleBootstrap {
   readonly #values = new Map<Slot, Value>();

@@ -225,7 +225,7 @@ function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result
   };
 }
 
-/** Compares see `before` at every depth. The lab draws no transaction that changes a key twice. */
+/** Compares see `before` at every depth. The simulator draws no transaction that changes a key twice. */
 function txn(
   store: ReferenceStore,
   before: ReferenceStore,

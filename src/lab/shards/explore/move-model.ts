@@ -100,7 +100,7 @@ export class MoveModel implements ModelScenario<World, Event> {
   moves({ movers, executed, stage, repair }: World): readonly Event[] {
     const { requests, hasTime } = this.#scenario;
     const mayRepair = this.#scenario.repair !== undefined && repair === "none" && stage === 0;
-    // If the target group is lost before home names it as the owner, the writes that it has accepted are lost too. The
+    // If the target group is lost before the root group names it as the owner, the writes that it has accepted are lost too. The
     // manual says so.
     const asked = this.#scenario.repair === "isTargetLost" && stage === 0 ? GROUPS.slice(0, 1) : GROUPS;
     const sent = requests.filter(({ identity }) =>

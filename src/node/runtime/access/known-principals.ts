@@ -14,7 +14,7 @@ type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
   readonly machine: Pick<State["machine"], "principals">;
 };
 
-/** The parts of the home group. */
+/** The parts of the root group. */
 interface Home {
   readonly state: PrincipalsState & Pick<State, "applied">;
   readonly time: Pick<ClusterClock, "timeMs">;
@@ -22,7 +22,7 @@ interface Home {
 }
 
 /**
- * Who may use the cluster, as of the last slot that this node has applied. Until the log has begun the founder may,
+ * Who may use the cluster, as of the last slot that this node has applied. Until the log has begun the initial admin may,
  * too: the first command makes a principal of it, and from then on only the log counts, so that a revocation is final.
  * A node that has lost its state uses the copy that it has kept.
  */

@@ -24,7 +24,7 @@ import type { NodeKeyring } from "./node-keyring.ts";
 /** The link of a request that this node makes itself. It has all rights, and its answer goes only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;
 
-/** The links of front processes count down from there. They are no links of the transport. */
+/** The links of gateway processes count down from there. They are no links of the transport. */
 export function isGatewayLink(link: LinkId): boolean {
   return link < OWN_LINK;
 }
@@ -87,7 +87,7 @@ export class LinkRights {
       const isKnown = this.#principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
       return isKnown ? this.#current(remote.id) : rightsOf(remote.id);
     }
-    // Whoever holds this node's own key can act as a member anyway. This is the way back when all admins' keys are lost.
+    // Whoever holds this node's own key can act as a member anyway. This restores access when all admins' keys are lost.
     const own = this.#keyring.pairs[0]?.publicKey;
     if (remote?.kind === "node" && own !== undefined && equalBytes(own, remote.key)) return undefined;
     return this.isMember(link) ? undefined : rightsOf("");
@@ -101,7 +101,7 @@ export class LinkRights {
     return senderName(trustedRights(id)) === name ? trustedRights(id) : rightsOf(id);
   }
 
-  /** The rights of the caller for whom the front asks. Undefined on other links, and for the front's own requests. */
+  /** The rights of the caller for whom the gateway asks. Undefined on other links, and for the gateway's own requests. */
   ofCaller(link: LinkId, request: Request): Rights | undefined {
     if (this.#keyring === undefined || !isGatewayLink(link)) return undefined;
     const name = senderIn(request);
@@ -136,7 +136,7 @@ export class LinkRights {
 
   /**
    * The `senderName` of a write; undefined: none. Only a link with all rights, which is a member's or the
-   * front's, may name one.
+   * gateway's, may name one.
    */
   senderOf(link: Rights | undefined, named: string | undefined): string | undefined {
     if (link !== undefined) return senderName(link);

@@ -41,7 +41,7 @@ export class LinkSources {
 
   /**
    * The IP address of the client behind a request; undefined if a node has made the request itself. `named` is the address
-   * in the request. Only a member or a front may name one.
+   * in the request. Only a member or a gateway may name one.
    */
   of(link: LinkId, named?: string): string | undefined {
     if (link === OWN_LINK || this.#node.rights.isMember(link)) return named;
@@ -58,7 +58,7 @@ export class LinkSources {
     return { who: this.#node.rights.of(link)?.id ?? "", source: this.of(link) ?? "unknown" };
   }
 
-  /** A front has all rights. Over plain links everyone has them, so it must also run on a member's machine. */
+  /** A gateway has all rights. Over unencrypted links everyone has them, so it must also run on a member's machine. */
   #isProxy(link: LinkId, address: Address): boolean {
     const { rights, roster, keyring, isSameHost } = this.#node;
     if (keyring !== undefined) return rights.of(link) === undefined;

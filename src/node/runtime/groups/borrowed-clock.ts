@@ -3,11 +3,11 @@ import type { Clock } from "../../../core/base/seams.ts";
 import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
 
 /**
- * The time of a group besides home, which is home's time. With one time for all groups, the deadline of a request and
- * the end of a key mean the same after a move.
+ * The time of a group other than the root group, which is the root group's time. With one time for all groups, the
+ * deadline of a request and the end of a key mean the same after a move.
  */
 export class BorrowedClock implements GroupClock {
-  /** Home's heartbeats carry the time, so those of this group need not. */
+  /** The root group's heartbeats carry the time, so those of this group need not. */
   readonly toldMs = 0;
   readonly #home: ClusterClock;
   readonly #clock: Clock;

@@ -24,12 +24,12 @@ import { examineDisks } from "../space/disk-condition.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "./root-quiescence.ts";
 
-/** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
+/** All groups other than the root group tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;
 /** The pause after a limit of the machine has kept a group from being added. */
 const ADD_PAUSE_MS = 5_000;
 
-/** A node that has not learned of a group's loss serves it until its copy of home is too old. This adds a margin. */
+/** A node that has not learned of a group's loss serves it until its copy of the root group is too old. This adds a margin. */
 const GRACE_PERIOD_MS = ROOT_AGE_MS_MAX + 2_000;
 
 /**
@@ -39,7 +39,7 @@ const GRACE_PERIOD_MS = ROOT_AGE_MS_MAX + 2_000;
 const REVISIONS_PER_MS_MAX = 1_000;
 
 const DISK_TICK_MS = 250;
-/** Once a stamp of home is this late, the node reads home this often. */
+/** Once a stamp of the root group is this late, the node reads the root group this often. */
 const CONFIRM_MS = 2_000;
 
 export const ROOT_GROUP_UNAVAILABLE = failure(
@@ -48,7 +48,7 @@ export const ROOT_GROUP_UNAVAILABLE = failure(
   "this node has not heard from home recently, so it serves no shards; try another node, or see kvadm status",
 );
 
-/** The groups at this node: home, and those of which the map makes it a member. */
+/** The groups at this node: the root group, and those of which the map makes it a member. */
 export class Groups {
   readonly home: Group;
   readonly defragmenter: Defragmenter;
@@ -61,7 +61,7 @@ export class Groups {
   readonly #touched = new Set<HostedGroup>();
   /** The groups that are, or were until lately, awake. */
   readonly #awake = new Set<HostedGroup>();
-  /** A group that the map has dropped, and the slot of home below which it did so. */
+  /** A group that the map has dropped, and the slot of the root group below which it did so. */
   #leaving: { readonly group: Group; readonly below: Slot } | undefined;
   #isRegrouping = false;
   #addsFromMs = Number.NEGATIVE_INFINITY;
@@ -97,17 +97,17 @@ export class Groups {
     );
   }
 
-  /** As of the last slot of home that this node has applied. */
+  /** As of the last slot of the root group that this node has applied. */
   get map(): ShardMap {
     return this.home.state.machine.ownedShards.map;
   }
 
-  /** Home first. */
+  /** The root group first. */
   get all(): readonly Group[] {
     return [this.home, ...[...this.#hosted.values()].map(({ group }) => group)];
   }
 
-  /** Whether a group besides home needs ticks. */
+  /** Whether a group other than the root group needs ticks. */
   get isAwake(): boolean {
     return this.#awake.size > 0;
   }
@@ -134,7 +134,7 @@ export class Groups {
     return this.#isRegrouping || [...this.all, this.#leaving?.group].some((group) => group?.state.isFlushing);
   }
 
-  /** Whether this node knows home's principals and time well enough to serve shards. */
+  /** Whether this node knows the root group's principals and time well enough to serve shards. */
   get isCurrent(): boolean {
     return this.#time.isCurrent || (this.home.queries.ageMs ?? ROOT_AGE_MS_MAX) < ROOT_AGE_MS_MAX;
   }
@@ -144,7 +144,7 @@ export class Groups {
     return [this.#context.self, ...this.home.peerSender.linked];
   }
 
-  /** This node, and the members that have answered recent heartbeats. Meaningful only at home's leader. */
+  /** This node, and the members that have answered recent heartbeats. Meaningful only at the root group's leader. */
   get answering(): readonly NodeId[] {
     return [this.#context.self, ...this.home.answering];
   }
@@ -157,7 +157,7 @@ export class Groups {
     return [{ group: this.home, isQuiescent: false }, ...this.#hosted.values()].map(statusOf);
   }
 
-  /** A group besides home that is about to get an input; undefined when it is not here. */
+  /** A group other than the root group that is about to get an input; undefined when it is not here. */
   touch(id: GroupId): HostedGroup | undefined {
     const hosted = this.#hosted.get(id);
     if (hosted === undefined) return undefined;
@@ -179,7 +179,7 @@ export class Groups {
     return hosted?.group;
   }
 
-  /** Whether no node serves this lost group any more, not even one that is cut off from home. */
+  /** Whether no node serves this lost group any more, not even one that is cut off from the root group. */
   isGraceOver(id: GroupId): boolean {
     const { timeMs } = this.#time;
     return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= GRACE_PERIOD_MS;
@@ -212,7 +212,7 @@ export class Groups {
     return outdated.length > 0;
   }
 
-  /** Ticks the groups besides home. */
+  /** Ticks the groups other than the root group. */
   tick(nowMs: number): void {
     if (this.map.groups !== this.#followed) this.#noteLosses();
     if (this.home.mayUseFiles) {
@@ -285,7 +285,10 @@ export class Groups {
     }
   }
 
-  /** Exhausted disks store no stamps. A read proves just as well that the copy of home is current, so shards stay readable. */
+  /**
+   * Exhausted disks store no stamps. A read proves just as well that the copy of the root group is current, so shards
+   * stay readable.
+   */
   #confirmHome(nowMs: number): void {
     const { state, queries } = this.home;
     const isStampLate = this.#time.timeMs - state.machine.timeMs > ROOT_STAMP_MS + CONFIRM_MS;
@@ -297,7 +300,7 @@ export class Groups {
     );
   }
 
-  /** Requests that wait at other groups depend on home's principals, too. */
+  /** Requests that wait at other groups depend on the root group's principals, too. */
   #followRights(): void {
     const { isCurrent } = this;
     for (const { group } of this.#hosted.values())
@@ -386,7 +389,7 @@ export class Groups {
   }
 }
 
-/** Links, names and disks are home's business, so only the ids count. Epoch 2 needs no founding. */
+/** Links, names and disks are managed by the root group, so only the ids matter. Epoch 2 needs no bootstrap. */
 export function fixedMembership(ids: readonly NodeId[]): Membership {
   const members = ids.map(
     (id): Member => ({

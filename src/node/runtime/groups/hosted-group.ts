@@ -15,16 +15,19 @@ import { LeaderBalance } from "./leader-balance.ts";
 const QUIET_MS = 1_000;
 
 /**
- * A group besides home at this node. It is quiescent while it has nothing to do: it gets no ticks and sends nothing, until a
- * request or a message wakes it, or something in it grows too old. A member that misses the rest message calls an election,
- * which wakes all, so a lost message costs only time.
+ * A group other than the root group at this node. It is quiescent while it has nothing to do: it gets no ticks and
+ * sends nothing, until a request or a message wakes it, or something in it grows too old. A member that misses the rest
+ * message calls an election, which wakes all, so a lost message costs only time.
  */
 export class HostedGroup {
   readonly group: Group;
   readonly #clock: Clock;
 
   #activeMs: number;
-  /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
+  /**
+   * When this node last knew the root group's state well enough to serve. After a start, the root group gets a moment
+   * for its election.
+   */
   #currentMs: number;
   #balance = new LeaderBalance();
 

@@ -5,7 +5,7 @@ import { isUnfit } from "../../../core/paxos/fitness.ts";
 import type { Progress } from "../../../core/paxos/messages.ts";
 
 const LATELY_MS = 3 * HEARTBEAT_MS;
-/** A hand-over that fails holds writes up, so the pause after one doubles between these bounds. */
+/** A leadership transfer that fails holds writes up, so the pause after one doubles between these bounds. */
 const PAUSE_MS_MIN = 2_000;
 const PAUSE_MS_MAX = 10_000;
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -23,7 +23,7 @@ export class LeaderBalance {
     this.preferred = preferred;
   }
 
-  /** How long a group that owes a hand-over may quiesce. */
+  /** How long a group that owes a leadership transfer may quiesce. */
   get pauseMs(): number {
     return this.#pauseMs;
   }

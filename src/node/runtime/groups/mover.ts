@@ -23,7 +23,7 @@ import type { Router } from "../requests/router.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import type { Groups } from "./groups.ts";
 
-/** The first time-out of a request. It is short because clients may wait for the move, and doubles for slow paths. */
+/** The first timeout of a request. It is short because clients may wait for the move, and doubles for slow paths. */
 const ATTEMPT_MS = 600;
 const ATTEMPT_MS_MAX = 20_000;
 const RETRY_MS = 20;
@@ -39,7 +39,7 @@ const STEADY_MS = 10_000;
 const STUCK_MS = 30_000;
 
 /**
- * Runs at home's leader, and brings the shards to where the map wants them: one move at a time, one request at a time.
+ * Runs at the root group's leader, and brings the shards to where the map wants them: one move at a time, one request at a time.
  * It needs no other pacing, since each page waits for a commit beside the clients' own.
  */
 export class Mover {
@@ -161,7 +161,7 @@ export class Mover {
   #onAnswer(errand: Errand, body: ReplyBody): void {
     if (errand !== this.#awaited) return;
     const nowMs = this.#context.clock.nowMs();
-    // A request that timed out stays in `#awaited`, so that the next one gets a longer time-out.
+    // A request that timed out stays in `#awaited`, so that the next one gets a longer timeout.
     if (body.kind === "failure" && nowMs >= this.#nextMs) return;
     this.#awaited = undefined;
     const isUseful = this.#learn(errand, body);

@@ -12,7 +12,7 @@ export const QUIESCENT_HEARTBEAT_MS = 1_000;
 const QUIET_MS = 3_000;
 
 /**
- * Slows home's heartbeats down while no member has work. Followers say in their acknowledgements that they agree. The
+ * Slows the root group's heartbeats down while no member has work. Followers say in their acknowledgements that they agree. The
  * leader then offers quiescence with each heartbeat, and all pause the protocol's clock until the next one is due. The
  * leader pauses last, when all have answered the offer, so a lost heartbeat starts no election.
  */

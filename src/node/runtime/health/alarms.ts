@@ -13,7 +13,7 @@ const SHOWN_MAX = 32;
  * is needed only where several alarms of a kind can last at once, such as one for each other member.
  */
 export interface AlarmScope {
-  /** Each new text is a line in the log, so the text should not contain a figure that keeps changing. */
+  /** Each new text is a line in the log, so the text should not contain a number that keeps changing. */
   raise(kind: AlarmKind, text: string, subject?: string): void;
   clear(kind: AlarmKind, subject?: string): void;
 }
@@ -74,7 +74,7 @@ export class Alarms implements AlarmScope {
   }
 }
 
-/** Keeps the alarms of the lowest groups, and so always those of home. The last one says how many are left out. */
+/** Keeps the alarms of the lowest groups, and so always those of the root group. The last one says how many are left out. */
 function shortened(alarms: readonly Alarm[]): readonly Alarm[] {
   const kept = alarms.toSorted((left, right) => left.group - right.group).slice(0, SHOWN_MAX);
   const [last, hidden] = [kept.at(-1), alarms.length - kept.length];

@@ -18,12 +18,12 @@ type Host = Pick<NodeDeps, "clock" | "machine">;
 type SpaceFigures = Pick<Space, "seen" | "freeBefore">;
 
 interface Phase {
-  /** Whether the cluster has been founded. */
+  /** Whether the cluster has been bootstrapped. */
   readonly isFounded: boolean;
   readonly isSnapshotPaused?: boolean;
 }
 
-/** A node's measurements: latencies, figures, and how often the leader changed. */
+/** A node's measurements: latencies, metrics, and how often the leader changed. */
 export class Measures {
   readonly stateCommits: CommitTimer = {
     nowMs: () => this.#deps.clock.nowMs(),
@@ -157,7 +157,7 @@ export class Timings {
     return new Map([...this.#byName].map(([name, { counts }]) => [name, counts]));
   }
 
-  /** As the figures `NAME_sum_ms`. */
+  /** As the metrics `NAME_sum_ms`. */
   get sums(): readonly Figure[] {
     return [...this.#byName].map(([name, { sumMs }]) => [`${name}_sum_ms`, sumMs]);
   }

@@ -5,7 +5,7 @@ import type { LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
 import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
 
-/** A leader logs the first two as it begins a hand-over. Every member logs the last when one has succeeded. */
+/** A leader logs the first two as it begins a leadership transfer. Every member logs the last when one has succeeded. */
 export type PlacementNotice = { readonly target: NodeId } & (
   | { readonly kind: "steps-aside"; readonly ballot: Ballot; readonly fitness: Fitness }
   | { readonly kind: "slow-disk"; readonly ballot: Ballot; readonly writeAgeMs: number }
@@ -37,7 +37,7 @@ export class Notices {
     }
     const { group, log, alarms, counters, measures } = this.#context;
     const isHome = group === ROOT_GROUP;
-    // Alerts count home's elections, so those of other groups have names of their own.
+    // Alerts count the root group's elections, so those of other groups have names of their own.
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
     if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();

@@ -36,7 +36,7 @@ export class Status {
     this.#scheduleIteration = scheduleIteration;
   }
 
-  /** With the figures of one group. One literal, since the lab asks thousands of times a second. */
+  /** With the metrics of one group. One literal, since the simulator asks thousands of times a second. */
   of(group: Group): NodeStatus {
     const { name, options, identity, storage, network, transport, alarms, counters } = this.#context;
     const { state, time, consensus, replies } = group;
@@ -160,7 +160,7 @@ export class Status {
 
   /**
    * The removal of a member revokes the key of its machine's backup, and so retires that backup. Of several backups with one
-   * name, the oldest comes last, and so gives the figure its value.
+   * name, the oldest comes last, and so gives the metric its value.
    */
   #backups(): readonly Figure[] {
     const { sideLog, principals } = this.#groups.home.state.machine;

@@ -1,6 +1,6 @@
 // Moves a group's lead to where it should be. After each round of the survey (`survey.ts`), the leader asks the rule
-// (`core/paxos/leader/best-leader.ts`), and hands over once the advice has lasted (`transfer-backoff.ts`). An unfit leader does not wait.
-// When the successor leads, its predecessor tells all members why.
+// (`core/paxos/leader/best-leader.ts`), and hands over once the advice has lasted (`transfer-backoff.ts`). An
+// ineligible leader does not wait. When the successor leads, its predecessor tells all members why.
 
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
@@ -25,7 +25,7 @@ import { TransferBackoff } from "./transfer-backoff.ts";
 const WRITE_AGE_MS_MAX = 5_000;
 const FAILURES_MAX = 6;
 
-/** Begins all hand-overs of one group at this node, and remembers the last move. */
+/** Begins all leadership transfers of one group at this node, and remembers the last move. */
 export class LeaderPlacement {
   readonly #context: GroupContext;
   readonly #notices: Notices;
@@ -35,7 +35,7 @@ export class LeaderPlacement {
   #round = 0;
   #fitness: { readonly level: Fitness; readonly sinceMs: number } = { level: "fit", sinceMs: 0 };
   #written = { chosen: 0, atMs: 0 };
-  /** The last hand-over that this node has begun, and the move that it is to become. */
+  /** The last leadership transfer that this node has begun, and the move that it is to become. */
   #attempt = { startMs: Number.NEGATIVE_INFINITY, lengthMs: 0 };
   #intended: LeadMove | undefined;
   #failures = 0;
@@ -63,7 +63,7 @@ export class LeaderPlacement {
     return writeCostUnder(voter, { voters, leader: consensus.view.leader, reports });
   }
 
-  /** Whether the rule would let this follower keep the lead. */
+  /** Whether the rule would let this follower remain the leader. */
   welcomes(member: NodeId): boolean {
     const nowMs = this.#context.clock.nowMs();
     if (this.#named !== undefined || this.#backoff.isOnProbation(member, nowMs)) return false;
@@ -113,7 +113,7 @@ export class LeaderPlacement {
     this.#notices.add({ kind: "lead-moved", former: from, target: to, reason, ...figures });
   }
 
-  /** Call in each iteration. A starved leader has no quorum at its ticks, and gets it back only with the next answers. */
+  /** Call in each iteration. A CPU-starved leader has no quorum at its ticks, and gets it back only with the next answers. */
   run(fitness: Fitness): void {
     const { clock, consensus, survey, self, homeState } = this.#context;
     const { leader } = consensus.view;
@@ -126,7 +126,7 @@ export class LeaderPlacement {
     if (leader !== self) return this.#backoff.forget();
     if (!isUnfit(fitness) && survey.round === this.#round) return;
     const { successors } = consensus;
-    // A hand-over holds up all writes. After one has failed, they get at least as much time as it took.
+    // A leadership transfer holds up all writes. After one has failed, they get at least as much time as it took.
     const pauseMs = this.#attempt.lengthMs * 2 ** (isUnfit(fitness) ? 1 : this.#failures);
     if (successors.length === 0 || nowMs - this.#attempt.startMs < pauseMs) return;
     this.#round = survey.round;

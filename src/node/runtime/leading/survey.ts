@@ -1,9 +1,9 @@
 // To tell who should lead, a leader must know the paths between its followers, which no write uses. So every member times
 // an exchange with every other, in *rounds*. Question and answer wait in the same queues as an Accept and its answer, and
-// each carries its sender's figures. So every member knows those of all.
+// each carries its sender's measurements. So every member knows those of all.
 //
 // Rounds are rare, because each wakes the other members. They come often only after a surprising result, and while a
-// leader is thinking of a hand-over. A cluster without writes has none, unless its operator prefers some leaders.
+// leader is considering a leadership transfer. A cluster without writes has none, unless its operator prefers some leaders.
 
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type ClusterVersion, hasRule } from "../../../core/base/cluster-version.ts";
@@ -29,7 +29,7 @@ const PADDING = { ordinary: new Uint8Array(800), hurried: new Uint8Array(4_000) 
 const SAMPLES = 8;
 /** A disk without a commit for this long is no longer known to be slow. */
 const DISK_AGE_MS_MAX = 15_000;
-/** A starved process gets less of a processor than this. */
+/** A process with a smaller CPU share than this is short of CPU. */
 const BUSY_SHARE = 0.25;
 
 interface SurveyContext extends Pick<NodeDeps, "clock" | "processorMs"> {
@@ -72,14 +72,17 @@ export class Survey {
     return this.#round;
   }
 
-  /** The figures of this node, and of the members to which it has a link. `worst` also believes this node's single latest samples. */
+  /**
+   * The measurements of this node, and of the members to which it has a link. `worst` also believes this node's single
+   * latest samples.
+   */
   reports(figure: "typical" | "worst" = "typical"): ReadonlyMap<NodeId, CostReport> {
     const reports = new Map([[this.#context.self, this.#report(figure)]]);
     for (const [id, { report }] of this.#paths) if (report !== undefined) reports.set(id, report);
     return reports;
   }
 
-  /** This node's figures for people, who should not hear of a passing delay. Undefined if there was no round lately. */
+  /** This node's measurements for display, which ignore transient delays. Undefined if there was no round lately. */
   lastingCosts(): CostReport | undefined {
     if (this.#context.clock.nowMs() - this.#period.startMs > 2 * ROUND_MS) return undefined;
     const paths = this.#report("typical").paths.map((path) =>

@@ -1,9 +1,9 @@
-// Each move of the lead holds up the writes, so a leader follows only advice that lasts. Three more waits keep the lead from
+// Each leadership transfer stalls writes, so a leader follows only advice that lasts. Three more waits keep leadership from
 // bouncing. They grow with the *streak* of recent moves for speed, which each leader passes on to its successor:
 //
 // - In a streak, advice has to last longer.
 // - If the new leader is slow from its start, the move has not helped, and the next one waits for minutes.
-// - A member that has given up the lead is *on probation*: it gets the lead back only after it has been sound for a while.
+// - A member that has given up leadership is *on probation*: it regains leadership only after it has been healthy for a while.
 
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { LeadMove } from "../../../core/wire/members/leading-codec.ts";

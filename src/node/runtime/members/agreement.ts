@@ -6,7 +6,7 @@ import type { StatePoint } from "../../../core/wire/members/received.ts";
 import type { GroupContext } from "../group-context.ts";
 
 /**
- * The least time between hand-overs by a leader whose state differs from most voters'. Without it, leadership would
+ * The least time between leadership transfers by a leader whose state differs from most voters'. Without it, leadership would
  * keep circling when all states differ.
  */
 const HAND_OVER_MS = 60_000;

@@ -9,7 +9,7 @@ const DISK_BYTES = 4;
 
 /**
  * The principal that a node creates for the backup on its machine. The name follows from the membership, so that the
- * removal of a member can revoke it. The membership has the disks of the founders, but only the ids of later members.
+ * removal of a member can revoke it. The membership has the disks of the initial members, but only the ids of later members.
  */
 export function backupPrincipalOf(
   { id, incarnation }: Pick<Member, "id" | "incarnation">,

@@ -21,7 +21,7 @@ type Conflict =
 
 /**
  * Tells apart histories that were bootstrapped from the same files, and so have the same cluster id. A disk takes part
- * in one bootstrap only, so the incarnation of the first founder serves as the *bootstrap id*. It outlives that member
+ * in one bootstrap only, so the incarnation of the first initial member serves as the *bootstrap id*. It outlives that member
  * in the peer records, and later members learn it from a hello.
  */
 export class Bootstrap {

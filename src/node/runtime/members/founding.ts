@@ -44,11 +44,11 @@ export class Founding {
     this.#peers = peers;
     this.#disks = disks;
     this.#tellAtMs = context.clock.nowMs() + TELL_AFTER_MS;
-    // A node that joins comes to a cluster that was founded before.
+    // A node that joins comes to a cluster that was bootstrapped before.
     this.#isOver = context.identity.joined !== undefined;
   }
 
-  /** Why nothing is served; undefined once the cluster is founded. */
+  /** Why nothing is served; undefined once the cluster is bootstrapped. */
   get reason(): string | undefined {
     if (this.#isOver || this.#consensus.isFounded) return undefined;
     const missing = this.#missing();
@@ -99,7 +99,7 @@ export class Founding {
     return false;
   }
 
-  /** Retires this node if the cluster was founded with another disk of it. */
+  /** Retires this node if the cluster was bootstrapped with another disk of it. */
   #end(): void {
     this.#isOver = true;
     const { identity, retire, roster } = this.#context;

@@ -31,7 +31,7 @@ const REMOVED_ADVICE =
 
 /** An old copy lacks the latest votes, so those of a few groups reveal it. Not all groups fit in a hello. */
 const WITNESSED_GROUPS_MAX = 8;
-/** The bytes of a hello for the URLs of doors, and what each takes besides its text. */
+/** The bytes of a hello for etcd URLs, and what each takes besides its text. */
 const ETCD_URLS_BYTES_MAX = 400;
 const ETCD_URL_FIXED_BYTES = 10;
 /** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
@@ -89,7 +89,7 @@ export class PeerDisks {
   readonly #records: ReadonlyMap<NodeId, PeerRecord>;
   /** What each group's log held when this process opened it. Later writes must not hide what an old copy lacked. */
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
-  /** The doors that members have reported of each other. They count for a member that this node has never met. */
+  /** The etcd URLs that members have reported for each other. They count for a member that this node has never met. */
   readonly #reportedEtcdUrls = new Map<NodeId, string>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
@@ -120,7 +120,7 @@ export class PeerDisks {
     return 2 * (copies.length + 1) > others.length + 1;
   }
 
-  /** Home's cluster version, which keeps nodes of earlier releases out. */
+  /** The root group's cluster version, which keeps nodes of earlier releases out. */
   get clusterVersion(): ClusterVersion {
     return this.#clusterVersion();
   }
@@ -201,7 +201,7 @@ export class PeerDisks {
     for (const door of otherEtcdUrls) this.#reportedEtcdUrls.set(door.node, door.url);
   }
 
-  /** The URL of a member's etcd door, also while the member is down. */
+  /** The URL of a member's etcd listener, also while the member is down. */
   etcdUrlOf(node: NodeId): string | undefined {
     const { identity, options } = this.#context;
     if (node === identity.node) return options.doorUrl;
@@ -303,7 +303,7 @@ export class PeerDisks {
     return true;
   }
 
-  /** The doors of third members, as many as fit into a hello beside this node's own. */
+  /** The etcd URLs of the other members, as many as fit into a hello beside this node's own. */
   #etcdUrlsFor(recipient: NodeId): readonly MemberEtcdUrl[] {
     const { roster, identity, options } = this.#context;
     let leftBytes = ETCD_URLS_BYTES_MAX - (options.doorUrl?.length ?? 0);
@@ -341,7 +341,7 @@ export class PeerDisks {
   #amnesiaReason(hello: PeerHello): string | undefined {
     const { witnessPromised: promised, witnessAccepted: accepted, witnessEnd: end } = hello;
     const isLost = ({ group, promised, accepted, end }: Witness): boolean => {
-      // A group that is not here was dropped, or else home's log lacks its creation.
+      // A group that is not here was dropped, or else the root group's log lacks its creation.
       const own = this.#opened.get(group);
       // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
       return own !== undefined && (promised > own.promised || accepted > own.acceptedMax || end > own.end);

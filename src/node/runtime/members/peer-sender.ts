@@ -29,7 +29,7 @@ const FOR_STRANGERS: ReadonlySet<Kind> = new Set(["fetch", "snapshot-ask", "chun
 export class PeerSender {
   readonly #context: GroupContext;
   readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
-  /** Only home has them, because the links have no memory to spare for each of many groups. */
+  /** Only the root group has them, because the links have no memory to spare for each of many groups. */
   readonly #late: LateAccepts | undefined;
   /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
   durableEnd = 0;

@@ -17,9 +17,9 @@ import type { Relay } from "./relay.ts";
 /** The repeats that may share the answer of one write. Further ones wait in the queue. */
 const REPEATS_MAX = 4;
 
-/** The front has capacity for no more calls, so the queue must turn a heavy sender away before that. */
+/** The gateway has capacity for no more calls, so the queue must turn a heavy sender away before that. */
 const FRONT_CALLS_MAX = 16_384;
-/** While the front has this much to read, its answered calls still count as under way. So the node keeps to its pace. */
+/** While the gateway has this much to read, its answered calls still count as under way. So the node keeps to its pace. */
 const UNREAD_BYTES_MAX = 2 ** 20;
 
 const DROPPED = failure(
@@ -64,7 +64,7 @@ export class AdmissionControl {
   readonly #byLink = new Map<LinkId, Map<number, OpenRequest>>();
   /** By `hashOf`. A collision only hides a repeat, which the state machine then detects. */
   readonly #writes = new Map<number, OpenRequest>();
-  /** Answered calls that the front may not have read yet, with the sizes of their answers. */
+  /** Answered calls that the gateway may not have read yet, with the sizes of their answers. */
   readonly #unread: (readonly [Ticket<RequestJob>, number])[] = [];
 
   constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: AdmissionHandler) {
@@ -83,7 +83,7 @@ export class AdmissionControl {
     return this.#queue.isReady;
   }
 
-  /** Whether `run` has work once the front has read its answers. */
+  /** Whether `run` has work once the gateway has read its answers. */
   get awaitsFront(): boolean {
     return this.#unread.length > 0;
   }
@@ -170,7 +170,7 @@ export class AdmissionControl {
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BYTES_MAX;
   }
 
-  /** A repeat would only wait here again, so the front passes this refusal on. */
+  /** A repeat would only wait here again, so the gateway passes this refusal on. */
   #refuse({ origin, request }: RequestJob, reason: Failure): void {
     if (origin.call !== undefined) origin.call.isFinal = true;
     this.#relay.refuse(origin, request, reason);

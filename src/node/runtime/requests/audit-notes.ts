@@ -32,7 +32,10 @@ interface Home {
   readonly time: { readonly timeMs: number };
 }
 
-/** Brings to home's audit trail what has happened outside of home's log, and repeats each note until it is filed. */
+/**
+ * Brings to the root group's audit trail what has happened outside of the root group's log, and repeats each note
+ * until it is filed.
+ */
 export class AuditNotes {
   readonly #services: { readonly clock: Clock; readonly random: Random; readonly counters: Counters };
   readonly #home: Home;
@@ -44,7 +47,7 @@ export class AuditNotes {
     this.#home = home;
   }
 
-  /** What home's trail says of wrong clocks. */
+  /** What the root group's trail says of wrong clocks. */
   get doubts(): readonly ClockUncertainty[] {
     return this.#home.state.machine.audit.doubts;
   }
@@ -54,7 +57,7 @@ export class AuditNotes {
     if (!hasRule(this.#home.state.machine.clusterVersion, "audit-trail")) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
-    // While home's time stands still, it would take every later note of the same words for a retry.
+    // While the root group's time stands still, it would take every later note of the same words for a retry.
     const isStill = standstillOf(this.doubts, ROOT_GROUP) !== undefined;
     const wallMs = isStill ? Math.max(0, Math.floor(this.#services.clock.wallMs())) : 0;
     this.#queue(
@@ -65,7 +68,7 @@ export class AuditNotes {
   }
 
   /**
-   * Notes what another group has executed in its last slot. Each member of the group sends the same request ids, so home
+   * Notes what another group has executed in its last slot. Each member of the group sends the same request ids, so the root group
    * files the notes once, even if the group's leader dies.
    */
   addApplied(

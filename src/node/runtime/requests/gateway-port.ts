@@ -1,4 +1,4 @@
-// The node's end of its port for the front (`front/port/`). The front sends each call once. So the node does for it what a
+// The node's end of its port for the gateway (`front/port/`). The gateway sends each call once. So the node does for it what a
 // client does for itself: when a request is refused for a passing reason, such as an election, the node holds it and tries
 // it again until just before its deadline. Each attempt of a write carries the same command, which the state machine
 // executes once. A call remembers whether an attempt may have been executed, so its last refusal never claims that nothing
@@ -30,7 +30,7 @@ import type { AnswerObserver } from "../node-recorder.ts";
 
 /** The last attempt begins this long before the deadline, so that its refusal arrives in time. */
 const NOTICE_MS = 50;
-/** The pages of one call end at this size, or when the front has this much to read. It asks for the rest by itself. */
+/** The pages of one call end at this size, or when the gateway has this much to read. It asks for the rest by itself. */
 const PAGES_BYTES_MAX = 2 ** 20;
 
 export const CALLER_GONE = failure("timeout", "not_applied", "the caller has gone");
@@ -41,17 +41,17 @@ interface Home {
   readonly ask: (request: Request, onAnswer: AnswerObserver) => void;
 }
 
-/** The stream to the front, and the calls that wait for their next attempt. The front bounds their number and their bytes. */
+/** The stream to the gateway, and the calls that wait for their next attempt. The gateway bounds their number and their bytes. */
 export class GatewayPort {
   readonly context: Pick<NodeContext, "clock" | "gatewayStream" | "identity" | "rights" | "sources">;
   readonly home: Home;
-  /** Each front process gets a new one, so it never sees an answer for the one before. */
+  /** Each gateway process gets a new one, so it never sees an answer for the one before. */
   link = (OWN_LINK - 1) as LinkId;
   /** No held call is due before this. */
   dueMs = Number.POSITIVE_INFINITY;
   readonly #held = new Map<number, { readonly call: GatewayCall; readonly untilMs: number }>();
   #leader: NodeId = NOBODY;
-  /** The epoch of the rights at the last answer to this front. */
+  /** The epoch of the rights at the last answer to this gateway. */
   #rightsEpoch: number | undefined;
 
   constructor(context: GatewayPort["context"], home: Home) {
@@ -63,7 +63,7 @@ export class GatewayPort {
     return this.context.gatewayStream?.unsentBytes ?? 0;
   }
 
-  /** Call when a front has said hello, or has ended. Returns the link that is down now. */
+  /** Call when a gateway has said hello, or has ended. Returns the link that is down now. */
   reset(isHello: boolean): LinkId {
     const { sources, gatewayStream, identity } = this.context;
     const former = this.link--;
@@ -77,7 +77,7 @@ export class GatewayPort {
     return former as LinkId;
   }
 
-  /** Sends an answer. The front checks its callers itself, so it must first learn of any change of rights (I49). */
+  /** Sends an answer. The gateway checks its callers itself, so it must first learn of any change of rights (I49). */
   send(head: Uint8Array, body: Uint8Array): void {
     const { gatewayStream, rights } = this.context;
     const { epoch } = rights;
@@ -116,7 +116,7 @@ export class GatewayPort {
   }
 }
 
-/** A request of the front, through all its attempts. */
+/** A request of the gateway, through all its attempts. */
 export class GatewayCall {
   readonly link: LinkId;
   readonly head: CallHead;
@@ -150,7 +150,7 @@ export class GatewayCall {
     return { ...request, timeoutMs, waitMs: Math.max(0, request.waitMs - (request.timeoutMs - timeoutMs)) };
   }
 
-  /** Takes the reply to an attempt, and tells `onSent` the bytes that the front got for it. False if the stream is full. */
+  /** Takes the reply to an attempt, and tells `onSent` the bytes that the gateway got for it. False if the stream is full. */
   answer(reply: Reply, onSent: (bytes: number) => void): boolean {
     const { body } = reply;
     this.#sentBytes = 0;
@@ -174,12 +174,12 @@ export class GatewayCall {
     return true;
   }
 
-  /** What to tell the front of this refusal. Undefined if the call is held for another attempt. */
+  /** What to tell the gateway of this refusal. Undefined if the call is held for another attempt. */
   onRefusal(refusal: Failure): Failure | undefined {
     const { code, retryable, outcome } = refusal;
     const [nowMs, lastMs] = [this.#port.context.clock.nowMs(), this.deadlineMs - NOTICE_MS];
     this.#isDoubtful ||= outcome === "unknown";
-    // A full store outlasts any time-out. Only a write that may have been applied still has something to learn.
+    // A full store outlasts any timeout. Only a write that may have been applied still has something to learn.
     const isLasting = !retryable || code === "moved" || (code === "no_space" && !this.#isDoubtful);
     if (isLasting || this.isFinal || nowMs >= lastMs)
       return this.#isDoubtful ? afterUnknownOutcome(refusal) : refusal;

@@ -83,7 +83,7 @@ export class Relay {
     if (request.kind === "watch") this.#watches.set(originText(origin), id);
   }
 
-  /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
+  /** A refusal for another group names no leader: the client would mistake the root group's leader for that group's. */
   refuse(origin: Origin, { group = ROOT_GROUP }: Routing, reason: Failure): void {
     (group === ROOT_GROUP ? this.#groups.home : this).replies.refuse(origin, reason);
   }
@@ -148,7 +148,7 @@ export class Relay {
     return hosted?.consensus.view.leader ?? this.#leaders.get(group) ?? to;
   }
 
-  /** A client gives a silent node up by itself. For the front this node does, unless the member answers a probe. */
+  /** A client gives a silent node up by itself. For the gateway this node does, unless the member answers a probe. */
   #isGivenUp({ origin, to, link }: Relayed, silentMs: number, nowMs: number): boolean {
     if (origin.call === undefined) return false;
     if (nowMs - (this.#probedMs.get(to) ?? 0) >= SILENCE_MS) {

@@ -66,7 +66,7 @@ export class Router {
   readonly #authorizer: Authorizer;
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
-  /** Home's leader in the last iteration. */
+  /** The root group's leader in the last iteration. */
   #leader: NodeId = NOBODY;
 
   constructor(
@@ -178,7 +178,7 @@ export class Router {
     this.admission.run();
   }
 
-  /** Refuses the requests that wait in vain, and repeats the front's calls that are due. */
+  /** Refuses the requests that wait in vain, and repeats the gateway's calls that are due. */
   tick(): void {
     const nowMs = this.#context.clock.nowMs();
     this.#relay.tick(nowMs);
@@ -223,7 +223,7 @@ export class Router {
     const { group: id = ROOT_GROUP } = request;
     if (request.kind === "cancel") this.#cancel(origin);
     if (id !== ROOT_GROUP && !groups.isCurrent) {
-      // Home stamps no time after its last group is gone, and a client may still have a map with that group.
+      // The root group stamps no time after its last group is gone, and a client may still have a map with that group.
       const isKnown = groupOf(groups.map, id) !== undefined;
       return this.#relay.refuse(origin, request, isKnown ? ROOT_GROUP_UNAVAILABLE : movedAway({ group: id }));
     }
@@ -246,7 +246,7 @@ export class Router {
     if (isOperatorRequest(request)) return this.#operate(group, origin, request);
     if (group === undefined)
       return request.kind === "cancel" ? this.#relay.cancel(origin) : this.#relay.send(origin, request);
-    // Another attempt at this node would only keep the front's caller from asking elsewhere.
+    // Another attempt at this node would only keep the gateway's caller from asking elsewhere.
     if (origin.call !== undefined && group.isLeftBehind) origin.call.isFinal = true;
     if (request.atMs !== undefined && !this.#willPass(group, origin, request, request.atMs)) return;
     switch (request.kind) {
@@ -428,7 +428,7 @@ export class Router {
   }
 }
 
-/** The front's link and a member's link carry the requests of many connections, and each of those gets a share. */
+/** The gateway's link and a member's link carry the requests of many connections, and each of those gets a share. */
 function connectionOf(
   { link, client }: Arrival,
   write: Write["request"] | undefined,

@@ -2,7 +2,7 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Replies } from "../replies.ts";
 
-/** A shorter wait ends before the client begins to doubt the node. */
+/** A shorter wait ends before the client suspects that the node has failed. */
 const TOLD_WAIT_MS_MIN = 100;
 /** A notice is repeated after this long, before its client forgets it. */
 const NOTICE_EVERY_MS = 1_000;

@@ -12,7 +12,7 @@ import type { Overlay } from "../../../core/kv/memtable/overlay.ts";
 
 /** Applied effects stay in memory this long, unless a batch is full before. */
 const FLUSH_AGE_MS = 5000;
-/** A larger flush competes with the log for the disk and the processors. */
+/** A larger flush competes with the log for the disk and the CPUs. */
 const SMALL_FLUSH_BYTES_MAX = 1024 * 1024;
 /** The last member delays a large flush for this long, or until newer effects reach this part of its size. */
 const DELAY_MS_MAX = 800;

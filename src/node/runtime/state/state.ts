@@ -178,7 +178,7 @@ export class State {
     return failure("behind", "not_applied", message);
   }
 
-  /** Whether the cluster has executed any command since it was founded, as far as this node can tell. */
+  /** Whether the cluster has executed any command since it was bootstrapped, as far as this node can tell. */
   get hasBegun(): boolean {
     return this.isLost || this.totals.hasBegun;
   }
@@ -330,7 +330,7 @@ export class State {
     mustPause: MustPause,
   ): Pausable<readonly CommandOutcome[]> {
     const { overlay, backlog, marks } = this.#loaded;
-    // This comes first, because its checksum brings the whole value into the processor's cache in one sweep.
+    // This comes first, because its checksum brings the whole value into the CPU's cache in one sweep.
     marks.add(backlog.next, value);
     const { effects, outcomes } = yield* this.#execute(value, batch, mustPause);
     // A fast slot's changes are in the overlay already, so it must not be sealed before the other rows follow.
@@ -345,7 +345,7 @@ export class State {
     const { machine, overlay } = this.#loaded;
     if (value.kind !== "batch") return machine.applyNoop(slot);
     this.prefetch(() => keysOf(batch ?? decodeChosen(value)));
-    // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
+    // Even for a batch that is decoded already: its objects have left the CPU's cache since it was proposed.
     const puts = scanFastPuts(value.bytes);
     return (
       (puts && machine.applyFast(slot, puts, overlay)) ??

@@ -31,7 +31,7 @@ const HEAD_VALUE_OFFSET = RECORD_HEADER_BYTES + 18;
 const HEAD_VALUE_BYTES_MAX = LOG_ROW_BYTES_MAX - HEAD_VALUE_OFFSET;
 const REMAINDER_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
 /**
- * A long row fills four pages of LMDB exactly. It saves two fifths of the processor time that short rows take. Longer
+ * A long row fills four pages of LMDB exactly. It saves two fifths of the CPU time that short rows take. Longer
  * ones save no more, and would need longer runs of free pages.
  */
 const LONG_VALUE_BYTES = 4 * PAGE_BYTES - PAGE_HEADER_BYTES - RECORD_HEADER_BYTES;

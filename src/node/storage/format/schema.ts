@@ -18,7 +18,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * `tails`, the floor in the mark of a state, and stored answers of ranges and nested transactions.
  * Version 20 turned a flag in the mark of a state into the cluster version.
  * It also has longer keys, and wide ids in the records of keys and leases.
- * It added the URL of the etcd door to the record of a peer.
+ * It added the URL of the etcd listener to the record of a peer.
  * It added `mustSkip` to the mark, and the table `side`.
  * Version 21 added unfinished range deletes to the mark, the stored result of `clear-range`,
  * and the row `#revision` among the principals, with a flag for it in the mark.
@@ -131,7 +131,7 @@ export function snapshotDirectoryName(number: number): string {
 }
 
 export const SNAPSHOT_DIRECTORY_PATTERN = /^snapshot-([0-9]+)$/;
-/** Holds a directory for each group besides home, named by its number, with that group's states and snapshots. */
+/** Holds a directory for each group other than the root group, named by its number, with that group's states and snapshots. */
 export const GROUPS_DIRECTORY = "groups";
 
 export const LOG_DIRECTORY = "log";
@@ -139,7 +139,7 @@ export const LOG_DIRECTORY = "log";
 export const LOG_DIRECTORY_UNFINISHED = "log.new";
 /** The secrets of an encrypted node. Storage does not interpret this text. */
 export const SECRETS_FILE = "keys";
-/** The node's TLS key, its certificate and the authorities that it trusts, as PEM. Storage does not interpret it. */
+/** The node's TLS key, its certificate and the CAs that it trusts, as PEM. Storage does not interpret it. */
 export const CERTIFICATE_FILE = "tls.pem";
 /** What a node that joins takes over from the members. Storage does not interpret these either. */
 export const INHERITED_FILES = { settings: "inherited.yaml", trust: "inherited.pem" } as const;

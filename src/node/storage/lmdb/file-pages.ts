@@ -15,7 +15,7 @@ export interface Page {
 }
 
 /**
- * Reads pages in the order of the file, and neighbours together. The pages of a tree lie all over its file, so in the
+ * Reads pages in the order of the file, and neighbors together. The pages of a tree lie all over its file, so in the
  * order of their keys each would wait for the disk by itself.
  */
 export function* readPages(

@@ -25,7 +25,7 @@ export interface GuardDeps {
  * Measures how long commits have been under way without any of them ending. After a few seconds the disk counts as
  * stalled, and the node waits for it. After `disk.timeout` it counts as failed, and the guard ends the process.
  * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a
- * processor is not waiting for the disk, so that time counts for little.
+ * CPU is not waiting for the disk, so that time counts for little.
  */
 export class HangGuard {
   readonly #timers: Timers;

@@ -14,7 +14,7 @@ const PAGE_BYTES = 2 ** 16;
 
 /**
  * The size of each environment's map. LMDB ends the process by a signal when a map does not fit. Small
- * processors give a process 512 GiB or less, and `ulimit -v` may allow less. Throws when the space is too
+ * CPUs give a process 512 GiB or less, and `ulimit -v` may allow less. Throws when the space is too
  * small for any map.
  */
 export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
@@ -35,8 +35,8 @@ function tooLittle(freeBytes: number): Error {
 }
 
 /**
- * The first size of a map of a group besides home, given the size of home's. There may be hundreds, so they are smaller,
- * and LMDB grows one that fills up.
+ * The first size of a map of a group other than the root group, given the size of the root group's. There may be
+ * hundreds, so they are smaller, and LMDB grows one that fills up.
  */
 export function groupMapBytes(homeBytes: number): number {
   const share = homeBytes === MAP_BYTES_MAX ? 16 : GROUPS_MAX;
@@ -45,7 +45,7 @@ export function groupMapBytes(homeBytes: number): number {
 
 /** How much this process may still map. Without /proc: as much as there is on large machines. */
 function freeAddressSpace(): number {
-  // The stack is at the upper end of the space that the processor gives to a process.
+  // The stack is at the upper end of the space that the CPU gives to a process.
   const top = Number.parseInt(
     /^[0-9a-f]+-([0-9a-f]+) .*\[stack\]$/m.exec(text("/proc/self/maps"))?.[1] ?? "",
     16,

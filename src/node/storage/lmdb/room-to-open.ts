@@ -5,7 +5,7 @@ import type { EnvironmentOptions } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
 import { demandAddressSpace } from "./map-bytes.ts";
 
-/** An environment takes three. The others stay free for the work that cannot wait, such as a sync or a new front. */
+/** An environment takes three. The others stay free for the work that cannot wait, such as a sync or a new gateway. */
 const DESCRIPTORS_NEEDED = 16;
 const LOCK_FILE = "lock.mdb";
 

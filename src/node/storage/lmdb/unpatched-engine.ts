@@ -1,7 +1,7 @@
 import type { Database } from "lmdb";
 import { PAGE_BYTES } from "../disk.ts";
 
-// The workarounds for lmdb's published binary, whose defects `scripts/engine/free-pages.patch` describes. The mended engine
+// The workarounds for lmdb's published binary, whose defects `scripts/engine/free-pages.patch` describes. The patched engine
 // uses none of this. They make a failure rare, but they do not prevent it: records of free pages cannot be merged under a
 // pinned reader, so one flush that frees about 200 MB still makes their tree too large.
 

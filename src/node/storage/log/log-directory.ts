@@ -181,7 +181,7 @@ function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGrou
 }
 
 /**
- * The row by which kvd recognises the format of another version. Its layout never changes. It must bypass the journal,
+ * The row by which kvd recognizes the format of another version. Its layout never changes. It must bypass the journal,
  * because a start reads it first.
  */
 export function formatOperation(crypto: Crypto, format: number): RowOperation {

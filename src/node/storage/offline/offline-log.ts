@@ -30,7 +30,7 @@ export interface GroupLog {
   readonly reader: LogReader;
 }
 
-/** Home's log, with those of the node's other groups. */
+/** The root group's log, with those of the node's other groups. */
 export interface OfflineLog extends GroupLog {
   readonly format: number;
   readonly others: readonly GroupLog[];

@@ -237,7 +237,7 @@ export function damaged(why: string): SnapshotFileError {
   return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }
 
-/** How to recognise wrapped snapshots, and how to unwrap them. */
+/** How to recognize wrapped snapshots, and how to unwrap them. */
 const WRAPPINGS: readonly (readonly [magic: string, how: string, command: string, offset?: number])[] = [
   ["age-encryption.org/", "encrypted with age", "age -d -i KEY-FILE"],
   ["-----BEGIN AGE ", "encrypted with age", "age -d -i KEY-FILE"],

@@ -4,7 +4,7 @@ import { append, firstAtLeast } from "../../../core/base/lists.ts";
 import { type Environment, PAGE_BYTES } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 
-/** These tables are queues: rows are added at the end and removed at the beginning, so neighbours share their pages. */
+/** These tables are queues: rows are added at the end and removed at the beginning, so neighbors share their pages. */
 export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);
 
 /** The part of a flush that one commit writes, with an upper estimate of the pages that it dirties. */
@@ -64,7 +64,7 @@ class TableRemainder {
   }
 
   /**
-   * The share of each operation in turn. An import or a range delete writes neighbours, so a few pages take many of its
+   * The share of each operation in turn. An import or a range delete writes neighbors, so a few pages take many of its
    * operations. Finding that out costs a search, so it ends at the first operation that has a page to itself.
    */
   *#shares(): Generator<number, never> {

@@ -213,7 +213,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         thread === undefined ? this.#flushHere(batch, done) : this.#flushIn(thread, batch, done, isBehind),
       );
     if (opening === undefined) begin();
-    // The start of a thread is work for the processor, so the guard does not count it.
+    // The start of a thread is work for the CPU, so the guard does not count it.
     else void detached(this.#parts, opening.then(begin));
   }
 

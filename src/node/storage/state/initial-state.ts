@@ -55,7 +55,7 @@ export function emptyState(membership: Membership): InitialState {
 /**
  * A snapshot's keys, leases, principals and audit trail. The state stands for slot 1, so that its log never looks like one
  * that reaches back to the beginning. The chain digest begins with the snapshot's hash, so that members
- * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
+ * restored from different snapshots are told apart. All keys are in the root group. Throws SnapshotFileError for the snapshot
  * of one group among several.
  */
 export function restoredState(source: RestoredSource, membership: Membership): InitialState {
@@ -91,7 +91,7 @@ export function restoredState(source: RestoredSource, membership: Membership): I
 /** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
 export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
   const { map, held } = new OwnedShards(ROOT_GROUP, sharding);
-  // Only home has a map.
+  // Only the root group has a map.
   if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
   const message =
     "the snapshot has only one group of a sharded cluster, so keys are missing; make another with kvadm snapshot save";

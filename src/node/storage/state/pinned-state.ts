@@ -148,7 +148,7 @@ export class PinnedState implements AppliedState {
     if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);
     for (let at = 0; at < added.length; ) {
       const first = at;
-      // One walk serves a run of new neighbours, and verifies the rows on both sides of it.
+      // One walk serves a run of new neighbors, and verifies the rows on both sides of it.
       const start = justBelow(added[at] as Uint8Array);
       for (const row of this.#rows(table, { start, end: ALL_ROWS.end })) {
         const order = compareBytes(this.#intact(row).key, added[at] ?? ALL_ROWS.end);

@@ -187,7 +187,7 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
     // Other principals may have attached keys to the lease that this one may not see.
     const isHidden = (key: Uint8Array): boolean => rights !== undefined && !mayRead(rights, key);
     const keys = held.filter((key) => !isHidden(key));
-    // The door refuses one of etcd's users if its page is short, so a hidden key beyond the page shortens it too.
+    // The etcd API refuses one of etcd's users if its page is short, so a hidden key beyond the page shortens it too.
     if (rights?.role === "none" && keys.length === LEASES_PAGE_MAX && expiries.holdsAny(id, isHidden))
       keys.pop();
     const timeLeftMs = timeLeft(lease.expiresMs, source);

@@ -64,7 +64,7 @@ export class Reads {
       deadlineMs: (origin.timed?.sinceMs ?? clock.nowMs()) + request.timeoutMs,
     };
     const { consistency } = request;
-    // A session's token is a slot of home, and says nothing in other groups.
+    // A session's token is a slot of the root group, and says nothing in other groups.
     const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== ROOT_GROUP;
     if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);

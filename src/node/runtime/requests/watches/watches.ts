@@ -32,7 +32,7 @@ const EVENTS_PER_WATCH_MAX = 500;
 const PREVIOUS_COST = 4;
 /** Bookmarks that are kept for the next requests of watches. */
 const BOOKMARKS_MAX = 256;
-/** While the front has this much to read, its polls wait. One large change can be due at thousands of them. */
+/** While the gateway has this much to read, its polls wait. One large change can be due at thousands of them. */
 const UNREAD_BEFORE_POLL_BYTES_MAX = 4 * 2 ** 20;
 
 /** A row inside a revision, and how many events of a watch's interval that revision has before it. */
@@ -236,7 +236,7 @@ export class Watches {
   #push(watch: Watch, upTo: number): void {
     const { origin, request, page } = watch;
     page.passed(upTo);
-    // Only the front's port keeps the parts in order.
+    // Only the gateway's port keeps the parts in order.
     if (request.inParts && origin.call?.head.forEtcd) this.#context.replies.answer(origin, page.takePart());
     else this.#answer(watch);
   }
@@ -260,7 +260,7 @@ export class Watches {
     for (const watch of this.#live) if (watch.request.from <= forgotten) this.#answerLive(watch, this.#told);
   }
 
-  /** Returns how many watches wait for the front. */
+  /** Returns how many watches wait for the gateway. */
   #catchUp(nowMs: number): number {
     let waiting = 0;
     let budget = EVENTS_PER_ITERATION_MAX;
@@ -278,7 +278,7 @@ export class Watches {
     return waiting;
   }
 
-  /** A watch that does not wait has passed the queue, and the front has only a few that take parts. */
+  /** A watch that does not wait has passed the queue, and the gateway has only a few that take parts. */
   #awaitsFront({ origin, request }: Watch): boolean {
     if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;

@@ -40,7 +40,7 @@ export class ClockWatch {
     [this.#seen, this.#leap, this.#noted] = [undefined, undefined, undefined];
   }
 
-  /** The operation that home must propose before any other batch, so that no read sees a time without its doubt. */
+  /** The operation that the root group must propose before any other batch, so that no read sees a time without its uncertainty. */
   next(isBatchDue: boolean): Operation | undefined {
     const { group, auditNotes } = this.#context;
     const event = this.#look(isBatchDue);

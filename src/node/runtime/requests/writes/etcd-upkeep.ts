@@ -8,7 +8,7 @@ const ENDANGERED_MS = 60_000;
 /** The leader's own renewals fill its queue only this far, so that the writes of clients still fit. */
 const QUEUED_MAX = 256;
 
-/** What a leader does for etcd's clients, if any member has a door. */
+/** What a leader does for etcd's clients, if any member has an etcd listener. */
 export class EtcdUpkeep {
   readonly #context: GroupContext;
   /** The leases that are still to be renewed. The last one ends first. */

@@ -1,7 +1,7 @@
 // This file serves only until `kvadm upgrade finish`. From then on the state machine gives each expired lease a revision of
 // its own, as etcd's clients expect (the rule `revision-per-lease`). Without that rule, it ends all due leases in one revision.
 //
-// So when several leases are due together, the leader of a cluster with doors revokes them first, with one command each.
+// So when several leases are due together, the leader of a cluster with etcd listeners revokes them first, with one command each.
 // That batch is stamped just before the first of them ends, because the machine would otherwise be faster.
 //
 // A revocation is unconditional, so the leader proposes it only when it has applied every earlier slot. No renewal can then

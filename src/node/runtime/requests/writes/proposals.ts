@@ -18,7 +18,7 @@ export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 export interface Admitted extends EncodedCommand {
   /** Undefined: the node itself, which awaits no answer. */
   readonly origin: Origin | undefined;
-  /** The payload as the client sent it, if the leader has changed the operation. A repeat is recognised by this one. */
+  /** The payload as the client sent it, if the leader has changed the operation. A repeat is recognized by this one. */
   readonly sentPayload?: Uint8Array;
 }
 

@@ -74,7 +74,10 @@ export function needsOf(context: GroupContext): Needs {
   };
 }
 
-/** The hold that reaches furthest back. A backup that home knows, but this group does not yet, needs all of its history. */
+/**
+ * The hold that reaches furthest back. A backup that the root group knows, but this group does not yet, needs all of
+ * its history.
+ */
 export function oldestHold({ state, homeState, time: { timeMs } }: GroupContext): Hold | undefined {
   const { compacted, sideLog } = state.machine;
   const own = sideLog.holds.live({ compacted, timeMs });

@@ -32,13 +32,13 @@ export function raisedVersion(
   return clusterVersion > current ? { clusterVersion } : {};
 }
 
-/** The version of the next batch. Other groups wait for home, because only its version keeps older nodes out. */
+/** The version of the next batch. Other groups wait for the root group, because only its version keeps older nodes out. */
 export function usableVersion(context: GroupContext): ClusterVersion {
   const { group, state, disks } = context;
   const { clusterVersion, hasBegun } = state.machine;
   if (group !== ROOT_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
   const { commonVersion } = disks;
-  // A cluster that has not begun is new, also a restored one, and has no release to go back to.
+  // A cluster that has not begun is new, also a restored one, and has no release to downgrade to.
   if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
   return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
 }

@@ -346,7 +346,7 @@ function sourcesOf(admitted: readonly Admitted[]): Pick<Batch, "sources"> {
   return admitted.some(sourceOf) ? { sources: admitted.map(sourceOf) } : {};
 }
 
-/** Makes an admin of the founder. A restored cluster may have one of that name: its key is lost, but all else stays. */
+/** Makes the bootstrap principal an admin. A restored cluster may have one of that name: its key is lost, but all else stays. */
 function foundingOperations(
   { id, verifier }: NonNullable<NodeKeys["founder"]>,
   present: Principal | undefined,
