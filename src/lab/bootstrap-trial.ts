@@ -61,7 +61,7 @@ export class BootstrapTrial {
       demand(
         isFounded || this.#wiped > 0,
         "I42 a cluster is founded",
-        () => "no member was wiped, but the cluster was not founded",
+        () => "no member was wiped, but the cluster was not bootstrapped",
       );
       return { digest: this.#trace.digest, isFounded, wiped: this.#wiped };
     } catch (thrown) {

@@ -58,7 +58,7 @@ t.test("the debugger works in a browser", { skip: CHROMIUM === undefined && NO_C
   await page.reload();
   t.match(await text(".moment"), /pause by line/, "the link restores the cursor");
   t.equal(await text("output"), `2 of ${MOMENTS} moments`, "and the filter");
-  t.match(await text(".why"), /election time-out/, "and the question");
+  t.match(await text(".why"), /election timeout/, "and the question");
 
   await press("Escape", "Home");
   t.match(await text(".moment"), `keys: ${HOSTILE_KEY}`);

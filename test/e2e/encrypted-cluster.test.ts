@@ -87,7 +87,7 @@ t.test("a key at a plain node is one too many, and the message says so", { timeo
   const plain = await DevCluster.up({ dir: join(dir, "plain"), nodes: 1 });
   try {
     const words = `kvcli -E ${plain.endpoints()[0]} --key-file ${KEY_FILE} --timeout 20s get a`;
-    t.match(await line(words), { status: 5, stderr: /accepts only plain links.*without a key/ });
+    t.match(await line(words), { status: 5, stderr: /accepts only unencrypted connections.*without a key/ });
   } finally {
     await plain.down();
   }

@@ -63,11 +63,11 @@ t.test(
           // On a busy machine the time may end while a request is on its way, and the error then has no reason.
           const refused = await until("an answer in time", async () => {
             const ended: unknown = await attempt().catch((error: unknown) => error);
-            return /no answer within/.test(String(ended)) && !/not founded/.test(String(ended))
+            return /no answer within/.test(String(ended)) && !/not bootstrapped/.test(String(ended))
               ? undefined
               : ended;
           });
-          t.match(refused, { failure: { outcome: "not_applied", message: /not founded yet.*n3/ } });
+          t.match(refused, { failure: { outcome: "not_applied", message: /not bootstrapped yet.*n3/ } });
         }
         t.match(await statusOf(0), { role: "follower", chosen: 1, keys: 0 });
 

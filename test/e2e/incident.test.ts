@@ -41,7 +41,7 @@ t.test("an incident of real nodes is captured, explained, replayed and checked",
     const elections = moments.flatMap(({ marks }, index) =>
       marks.includes("election") ? [storyOf(index)] : [],
     );
-    t.match(elections.join("\n"), new RegExp(`election time-out\n${leader} silent for \\d+ ms: paused`));
+    t.match(elections.join("\n"), new RegExp(`election timeout\n${leader} silent for \\d+ ms: paused`));
     const reply = moments.findIndex(({ title }) => /← n\d reply: rev=2 version=1/.test(title));
     t.strictSame(moments[reply]?.keys, ["colour"]);
     t.match(storyOf(reply), /clients sends request: put colour/);

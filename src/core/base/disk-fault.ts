@@ -10,7 +10,7 @@ const FAULTS = [
   {
     kind: "read-only",
     signs: /^30 |\bEROFS\b|Read-only file system/i,
-    text: "the file system is read-only; if dmesg shows errors of the disk, repair it; then mount it for writing, also in a container or unit (ReadWritePaths=)",
+    text: "the file system is read-only; if dmesg shows disk errors, repair it; then mount it for writing, also in a container or unit (ReadWritePaths=)",
   },
   {
     kind: "full",

@@ -15,7 +15,7 @@ export const ERROR_CODES = [
   "principal_not_found", // no such principal; nothing was changed
   "principal_exists", // a principal with this id exists already
   "no_leader", // no leader is known: try again
-  "not_leader", // this node does not lead; the reply names the leader, if known
+  "not_leader", // this node is not the leader; the reply names the leader, if known
   "overloaded", // a queue, the overlay or the exactly-once table is full: try again later
   "no_space", // the free disk space is below the reserve
   "timeout", // the deadline passed before an answer

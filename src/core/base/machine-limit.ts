@@ -17,7 +17,7 @@ const LIMITS: readonly (readonly [signs: RegExp, text: string])[] = [
   ],
   [
     /\bENOMEM\b|Cannot allocate|allocation failed|out.of.memory/i,
-    "the process gets no more memory or address space; free some, or raise ulimit -v, LimitAS= or MemoryMax=",
+    "the process cannot allocate more memory or address space; free some, or raise ulimit -v, LimitAS= or MemoryMax=",
   ],
   [
     /ERR_WORKER_INIT_FAILED|^EAGAIN spawn|Resource temporarily unavailable/,

@@ -82,7 +82,7 @@ export function timeUp(call: CallRecord, reason: string, isSent: boolean): Failu
   const last = call.lastFailure;
   const isGroupSilent = call.group !== ROOT_GROUP && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
   const hint = isGroupSilent
-    ? `; if group ${call.group} has lost its majority, kvadm doctor names the way out`
+    ? `; if group ${call.group} has lost its majority, kvadm doctor explains how to recover`
     : "";
   if (call.options.changes && isDoubtful)
     return failure("timeout", "unknown", `no answer ${within}${reason}${hint}`);

@@ -4,7 +4,7 @@ import type { NodeStatus } from "./status-messages.ts";
 /** What the log and `kvadm doctor` say about an engine without kvd's patch. */
 export const UNPATCHED_ENGINE = {
   consequence:
-    "after a large delete a commit can fail, which ends the node and may end the other members too",
+    "after a large delete a commit can fail, which crashes the node and may crash the other members too",
   remedy:
     "install a package of kvd that was built for this platform; or install a C++ compiler, and run npm ci in a clone; then restart the node",
 } as const;

@@ -172,7 +172,7 @@ export class MemberRules {
         this.#promised <= message.handOver || message.ballot === this.#promised,
         "hand-over",
         () =>
-          `followed a hand-over from ${formatBallot(message.handOver)}, although it had promised ${formatBallot(this.#promised)}`,
+          `followed a leadership transfer from ${formatBallot(message.handOver)}, although it had promised ${formatBallot(this.#promised)}`,
       );
     }
   }

@@ -234,7 +234,7 @@ export class MemberRun {
 
   /** Lets the election timeout pass, in steps too short to look like a pause. Then all members grant the pre-vote. */
   #stand(): void {
-    this.#note(() => "its election time-out passes");
+    this.#note(() => "its election timeout passes");
     let preVote: PreVoteMessage | undefined;
     for (let stride = 0; preVote === undefined && stride < STRIDES_MAX; stride++) {
       this.#nowMs += STRIDE_MS;

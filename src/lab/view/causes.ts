@@ -148,7 +148,9 @@ export class Causes {
     if (hasNotice(step, "became-leader")) memory.yielded = undefined;
     if (step.input["kind"] === "hand-over" || yieldsForDisk(step)) memory.yielded = entry;
     const isSent = entry.departures.some(({ message }) => message["kind"] === "hand-over");
-    return isSent && memory.yielded !== entry ? this.#cause(memory.yielded, "began the hand-over") : [];
+    return isSent && memory.yielded !== entry
+      ? this.#cause(memory.yielded, "began the leadership transfer")
+      : [];
   }
 
   /** The earlier answers that form a quorum together with this step. */

@@ -144,7 +144,7 @@ class Moments {
     return {
       kind: fieldText(entry.arrival === undefined ? input : part(input, "message"), "kind"),
       title: isTimeOut(entry)
-        ? "election time-out"
+        ? "election timeout"
         : `${marks.includes("election") ? "elected " : ""}${told.input}`,
       effects: [...told.effects, ...untold.map(({ to, message }) => `→ ${to} ${fieldText(message, "kind")}`)],
       marks,

@@ -28,7 +28,7 @@ export interface GatewayProcessSetup {
 }
 
 export const OTHER_VERSION =
-  "another version of kvd was installed, so HTTP and the etcd door stay closed: restart the node";
+  "another version of kvd was installed, so the HTTP and etcd APIs are unavailable: restart the node";
 
 /** How often the node sends a `pulse`, which the gateway answers with a `report`. So each notices when the other is frozen. */
 export const PULSE_MS = 1_000;

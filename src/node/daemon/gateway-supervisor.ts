@@ -38,7 +38,7 @@ const FROZEN_SECONDS = 3;
 const STOP_MS = 6_000;
 const LAST_WORDS_MAX = 4_000;
 /** Without a thread, Node aborts or hangs, and says nothing. */
-const NO_THREAD = "it may have met a limit of threads: see ulimit -u, or TasksMax= in the unit";
+const NO_THREAD = "it may have reached a thread limit: see ulimit -u, or TasksMax= in the unit";
 
 /** One process of the gateway. */
 interface Life {
@@ -168,7 +168,7 @@ export class GatewaySupervisor {
     child.once("close", (status, signal) => {
       const isStuck = !life.isListening && life.seconds > SILENT_SECONDS_MAX;
       const hint = isStuck || (signal === "SIGABRT" && lastWords === "") ? NO_THREAD : "";
-      this.#onEnd(signal ?? `exit status ${status}`, `${lastWords}\n${hint}`);
+      this.#onEnd(signal ?? `exit code ${status}`, `${lastWords}\n${hint}`);
     });
     this.#timer = this.#timers.every(PULSE_MS, () => {
       if (this.#node !== undefined && life.isListening) send(life, { kind: "pulse" });

@@ -24,7 +24,7 @@ export function warnOfMemoryLimit(log: Log): void {
   const limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, "utf8") : "";
   const bytes = Number(/^Max data size\s+(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
   const advice =
-    "under load the node may run out of memory and end; raise ulimit -d, or LimitDATA= in its unit";
+    "under load the node may run out of memory and crash; raise ulimit -d, or LimitDATA= in its unit";
   if (bytes < DATA_LIMIT_BYTES_MIN) log("warning", "memory_limited", { limit_bytes: bytes, advice });
 }
 

@@ -354,7 +354,7 @@ async function bind(config: Config, { storage, member, keys, log }: Binding): Pr
   try {
     refuseLostKeys(config.data_dir, member, keys);
     if (config.name !== undefined && config.name !== member.name) {
-      const message = `${config.data_dir} belongs to node ${member.name}, not to ${config.name}: name the right directory`;
+      const message = `${config.data_dir} belongs to node ${member.name}, not to ${config.name}: specify the correct directory`;
       throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
     }
     const address = config.listen ?? (keys === undefined ? member.address : everywhere(member));

@@ -138,7 +138,7 @@ const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
 const SECURITY = ["encrypted", "plain", "auto"] as const;
 
 const localHosts = () =>
-  setting(`IP addresses or ${OWN_HOST}, with commas between them, are needed`, (text) =>
+  setting(`IP addresses or ${OWN_HOST}, separated by commas, are needed`, (text) =>
     hostsIn(text)?.every((host) => host === OWN_HOST || isIP(host) !== 0) ? text : undefined,
   ).optional();
 
@@ -182,7 +182,7 @@ const SETTINGS = {
   "tls.ca": pathOrOff("a file is needed"),
   "tls.trust_roots": onOrOff().default("off"),
   "tls.crl": pathOrOff("a file is needed"),
-  "tls.allowed_hosts": setting("host names or IP addresses, with commas between them, are needed", (text) =>
+  "tls.allowed_hosts": setting("host names or IP addresses, separated by commas, are needed", (text) =>
     /^[\w.:*-]+(?:\s*,\s*[\w.:*-]+)*$/.test(text) ? text : undefined,
   ).optional(),
   "http.listen": endpointOrOff().default("127.0.0.1:7480"),

@@ -30,7 +30,7 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
   }
   if (security === "plain") {
     throw usageError(
-      `${directory} has keys, and its cluster refuses plain nodes: take 'security: plain' out of the settings`,
+      `${directory} has keys, and its cluster rejects unencrypted nodes: remove 'security: plain' from the settings`,
     );
   }
   return readNodeKeys(path);

@@ -55,7 +55,7 @@ interface EtcdSettings {
 }
 
 const PLAIN_RULE =
-  "without encryption the etcd door listens only on loopback (127.0.0.1 or ::1), because every caller may do " +
+  "without encryption the etcd API listens only on loopback (127.0.0.1 or ::1), because every caller may do " +
   "everything; kvadm cluster new --out makes an encrypted cluster";
 
 /** Undefined when the etcd listener is off. */
@@ -84,7 +84,7 @@ export function etcdConflict(
 ): { readonly key: keyof EtcdSettings; readonly rule: string } | undefined {
   const { listen, trustsAuthority, clientCert, isPlain } = etcdSetting(settings) ?? {};
   if (isPlain && clientCert !== "optional")
-    return { key: "etcd.client_cert", rule: "with etcd.plain_http, a client cannot show a certificate" };
+    return { key: "etcd.client_cert", rule: "with etcd.plain_http, a client cannot present a certificate" };
   if (trustsAuthority && clientCert === "optional")
     return { key: "etcd.client_cert", rule: "with etcd.trust_authority, required or unnamed is needed" };
   const isExposed = listen !== undefined && settings.security === "plain" && !isLoopback(listen);
@@ -103,11 +103,13 @@ export function etcdOf(
   if (setting === undefined) return undefined;
   if (setting.clientCert !== "optional" && tls?.ca === undefined)
     throw problem(
-      "etcd.client_cert: the node has no authority for client certificates; set tls.cert, tls.key and tls.ca",
+      "etcd.client_cert: the node has no CA for client certificates; set tls.cert, tls.key and tls.ca",
     );
   if (setting.isPlain && (hasKeys || isLoopback(setting.listen))) return { ...setting, tls: undefined };
   if (isLoopback(setting.listen) || (hasKeys && tls !== undefined)) return { ...setting, tls };
-  const rule = hasKeys ? `beyond loopback the etcd door needs TLS; ${NO_CERTIFICATE_ADVICE}` : PLAIN_RULE;
+  const rule = hasKeys
+    ? `the etcd API needs TLS on a non-loopback address; ${NO_CERTIFICATE_ADVICE}`
+    : PLAIN_RULE;
   throw problem(`etcd.listen: ${rule}`);
 }
 

@@ -162,7 +162,7 @@ function refuseFilled(path: string, disk: Disk): readonly string[] {
   const names = listDirectory(path, disk);
   if (names.length === 0 || isUnfinished(names)) return names;
   const what = names.includes(LOG_DIRECTORY) ? "already holds a node" : `is not empty (${names[0]})`;
-  throw new DataDirectoryError("not_empty", `${path} ${what}: name a directory that is empty or missing`);
+  throw new DataDirectoryError("not_empty", `${path} ${what}: specify an empty or nonexistent directory`);
 }
 
 async function createLog(

@@ -65,7 +65,7 @@ export class Authority {
       throw problem(
         `'${certPath}' has no PEM certificate for the key '${keyPath}': restore the matching file`,
       );
-    if (!certificate.ca) throw problem(`'${certPath}' is not the certificate of an authority`);
+    if (!certificate.ca) throw problem(`'${certPath}' is not a CA certificate`);
     return new Authority(certificate, trusted, key);
   }
 
@@ -85,8 +85,7 @@ export class Authority {
   /** The same CA with a new expiry. It keeps its key, so the certificates that it has issued stay valid. */
   async extended(validMs = AUTHORITY_VALID_MS): Promise<Authority> {
     const old = this.certificate;
-    if (!isSignedBy(old, old))
-      throw problem("another authority has signed this one, so only that one can renew it");
+    if (!isSignedBy(old, old)) throw problem("this is an intermediate CA, so only its issuer can renew it");
     const fresh = (await x509()).extendCertificate(old, Date.now() + validMs, this.#key);
     const renewed = new Authority(fresh, this.trusted.with(this.trusted.indexOf(old), fresh), this.#key);
     // This throws if nodes would refuse the clients of the renewed CA.
@@ -109,7 +108,7 @@ export class Authority {
   async #issue(statement: Pick<Statement, "subject" | "use">, validMs: number): Promise<string> {
     const { certificate } = this;
     if (isExpired(certificate))
-      throw problem(`the authority expired on ${expiryDayOf(certificate)}: run kvadm cert renew-authority`);
+      throw problem(`the CA expired on ${expiryDayOf(certificate)}: run kvadm cert renew-authority`);
     const { publicKey, privateKey } = newPair();
     const expiryMs = Math.min(Date.now() + validMs, expiryMsOf(certificate));
     const { signCertificate } = await x509();
@@ -120,7 +119,7 @@ export class Authority {
     const refusal = await refusalOf(pem, use, this.trusted);
     if (refusal === undefined) return pem;
     const message =
-      `TLS refuses a ${use} certificate from this authority (${refusal}), so it was not saved: ` +
+      `TLS refuses a ${use} certificate from this CA (${refusal}), so it was not saved: ` +
       `check the dates, purposes and name constraints in ${AUTHORITY_CERT_FILE}`;
     throw hinted("authority", problem(message));
   }

@@ -72,7 +72,7 @@ const REPEATED = "this setting appears twice: remove one";
 const NO_VALUE =
   "a setting lacks its colon, or the space after it: write NAME: VALUE; or the file is cut off here";
 const OUT_OF_LINE =
-  "this line is indented differently from its neighbours: remove the indentation, or uncomment the section that it belongs to";
+  "this line is indented differently from its neighbors: remove the indentation, or uncomment the section that it belongs to";
 
 const MISPLACED =
   "a quote, a bracket or a comma is missing here, or one too many: put the whole value in quotes";

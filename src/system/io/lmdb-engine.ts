@@ -45,7 +45,7 @@ function findObstacle(): string | undefined {
     return undefined;
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    return code === "ENOENT" ? `this installation has no mended engine for ${PLATFORM}` : message;
+    return code === "ENOENT" ? `this installation has no patched engine for ${PLATFORM}` : message;
   }
 }
 
@@ -56,6 +56,6 @@ function loadPatched(): LmdbModule {
   // Child processes must choose for themselves, since they may belong to another release.
   delete process.env["LMDB_PREBUILD"];
   // lmdb falls back to its own binary without saying so.
-  if (loaded.nativeAddon !== mended) throw new Error(`lmdb has loaded another engine than ${BINARY}`);
+  if (loaded.nativeAddon !== mended) throw new Error(`lmdb has loaded an engine other than ${BINARY}`);
   return loaded;
 }

@@ -29,7 +29,7 @@ t.test("a thread stays on its node's engine when a build has added the mended on
     root,
     `${TELL}.then(() => { ${build}; new worker_threads.Worker('${TELL}', { eval: true }); })`,
   );
-  t.match(output, /^(?:.*no mended engine.*\n){2}$/);
+  t.match(output, /^(?:.*no patched engine.*\n){2}$/);
   t.equal(run(root, TELL), "undefined\n");
 });
 

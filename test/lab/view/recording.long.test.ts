@@ -209,7 +209,7 @@ t.test("a counter-example shows its elections, and leads from the violation to a
     replayObserved(search.table, end.counterExample, labRecorder({ onLine: (line) => lines.push(line) }));
   const timeline = timelineOf(lines, "step");
   t.strictSame(timeline.marked("violation"), [timeline.last]);
-  t.ok(chainOf(timeline, timeline.last).some(({ title }) => title === "election time-out"));
+  t.ok(chainOf(timeline, timeline.last).some(({ title }) => title === "election timeout"));
   t.strictSame(
     timeline.marked("election").map((index) => timeline.who(index)),
     ["n1", "n2"],

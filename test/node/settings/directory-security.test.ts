@@ -35,7 +35,7 @@ t.test("a directory with keys is encrypted, and never plain", async (t) => {
   t.same(keysOf(configured("auto")), KEYS);
   t.throws(() => keysOf(configured("plain")), {
     reason: "usage",
-    message: /has keys.*take 'security: plain' out/,
+    message: /has keys.*remove 'security: plain' from/,
   });
   chmodSync(file, 0o604);
   t.throws(() => keysOf(configured()), { reason: "local", message: /chmod o=/ });

@@ -22,7 +22,7 @@ t.test("beyond loopback the door needs principals and TLS", async (t) => {
   const everywhere = settingOf({ "etcd.listen": "0.0.0.0:2379" });
   t.throws(() => settingOf({ "etcd.listen": "0.0.0.0:2379", security: "plain" }), /only on loopback/);
   t.throws(() => etcdOf(everywhere, false, TLS), /only on loopback/);
-  t.throws(() => etcdOf(everywhere, true, undefined), /needs TLS; .*kvadm cert/);
+  t.throws(() => etcdOf(everywhere, true, undefined), /needs TLS on a non-loopback address; .*kvadm cert/);
   t.equal(etcdOf(everywhere, true, TLS)?.tls, TLS);
   t.ok(etcdOf(settingOf({ "etcd.listen": "localhost:2379" }), false, undefined));
 });
@@ -32,7 +32,7 @@ t.test("one setting opens the door without TLS, but never without principals", a
   for (const tls of [undefined, TLS])
     t.equal(etcdUrlOf(etcdOf(settingOf(flags), true, tls)!, MEMBER), "http://10.0.0.1:2379");
   t.throws(() => etcdOf(settingOf(flags), false, undefined), /only on loopback/);
-  t.throws(() => settingOf({ ...flags, "etcd.client_cert": "required" }), /cannot show a certificate/);
+  t.throws(() => settingOf({ ...flags, "etcd.client_cert": "required" }), /cannot present a certificate/);
 });
 
 t.test("clients are told an address that they can reach", async (t) => {
@@ -49,7 +49,7 @@ t.test("a door demands or trusts certificates only if it can check them", async 
   const trusting = { ...listen, "etcd.trust_authority": "yes" };
   t.throws(() => settingOf(trusting), /etcd.client_cert: with etcd.trust_authority/);
   const demanding = settingOf({ ...trusting, "etcd.client_cert": "required" });
-  t.throws(() => etcdOf(demanding, true, TLS), /no authority/);
+  t.throws(() => etcdOf(demanding, true, TLS), /no CA/);
   t.match(etcdOf(demanding, true, { ...TLS, ca: "ca.pem" }), {
     clientCert: "required",
     trustsAuthority: true,

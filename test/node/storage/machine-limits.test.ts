@@ -39,7 +39,7 @@ t.test("a start that the machine refuses neither blames nor repairs any part of 
   const files = readdirSync(path);
   for (const part of ["log", "state-1", "snapshot-1"])
     for (const [error, message] of [
-      [NO_MEMORY, /no more memory or address space/],
+      [NO_MEMORY, /cannot allocate more memory or address space/],
       [NO_RIGHT, /check its owner/],
     ] as const) {
       const disk = refusing((opened) => (opened.endsWith(part) ? error : undefined));
@@ -59,8 +59,8 @@ t.test("a new group and a snapshot give way to a limit, and succeed once it is l
       storage.snapshots(ROOT_GROUP).write(() => resolve("written"), { fits: () => true, onDropped: resolve }),
     );
   limit = NO_MEMORY;
-  t.match(await add(), /no more memory/);
-  t.match(await write(), /no more memory/);
+  t.match(await add(), /cannot allocate more memory/);
+  t.match(await write(), /cannot allocate more memory/);
   t.strictSame(storage.groups, []);
   limit = undefined;
   t.equal(await add(), undefined);

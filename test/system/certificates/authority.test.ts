@@ -69,7 +69,7 @@ t.test("files that are no authority are refused by name", async (t) => {
   t.throws(() => read(cert, cert), /ca\.key' is not a private key/);
   t.throws(() => read(cert?.replace(/\n.*\n/, "\n"), key), /ca\.crt' has a damaged certificate/);
   const client = await one.forClient("web", "ab");
-  t.throws(() => read(client, client), /not the certificate of an authority/);
+  t.throws(() => read(client, client), /not a CA certificate/);
   chmodSync(join(dir, "ca.key"), 0o644);
   t.throws(() => read(cert, key), /every user of this machine can read/);
   chmodSync(join(dir, "ca.key"), 0o600);

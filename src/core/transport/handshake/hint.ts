@@ -45,7 +45,7 @@ export function hintText(detail: Uint8Array): string {
         "openClient takes the option keyFile; a node needs keys in its data directory"
       );
     case HINT.plainOnly:
-      return "accepts only plain links, because its data directory has no keys: connect without a key";
+      return "accepts only unencrypted connections, because its data directory has no keys: connect without a key";
     case HINT.clusterKey:
       return "has another cluster key: it belongs to another cluster, or the key was rotated while one of the two was away; stop the node that `kvadm member ls` lacks";
     case HINT.nodeKey:

@@ -49,7 +49,7 @@ export function lifetimeField(
   const ttl = countField(ttlMs ?? 0, "time to live");
   const lease = countField(leaseId ?? 0, "lease id");
   if (ttl > 0 && lease > 0) {
-    if (lease !== KEPT) malformed("a time to live and a lease exclude each other");
+    if (lease !== KEPT) malformed("a TTL and a lease are mutually exclusive");
     return { lifetime: { kind: "kept", newTtlMs: ttl - 1 } };
   }
   if (ttl > 0) return { lifetime: { kind: "ttl", ttlMs: ttl } };

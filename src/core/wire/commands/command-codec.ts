@@ -73,7 +73,7 @@ function readBatch(reader: protobuf.Reader): Batch {
     ...(body.bindings.length > 0 && { bindings: body.bindings }),
     ...(hasRule(body.clusterVersion, "stored-version") && {
       clusterVersion:
-        CLUSTER_VERSIONS[body.clusterVersion] ?? malformed("the cluster version is that of a later kvd"),
+        CLUSTER_VERSIONS[body.clusterVersion] ?? malformed("the cluster version requires a later kvd"),
     }),
     ...(body.sources.length > 0 && { sources: body.sources }),
   };

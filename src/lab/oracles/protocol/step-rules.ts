@@ -30,7 +30,7 @@ export function checkStep(track: MemberTrack, step: Step): void {
         promised <= message.handOver,
         "a late hand-over is not obeyed",
         () =>
-          `${name} follows a hand-over from ${formatBallot(message.handOver)}, although it has promised ${formatBallot(promised)}`,
+          `${name} follows a leadership transfer from ${formatBallot(message.handOver)}, although it has promised ${formatBallot(promised)}`,
       );
     }
     if (message.kind !== "accepted") continue;

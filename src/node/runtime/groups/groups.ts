@@ -45,7 +45,7 @@ const CONFIRM_MS = 2_000;
 export const ROOT_GROUP_UNAVAILABLE = failure(
   "no_leader",
   "not_applied",
-  "this node has not heard from home recently, so it serves no shards; try another node, or see kvadm status",
+  "this node has not heard from the root group recently, so it serves no shards; try another node, or see kvadm status",
 );
 
 /** The groups at this node: the root group, and those of which the map makes it a member. */

@@ -93,7 +93,7 @@ export class Mover {
     if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
       this.#context.alarms.raise(
         "move_stuck",
-        `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor names the way out`,
+        `a shard move is waiting for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor explains how to recover`,
       );
     this.#router.ask(this.#requestOf(errand, map), (body) => this.#onAnswer(errand, body));
     return true;

@@ -53,8 +53,8 @@ export class Founding {
     if (this.#isOver || this.#consensus.isFounded) return undefined;
     const missing = this.#missing();
     return missing === ""
-      ? "the cluster is about to be founded; try again"
-      : `the cluster is not founded yet: founding needs all of its members, and ${missing} did not answer`;
+      ? "the cluster is about to finish bootstrapping; try again"
+      : `the cluster is not bootstrapped yet: bootstrap requires all members, and ${missing} did not answer`;
   }
 
   /** The membership with all disks, when this node is to propose it now. */
@@ -93,7 +93,7 @@ export class Founding {
     if (stranger === undefined) return true;
     alarms.raise(
       "link_failed",
-      `the founding entry names a different disk for ${stranger.name} than the one this node has seen`,
+      `the bootstrap entry names a different disk for ${stranger.name} than the one this node has seen`,
       `${stranger.id}`,
     );
     return false;
@@ -105,7 +105,10 @@ export class Founding {
     const { identity, retire, roster } = this.#context;
     const disk = roster.diskOf(identity.node);
     if (disk === undefined || equalBytes(disk, identity.incarnation)) return;
-    retire("forgotten", `the cluster was founded with a different disk of ${roster.nameOf(identity.node)}`);
+    retire(
+      "forgotten",
+      `the cluster was bootstrapped with a different disk of ${roster.nameOf(identity.node)}`,
+    );
   }
 
   /** The names of the members that no link reaches. */

@@ -287,7 +287,7 @@ export class PeerDisks {
     const { roster } = this.#context;
     const disk = roster.diskOf(node);
     if (disk === undefined || equalBytes(disk, incarnation)) return undefined;
-    return refused("amnesia", wipedReason(roster.nameOf(node), "when the cluster was founded"));
+    return refused("amnesia", wipedReason(roster.nameOf(node), "when the cluster was bootstrapped"));
   }
 
   /** Forgets a disk that was met, if the log names another one for the member. True: it did. */

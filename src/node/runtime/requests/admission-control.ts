@@ -25,7 +25,7 @@ const UNREAD_BYTES_MAX = 2 ** 20;
 const DROPPED = failure(
   "unavailable",
   "not_applied",
-  "the first attempt of this request was given up; try again",
+  "the first attempt of this request was abandoned; try again",
 );
 
 /** A request for data, as a job of the fair queue. */

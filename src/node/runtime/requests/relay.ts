@@ -70,7 +70,7 @@ export class Relay {
     }
     const id = this.#nextId++;
     if (this.#byId.size >= RELAYED_MAX || !transport.sendMessage(link, encodeRequest({ ...request, id }))) {
-      const message = `too many requests wait for the ${leaderText(group)}; try again later`;
+      const message = `too many requests are waiting for the ${leaderText(group)}; try again later`;
       return this.refuse(origin, request, failure("overloaded", "not_applied", message));
     }
     const nowMs = clock.nowMs();

@@ -372,7 +372,7 @@ export class Router {
       request.kind === "copy-page" ? this.#groups.salvage(group, request.epoch, request.cursor) : undefined;
     if (page !== undefined)
       return this.#relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
-    const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if it lasts`;
+    const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if this persists`;
     this.#relay.refuse(origin, request, failure("moved", "not_applied", message));
   }
 

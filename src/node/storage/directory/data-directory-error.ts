@@ -109,7 +109,7 @@ function limitError(path: string, cause: unknown): DataDirectoryError | undefine
 }
 
 function notADirectory(path: string, cause: unknown): DataDirectoryError {
-  const message = `${path} is not a directory: name another data directory`;
+  const message = `${path} is not a directory: specify another data directory`;
   return new DataDirectoryError("not_kvd", message, { cause });
 }
 

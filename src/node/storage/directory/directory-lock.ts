@@ -174,6 +174,6 @@ function parseStartTime(stat: string): string {
 function inUse(directory: string, holder: Holder | undefined): DataDirectoryError {
   const by = holder !== undefined && isRunning(holder) ? `process ${holder.pid}` : "another process";
   const where = by === "another process" ? ", maybe in another container" : "";
-  const message = `${directory} is in use by ${by}${where}: stop that one first, or name another data directory`;
+  const message = `${directory} is in use by ${by}${where}: stop that one first, or specify another data directory`;
   return new DataDirectoryError("in_use", message);
 }

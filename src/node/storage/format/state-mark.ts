@@ -107,7 +107,7 @@ export function readStateMark(reader: FieldReader): StateMark {
   const membership = readMembership(reader);
   const sharding = reader.isAtEnd ? EMPTY_BYTES : copyBytes(reader.bytes());
   const clusterVersion = reader.isAtEnd ? CLUSTER_0_2 : CLUSTER_VERSIONS[reader.u8()];
-  if (clusterVersion === undefined) throw new LayoutError("the cluster version is that of a later kvd");
+  if (clusterVersion === undefined) throw new LayoutError("the cluster version requires a later kvd");
   const floor = reader.isAtEnd ? 0 : reader.safeInteger();
   const wall = reader.isAtEnd ? undefined : { sinceMs: reader.safeInteger(), lastMs: reader.safeInteger() };
   const authors = wall === undefined ? EMPTY_BYTES : copyBytes(reader.bytes());

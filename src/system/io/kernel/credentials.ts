@@ -15,7 +15,7 @@ const CAP_DAC_OVERRIDE = 1n << 1n;
 export function switchUser(uid: number, gid: number): () => void {
   const { seteuid, setegid, initgroups } = libc();
   const [ownGid = 0, ownGroups = []] = [process.getegid?.(), process.getgroups?.()];
-  if (hasRingThread()) throw new Error("io_uring would keep root's rights unless UV_USE_IO_URING=0 is set");
+  if (hasRingThread()) throw new Error("io_uring would keep root privileges unless UV_USE_IO_URING=0 is set");
   check(seteuid(uid));
   const account = ownAccount();
   check(seteuid(0));

@@ -14,5 +14,5 @@ export function tryLock(descriptor: number): boolean {
   if (flock(descriptor, LOCK_EX | LOCK_NB) === 0) return true;
   const reason = errno();
   if (reason === constants.errno.EWOULDBLOCK) return false;
-  throw new Error(`flock failed with ${getSystemErrorName(-reason)}; name a directory on a local disk`);
+  throw new Error(`flock failed with ${getSystemErrorName(-reason)}; use a directory on a local disk`);
 }

@@ -31,7 +31,7 @@ interface Refused {
 
 const REFUSED: readonly Refused[] = [
   { says: /only encrypted links.*--key-file/ },
-  { says: /only plain links/, credentials: MEMBER, isResponderPlain: true },
+  { says: /only unencrypted connections/, credentials: MEMBER, isResponderPlain: true },
   { says: /another cluster key/, credentials: MEMBER, initiator: { clusterKeys: [NOTHING] } },
   { says: /not have the key that the membership names/, credentials: { kind: "node", key: OTHER.publicKey } },
   { says: /does not know the id of your key/, credentials: { ...PRINCIPAL, id: "nobody" } },

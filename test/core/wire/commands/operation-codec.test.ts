@@ -89,7 +89,7 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
           .uint32(64 + 1)
           .double(7);
       }),
-      /time to live and a lease exclude each other/,
+      /TTL and a lease are mutually exclusive/,
     ],
     [
       written(8, (writer) => {

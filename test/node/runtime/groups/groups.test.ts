@@ -32,8 +32,8 @@ t.test("a group stops serving when its nodes cannot learn of revoked principals"
   for (const id of [3, 4]) node(id).kill();
   await t.resolves(ended(client.put("p/{1}", "w")), "the group has a majority, though home has none");
   await cluster.runFor(ROOT_AGE_MS_MAX);
-  await t.rejects(ended(client.get("p/{1}", { timeoutMs: 2000 })), /not heard from home/);
-  await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from home/);
+  await t.rejects(ended(client.get("p/{1}", { timeoutMs: 2000 })), /not heard from the root group/);
+  await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from the root group/);
 });
 
 t.test("a read that waits for a revision follows its key to the next owner", async (t) => {

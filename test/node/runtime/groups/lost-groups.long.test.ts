@@ -176,11 +176,11 @@ t.test("a move that waits for a lost majority raises an alarm, until it goes on"
   const { cluster, client, ended, node, failAt, entries } = await fiveNodes();
   const alarms = async () => (await ended(client.status(node(1).address))).alarms.join();
   await failAt(ONE, ROOT_GROUP, "offered");
-  t.notMatch(await alarms(), /a move of shards waits/);
+  t.notMatch(await alarms(), /a shard move is waiting/);
   await cluster.runFor(45_000);
-  t.match(await alarms(), /a move of shards waits for group 1/);
+  t.match(await alarms(), /a shard move is waiting for group 1/);
   for (const id of [4, 5]) node(id).start();
   await awaitMoves(cluster);
-  t.notMatch(await alarms(), /a move of shards waits/);
+  t.notMatch(await alarms(), /a shard move is waiting/);
   t.same(await entries(), ALL);
 });

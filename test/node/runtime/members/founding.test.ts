@@ -76,12 +76,12 @@ t.test("a waiting node names the missing member once, without a warning", async 
     ["info", "waiting_for_founders", { missing: "n3", advice: /never run kvd init on them/ }],
   ]);
   t.same(alarms.texts, []);
-  t.match(founding.reason, /not founded yet: .* n3 did not answer/);
+  t.match(founding.reason, /not bootstrapped yet: .* n3 did not answer/);
   t.equal(founding.tick(), undefined);
   linked.add(3);
   founding.tick();
   t.equal(logged.length, 1);
-  t.match(founding.reason, /about to be founded/);
+  t.match(founding.reason, /about to finish bootstrapping/);
 });
 
 t.test("nothing is accepted that names another disk than this node has met", async (t) => {

@@ -193,7 +193,7 @@ t.test("the disk that the log names is the member's, whatever was met before", a
   t.match(links.judge(stranger), {
     kind: "refused",
     code: "amnesia",
-    message: /when the cluster was founded/,
+    message: /when the cluster was bootstrapped/,
   });
   t.match(links.onUp(link, stranger, false), { kind: "refused" }, "though it was accepted before");
   t.equal(links.onUp(link, hello(), false), undefined);

@@ -201,7 +201,7 @@ t.test("only a bounded number of callers wait for a defragmentation", async (t) 
   const defragment = (timeoutMs: number) =>
     client.ask({ timeoutMs, request: (id) => ({ ...asked, id, timeoutMs }) });
   const waiting = Promise.all(Array.from({ length: 256 }, () => defragment(60_000)));
-  await t.rejects(ended(defragment(300)), /too many callers wait/);
+  await t.rejects(ended(defragment(300)), /too many clients are waiting/);
   await ended(waiting);
   await t.resolves(ended(defragment(60_000)));
 });

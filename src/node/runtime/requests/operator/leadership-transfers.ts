@@ -38,7 +38,7 @@ export class LeadershipTransfers {
     const { name, roster, replies } = this.#context;
     const group = this.#group;
     if (group.consensus.view.role !== "leader") {
-      const message = "this node does not lead; ask the leader";
+      const message = "this node is not the leader; ask the leader";
       return replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
     const target = to === "" ? undefined : roster.idNamed(to);

@@ -157,7 +157,7 @@ export class MemberChanges {
   #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
     if (dryRun) return this.#viewOf(next);
     this.#group.placement.handOver(undefined, "failover");
-    const message = `${step.name} is the leader, and must hand over before it is removed`;
+    const message = `${step.name} is the leader, and must transfer leadership before it is removed`;
     return asBody(failure("not_leader", "not_applied", message), false);
   }
 
@@ -172,7 +172,7 @@ export class MemberChanges {
   #notLeading(): Failure | undefined {
     const { role, serving } = this.#context.consensus.view;
     if (role !== "leader") {
-      return failure("not_leader", "not_applied", "this node does not lead; ask the leader");
+      return failure("not_leader", "not_applied", "this node is not the leader; ask the leader");
     }
     return serving
       ? undefined
@@ -248,7 +248,7 @@ function endingKeyRefusal(name: string): Failure {
 }
 
 function changedSince(seen: number, now: number): Failure {
-  const message = `the members have changed meanwhile (epoch ${now}, not ${seen}): check them, and try again`;
+  const message = `the membership has changed in the meantime (epoch ${now}, not ${seen}): check them, and try again`;
   return failure("condition_failed", "not_applied", message);
 }
 
@@ -275,7 +275,10 @@ function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMem
     case "not-serving":
       return refused("no_leader", "the new leader is not ready yet; try again");
     case "busy":
-      return refused("unavailable", "another membership change or a hand-over is under way; try again");
+      return refused(
+        "unavailable",
+        "another membership change or a leadership transfer is in progress; try again",
+      );
     case "unsettled":
       return refused(
         "unavailable",

@@ -81,7 +81,7 @@ export class OperatorRequests {
     const group = this.#group;
     const { writes, consensus, replies } = group;
     if (group.id !== ROOT_GROUP && (request.kind === "members" || request.kind === "change-members"))
-      return this.#refuse(origin, "only home changes its members; see kvadm group members");
+      return this.#refuse(origin, "membership changes apply only to the root group; see kvadm group members");
     switch (request.kind) {
       case "status":
         return this.#status.report(group, (status) => replies.answer(origin, { kind: "status", status }));
@@ -152,7 +152,7 @@ export class OperatorRequests {
   #shortenLog(origin: Origin, { keep, shrink, defragment }: Extract<Request, { kind: "shorten-log" }>): void {
     const group = this.#group;
     if (defragment && !this.#defragmenter.canAwait) {
-      const message = "too many callers wait for this member's defragmentation; try again later";
+      const message = "too many clients are waiting for this member's defragmentation; try again later";
       return group.replies.refuse(origin, failure("overloaded", "not_applied", message));
     }
     const { chosen, firstKept } = group.consensus.view;
@@ -171,7 +171,10 @@ export class OperatorRequests {
   #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
     const { keyring } = this.#context;
     if (keyring === undefined)
-      return this.#refuse(origin, "this node has no keys, and takes no certificate: its links are plain");
+      return this.#refuse(
+        origin,
+        "this node has no keys, so it cannot install a certificate: its connections are unencrypted",
+      );
     try {
       if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
       const publicKey = keyring.change(change);

@@ -53,7 +53,7 @@ export class Reads {
   begin(origin: Origin, request: ReadRequest): void {
     const { clock, state, replies } = this.#context;
     if (this.#waiting.isFull) {
-      const message = "too many reads wait at this node; try again later";
+      const message = "too many reads are waiting at this node; try again later";
       return replies.refuse(origin, failure("overloaded", "not_applied", message));
     }
     const invalid = invalidReadReason(request) ?? state.refusal;

@@ -50,7 +50,7 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
   if (nextMs <= clockMs + SKEW_MS_MAX) return undefined;
   return unknownReason(
     atMs,
-    `the history goes on at ${shown(nextMs)}, but this node's clock says ${shown(clockMs)}`,
+    `the history resumes at ${shown(nextMs)}, but this node's clock says ${shown(clockMs)}`,
   );
 }
 
@@ -94,7 +94,7 @@ export function hasGapAt(
 function unknownReason(atMs: number, evidence: string): Failure {
   return badRequest(
     `the store at ${shown(atMs)} is not known, because a clock is or was wrong: ${evidence}; ` +
-      "name a revision in place of the time; kvadm audit and kvadm doctor tell more of the clocks",
+      "specify a revision instead of a time; see kvadm audit and kvadm doctor for details on the clocks",
   );
 }
 

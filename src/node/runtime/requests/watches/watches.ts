@@ -89,7 +89,11 @@ export class Watches {
   /** Adds a watch, which the next `run` may answer. Returns the reason if it is refused. */
   add(origin: Origin, request: WatchRequest, nowMs: number): Failure | undefined {
     if (this.count >= WATCHES_MAX)
-      return failure("overloaded", "not_applied", "too many watches wait at this node; try another node");
+      return failure(
+        "overloaded",
+        "not_applied",
+        "too many watches are waiting at this node; try another node",
+      );
     const { events, machine } = this.#context.state;
     const until = watchEnd(machine.ownedShards, request);
     if (typeof until !== "number") return until;
@@ -428,7 +432,7 @@ export class Watches {
     if (request.waitMs === 0 && page.revision > request.from) return this.#sendPage(watch);
     // A node that is stalled or cut off would answer for ever that nothing has changed.
     if (this.#awaitsSnapshot()) {
-      const stalled = "this node waits for a snapshot, and may miss changes; try another node";
+      const stalled = "this node is waiting for a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));
     }
     if (consensus.view.leader !== NOBODY) return this.#sendPage(watch);

@@ -46,7 +46,8 @@ export function usableVersion(context: GroupContext): ClusterVersion {
 /** A member without a link may have gone back since its last hello, and could then never join again. */
 export function unfinishableReason(context: GroupContext): Failure | undefined {
   const { group, self, roster, peers } = context;
-  if (group !== ROOT_GROUP) return badRequest("only home finishes an upgrade; the other groups follow it");
+  if (group !== ROOT_GROUP)
+    return badRequest("only the root group finishes an upgrade; the other groups follow it");
   const absent = roster.members.find(({ id }) => id !== self && peers.linkTo(id) === undefined);
   return (
     absent &&
@@ -75,7 +76,7 @@ export function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failur
     return badRequest(`a member does not run ${release} yet; kvadm upgrade status names it`);
   if (needed > CLUSTER_AUTOMATIC_MAX)
     return badRequest(
-      `this request needs the rules of ${release}, and the cluster can still go back to an earlier release; ` +
+      `this request requires ${release}, but the cluster can still be downgraded to an earlier release; ` +
         "upgrade all members, and then run kvadm upgrade finish",
     );
   const what =

@@ -194,7 +194,7 @@ export class Writes {
     for (const origin of queued)
       replies.refuse(
         origin,
-        failure("not_leader", "not_applied", "this node no longer leads; ask the new leader"),
+        failure("not_leader", "not_applied", "this node is no longer the leader; ask the new leader"),
       );
     for (const origin of proposed)
       replies.refuse(

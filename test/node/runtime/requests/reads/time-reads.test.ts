@@ -100,7 +100,7 @@ t.test(
     leader().host.jumpWallClock(-HOUR_MS);
     t.same(await put("a", "4"), wrong);
     t.equal(await valueAt("a", first), "1");
-    await t.rejects(valueAt("a", later(second, 100)), /a clock is or was wrong.*name a revision/);
+    await t.rejects(valueAt("a", later(second, 100)), /a clock is or was wrong.*specify a revision/);
     await ended(client.compact(3));
     await t.rejects(
       valueAt("a", second),
