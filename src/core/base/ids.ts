@@ -5,7 +5,7 @@ type Branded<Name extends string> = number & { readonly [brand]: Name };
 
 /** A member's number, 1..1,023. It is never used again after the member was removed. 0 means no node. */
 export type NodeId = Branded<"NodeId">;
-/** A consensus group. Group 0 is *the root group*; the others hold shards, and their numbers are never used again. */
+/** A consensus group. Group 0 is the *root group*; the others hold shards, and their numbers are never used again. */
 export type GroupId = Branded<"GroupId">;
 /**
  * A log position, 0..2^53-1. Slot 0 is the genesis record; proposals start at 1. Watermarks are exclusive:

@@ -13,7 +13,7 @@ export interface RequestOptions {
   readonly timeoutMs?: number;
   /** Ends the wait; a change under way may still be executed. */
   readonly signal?: AbortSignal;
-  /** Only for kvd's gateway process, which asks for others. */
+  /** Only for kvd's gateway process, which sends requests on behalf of clients. */
   readonly requester?: Requester | undefined;
 }
 

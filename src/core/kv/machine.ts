@@ -264,7 +264,7 @@ export class Machine {
     return this.#sideLog;
   }
 
-  /** What the last slot of another group has done that belongs into the root group's audit trail. */
+  /** What the last slot of another group has done that belongs in the root group's audit trail. */
   get notes(): readonly AuditNote[] {
     return this.#notes;
   }

@@ -40,7 +40,7 @@ const LAST_WORDS_MAX = 4_000;
 /** Without a thread, Node aborts or hangs, and says nothing. */
 const NO_THREAD = "it may have reached a thread limit: see ulimit -u, or TasksMax= in the unit";
 
-/** One process of the gateway. */
+/** A gateway process. */
 interface Life {
   readonly child: ChildProcess;
   seconds: number;

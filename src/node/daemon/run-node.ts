@@ -318,7 +318,7 @@ function tellStart(log: Log, { name: node }: Member, local: Address): void {
   log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
 }
 
-/** The identity of the gateway towards its node. Only the gateway and its children get the key. */
+/** The identity with which the gateway authenticates to its node. Only the gateway and its children get the key. */
 function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: string } {
   const token = newToken(`http-${toHex(random.bytes(8))}`);
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };

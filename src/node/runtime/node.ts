@@ -47,7 +47,7 @@ const LINK_IDLE_MS = 30_000;
 const CLIENT_PROBE_MS_MAX = 2000;
 /** How long a stopping node waits for its disk. */
 const STOP_WRITES_MS_MAX = 2000;
-/** The gateway counts the cluster time on by its own clock, and samples round trips. So it gets a new view at least this often. */
+/** The gateway extrapolates cluster time from its own clock, and samples round trips. So it gets a new view at least this often. */
 const VIEW_AGE_MS_MAX = 15_000;
 
 /** One member of a cluster. This class assembles the parts, and starts and stops them; `Loop` drives them. */

@@ -22,7 +22,7 @@ export interface Deletion extends KeyInterval {
   readonly isOpen: boolean;
 }
 
-/** Something that belongs into the audit trail. */
+/** Something that belongs in the audit trail. */
 export interface Act {
   readonly what: AuditKind;
   /** A phrase for people, without any secret. Empty for a range delete. */

@@ -9,7 +9,7 @@ import { operation } from "./operation.ts";
 
 // These operations change only the audit trail, so they take no revision.
 
-/** Files what has happened outside of the root group's log. Only a node may send it. */
+/** Records an event that happened outside the root group's log. Only a node may send it. */
 export const auditNote = operation({
   kind: "audit-note",
   type: 21,

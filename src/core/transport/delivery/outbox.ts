@@ -40,7 +40,7 @@ export class Outbox {
   /** Lost messages, which are retransmitted before new ones. */
   readonly #again = new Fifo<Outgoing>();
   readonly #whole = new Fifo<Outgoing>();
-  /** By id; done ones leave at the gateway, so that the gateway is the oldest unacknowledged one. */
+  /** Ordered by id. Completed entries are removed from the head, so the first is the oldest unacknowledged one. */
   readonly #wholeByAge = new Fifo<Outgoing>();
   readonly #fragmented: FragmentSender;
   /** The newest held message for each position. */

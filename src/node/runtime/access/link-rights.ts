@@ -24,7 +24,7 @@ import type { NodeKeyring } from "./node-keyring.ts";
 /** The link of a request that this node makes itself. It has all rights, and its answer goes only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;
 
-/** The links of gateway processes count down from there. They are no links of the transport. */
+/** The links of gateway processes count down from there. They are not transport links. */
 export function isGatewayLink(link: LinkId): boolean {
   return link < OWN_LINK;
 }

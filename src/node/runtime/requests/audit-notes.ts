@@ -47,7 +47,7 @@ export class AuditNotes {
     this.#home = home;
   }
 
-  /** What the root group's trail says of wrong clocks. */
+  /** What the root group's audit trail records about clock errors. */
   get doubts(): readonly ClockUncertainty[] {
     return this.#home.state.machine.audit.doubts;
   }

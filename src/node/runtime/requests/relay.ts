@@ -148,7 +148,7 @@ export class Relay {
     return hosted?.consensus.view.leader ?? this.#leaders.get(group) ?? to;
   }
 
-  /** A client gives a silent node up by itself. For the gateway this node does, unless the member answers a probe. */
+  /** A client gives up on a silent node itself. This node does so for the gateway, unless the member answers a probe. */
   #isGivenUp({ origin, to, link }: Relayed, silentMs: number, nowMs: number): boolean {
     if (origin.call === undefined) return false;
     if (nowMs - (this.#probedMs.get(to) ?? 0) >= SILENCE_MS) {
