@@ -4,7 +4,7 @@ import { dirname, join, relative } from "node:path";
 
 const RELATIVE_LINK = /\[([^[\]]*)\]\(([\w./-]+)(#[\w-]+)?\)/g;
 
-const packagedName = (path) => path.replace(/^docs\//, "");
+const packagedName = (path) => (path === "docs/README.md" ? "index.md" : path.replace(/^docs\//, ""));
 
 /** The content of each file, by its name in the package. A link to a file that only a clone has becomes plain text. */
 export function packagedDocuments(root) {
